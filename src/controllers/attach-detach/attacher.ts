@@ -23,7 +23,10 @@ export function createAttacher({ client, informers, clock, hooks, backend }: Att
   const setStatus = (attachment: VolumeAttachment, status: VolumeAttachment['status']) =>
     client.update<VolumeAttachment>(VOLUME_ATTACHMENTS, { ...attachment, status }, 'status');
   const failure = (error: unknown) => ({ time: rfc3339(clock.now()), message: faultMessage(error) });
-  /** Falls back to the PersistentVolume's name if it was deleted: our driver uses the name as the volume handle. */
+  /**
+   * Returns the volume handle. If the PersistentVolume was deleted, returns its name, which Perdure's driver uses as
+   * the handle.
+   */
   const handleOf = ({ spec: { source } }: VolumeAttachment): string =>
     volumes.get(undefined, source.persistentVolumeName ?? '')?.spec.csi?.volumeHandle ??
     source.persistentVolumeName ??
@@ -48,7 +51,8 @@ export function createAttacher({ client, informers, clock, hooks, backend }: Att
       await setStatus(attachment, { ...attachment.status, detachError: failure(error) });
       throw error;
     }
-    // No other controller modifies an attachment, but its status may have changed during the detach.
+    // Read the attachment again before removing the finalizer. No other controller modifies it, but its status may have
+    // changed during the detach.
     const left = await client.get<VolumeAttachment>(VOLUME_ATTACHMENTS, name);
     if (left.metadata.uid !== attachment.metadata.uid) return;
     const metadata = {

@@ -46,8 +46,9 @@ class AttachDetach {
   readonly #writer: AttachmentWriter;
   readonly #sent: SentAttachments;
   /**
-   * Attachments being removed, which must no longer be listed in the node's status. A delete that was sent is irreversible, even
-   * if the response was lost: `deleting` must be sent again, `deleted` was confirmed.
+   * The attachments that are being removed and must no longer be listed in the node's status. `withdrawing`: no delete
+   * has been sent yet. `deleting`: a delete was sent but not confirmed, so it must be sent again; it cannot be
+   * cancelled even if the response was lost. `deleted`: the server confirmed the delete.
    */
   readonly #leaving = new Map<string, 'withdrawing' | 'deleting' | 'deleted'>();
   /** Monotonic time at which each attachment became unwanted. The six-minute force-detach timeout counts from it. */
@@ -221,7 +222,7 @@ class AttachDetach {
       return;
     }
     this.#unwantedSince.delete(key);
-    // The attachment was being withdrawn, but a pod needs it again and it has not been deleted yet.
+    // A pod needs the volume again. Cancel the detach, provided that no delete has been sent for the attachment yet.
     if (this.#leaving.get(key) !== 'withdrawing') return;
     this.#leaving.delete(key);
     this.reconciler.queue.add(NODE + attachment.spec.nodeName);
@@ -275,8 +276,8 @@ class AttachDetach {
     const node = this.#nodes.get(undefined, attachment.spec.nodeName);
     this.#leaving.set(key, 'withdrawing');
     if (node !== undefined && !(await this.#writer.withdraw(node, volume, forced))) {
-      // The node has just started to use the volume; its next status update requeues it. Resync the node, because volumesAttached may
-      // have been written without the volume in the meantime.
+      // The node has just started to use the volume, so cancel the detach. The node's next status update requeues the
+      // volume. Resync the node, because volumesAttached may have been written without the volume in the meantime.
       this.#leaving.delete(key);
       this.reconciler.queue.add(NODE + attachment.spec.nodeName);
       return;

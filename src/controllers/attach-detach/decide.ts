@@ -54,7 +54,7 @@ export function decideAttachments(view: VolumeView, now: number): readonly Attac
   const taken = new Set<string>();
   for (const attachment of view.attachments) {
     const { nodeName } = attachment.spec;
-    // The node may still write until the attachment is completely gone.
+    // Count terminating attachments too, because the node may write to the volume until the attachment is gone.
     taken.add(nodeName);
     if (attachment.metadata.deletionTimestamp !== undefined || view.wanted.has(nodeName)) continue;
     actions.push(release(view, attachment, now));

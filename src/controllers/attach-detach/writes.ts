@@ -69,7 +69,8 @@ export class AttachmentWriter {
       const left = attached.filter(({ name }) => name !== device);
       try {
         if (left.length < attached.length) await this.#setAttached(node, left);
-        // The cache may be stale: the previous leader may have added the volume since.
+        // The cached node does not list the volume, but the previous leader may have added it since. Check the live
+        // node.
         else if (attempt === 1) {
           node = await this.#client.get<Node>(NODES, node.metadata.name ?? '');
           continue;

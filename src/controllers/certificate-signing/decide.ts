@@ -27,7 +27,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const LONGEST_MS = 365 * 24 * HOUR_MS;
 const SHORTEST_MS = 10 * MINUTE_MS;
-/** Allows for clock skew on other hosts. */
+/** Certificates are backdated by this much, to allow for clock skew on other hosts. */
 const BACKDATE_MS = 5 * MINUTE_MS;
 
 type Refusal = string | null;

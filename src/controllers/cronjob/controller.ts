@@ -84,7 +84,7 @@ class CronJobController {
     wakeOwners({ owners: this.#crons.informer, dependents: this.#jobs, queue, kind: 'CronJob', selects: () => false });
   }
 
-  /** A changed schedule is requeued for its next start time, not immediately. */
+  /** When the schedule changes, the CronJob is requeued for its next start time rather than immediately. */
   #changed(cron: CronJob, previous: CronJob): void {
     const { queue } = this.reconciler;
     const { schedule, timeZone } = previous.spec;
@@ -160,7 +160,7 @@ class CronJobController {
   async #delete(cron: CronJob, metadata: { readonly name?: string; readonly uid?: string }): Promise<void> {
     const { name = '' } = metadata;
     const job = this.#jobs.get(cron.metadata.namespace, name);
-    // A second delete would override the propagation policy of the first.
+    // Skip a terminating Job, because a second delete would override the propagation policy of the first.
     if (job?.metadata.deletionTimestamp !== undefined) return;
     try {
       if (await deleteObserved(this.#client, this.#target(cron), { metadata }, { propagationPolicy: 'Background' }))

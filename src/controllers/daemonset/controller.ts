@@ -148,6 +148,9 @@ class DaemonSetController {
   }
 }
 
-/** Includes the generation, so that a new template resets the backoff. */
+/**
+ * The key for a node's failure backoff. It includes the DaemonSet's generation, so that a new template resets the
+ * backoff.
+ */
 const failureKey = ({ metadata, status }: DaemonSet, node: string): string =>
   `${metadata.uid}/${status?.observedGeneration ?? 0}/${node}`;

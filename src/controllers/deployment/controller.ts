@@ -30,7 +30,10 @@ import {
   replicasOf,
 } from './types.ts';
 
-/** Number of Deployments reconciled concurrently. High, because concurrent writes share a commit. */
+/**
+ * Number of Deployments reconciled concurrently. The number is high because the store batches concurrent writes into
+ * one commit.
+ */
 const WORKERS = 64;
 
 /** Rolls out pod templates through ReplicaSets (upstream: pkg/controller/deployment). */
@@ -81,7 +84,10 @@ class DeploymentController {
     this.#pods.on({ delete: (pod) => this.#podGone(pod) });
   }
 
-  /** The Recreate strategy waits for old pods to be deleted, and ReplicaSets stop counting them before that. */
+  /**
+   * Requeues a Recreate Deployment when one of its pods is gone. That strategy waits until the old pods no longer
+   * exist. ReplicaSet events do not signal this, because a ReplicaSet stops counting a pod before the pod is gone.
+   */
   #podGone(pod: Pod): void {
     const owner = controllerOf(pod);
     if (owner?.kind !== 'ReplicaSet') return;
@@ -165,7 +171,8 @@ class DeploymentController {
     if (isOurs && sameTemplate(taken.spec.template, deployment.spec.template)) {
       throw new StaleCache(`the cache does not show ReplicaSet ${set.metadata.name} yet`);
     }
-    // Hash collision, or a ReplicaSet of another owner. Incrementing the count changes the next name.
+    // The name is taken, either through a hash collision or by another owner's ReplicaSet. Incrementing collisionCount
+    // gives the next attempt a different name.
     const collisionCount = (deployment.status?.collisionCount ?? 0) + 1;
     await this.#write(deployment, { ...deployment.status, collisionCount });
     return null;

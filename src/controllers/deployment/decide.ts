@@ -15,7 +15,7 @@ export interface Observed {
 }
 
 export interface Plan {
-  /** The desired ReplicaSets. One without a UID has to be created. */
+  /** The desired ReplicaSets. A ReplicaSet without a UID has to be created. */
   readonly sets: Sets;
   readonly superfluous: readonly OwnedReplicaSet[];
   /** False while the Deployment is scaling, paused or terminating: no progress is expected then. */
@@ -101,7 +101,7 @@ function shrunk(deployment: Deployment, { newest, old }: Sets): readonly OwnedRe
   const least = replicasOf(deployment) - limitsOf(deployment).maxUnavailable;
   // While a ReplicaSet scales down, its status still counts the excess pods, so cap the count at spec.replicas.
   const available = (set: OwnedReplicaSet): number => Math.min(set.status?.availableReplicas ?? 0, replicasOf(set));
-  // New pods that are not yet available must not allow an old pod to be deleted.
+  // Subtract the new pods that are not yet available, because they cannot replace old pods yet.
   const room = totalOf([...old, newest!]) - least - (replicasOf(newest!) - available(newest!));
   if (room <= 0 || !old.some(isActive)) return old;
   const sizes = new Map(old.map((set) => [set, replicasOf(set)]));
@@ -148,6 +148,9 @@ function superfluous(deployment: Deployment, old: readonly OwnedReplicaSet[]): r
     );
 }
 
-/** The plan's changed or new ReplicaSets. The newest comes first: no old pod may be deleted before it is written. */
+/**
+ * The plan's changed or new ReplicaSets. The newest ReplicaSet comes first, because it must be written before any old
+ * pod is deleted.
+ */
 export const changesIn = ({ sets: { newest, old } }: Plan, observed: readonly OwnedReplicaSet[]) =>
   (newest === null ? old : [newest, ...old]).filter((set) => !observed.includes(set));

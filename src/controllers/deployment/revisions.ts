@@ -6,7 +6,10 @@ type Annotations = Readonly<Record<string, string>>;
 
 export const REVISION = 'deployment.kubernetes.io/revision';
 const HISTORY = 'deployment.kubernetes.io/revision-history';
-/** The Deployment's replicas when the ReplicaSet was last resized. A difference distinguishes scaling from a rollout. */
+/**
+ * An annotation that records the Deployment's replicas when the ReplicaSet was last resized. If the Deployment now has
+ * a different value, it is being scaled rather than rolled out.
+ */
 export const DESIRED = 'deployment.kubernetes.io/desired-replicas';
 export const MOST = 'deployment.kubernetes.io/max-replicas';
 const HISTORY_CHARACTERS = 2000;
@@ -42,7 +45,10 @@ export function sizeAnnotations(deployment: Deployment): Annotations {
   return { [DESIRED]: String(replicas), [MOST]: String(replicas + limitsOf(deployment).maxSurge) };
 }
 
-/** Appends to the revision history of a ReplicaSet that is rolled back to. Drops the oldest entries if it gets too long. */
+/**
+ * Appends a revision to a ReplicaSet's revision history, when the Deployment rolls back to that ReplicaSet. Drops the
+ * oldest entries if the history gets too long.
+ */
 function extendedHistory(history: string, revision: string): string {
   const numbers = history === '' ? [] : history.split(',');
   let length = history.length + revision.length + 1;

@@ -44,8 +44,8 @@ function withSizes(deployment: Deployment, sets: Sets, sizeOf: (set: OwnedReplic
 }
 
 /**
- * Scales the ReplicaSets without advancing the rollout. A single active one gets all replicas; several are scaled proportionally
- * (upstream: pkg/controller/deployment/sync.go, scale).
+ * Scales the ReplicaSets without advancing the rollout. If only one ReplicaSet is active, it gets all replicas. Several
+ * active ReplicaSets are scaled proportionally (upstream: pkg/controller/deployment/sync.go, scale).
  */
 export function scaled(deployment: Deployment, sets: Sets): Sets {
   const wanted = replicasOf(deployment);

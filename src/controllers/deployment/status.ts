@@ -24,7 +24,10 @@ const find = (conditions: Conditions, type: string): DeploymentCondition | undef
 const without = (conditions: Conditions, type: string): Conditions =>
   conditions.filter((condition) => condition.type !== type);
 
-/** Sets a condition. One with the same status and reason is left unchanged, unless `renew` forces an update. */
+/**
+ * Sets a condition. An existing condition with the same status and reason is left unchanged, unless `renew` forces an
+ * update.
+ */
 function withCondition(conditions: Conditions, next: NewCondition, now: number, renew = false): Conditions {
   const before = find(conditions, next.type);
   if (!renew && before?.status === next.status && before.reason === next.reason) return conditions;
@@ -124,7 +127,10 @@ function withPause({ spec, metadata }: Deployment, conditions: Conditions, now: 
   return withCondition(conditions, progressing('Unknown', 'DeploymentResumed', 'Deployment is resumed'), now);
 }
 
-/** Upstream: pkg/controller/deployment/progress.go, syncRolloutStatus. */
+/**
+ * Updates the Progressing condition during a rollout (upstream: pkg/controller/deployment/progress.go,
+ * syncRolloutStatus).
+ */
 function withProgress(
   deployment: Deployment,
   { newest }: Sets,
@@ -162,7 +168,8 @@ const deadlineOf = (deployment: Deployment, condition: DeploymentCondition): num
   parseTime(condition.lastUpdateTime) + (progressDeadline(deployment) ?? 0) * 1000;
 
 function hasTimedOut(deployment: Deployment, before: DeploymentCondition | undefined, now: number): boolean {
-  // The condition describes the previous, successful rollout, so its time does not apply.
+  // A condition with the AVAILABLE reason describes the previous, successful rollout, so no deadline is counted from
+  // its timestamp.
   if (before === undefined || before.reason === AVAILABLE) return false;
   return before.reason === TIMED_OUT || deadlineOf(deployment, before) < now;
 }

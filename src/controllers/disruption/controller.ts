@@ -45,7 +45,8 @@ export function createDisruptionController({
     const scale = await client
       .get<Scaled>({ group, version, resource, namespace }, owner.name, 'scale')
       .catch((error: unknown) => {
-        // A missing subresource, unlike a missing object, is reported without a name.
+        // A NotFound error without an object name means that the kind has no scale subresource. With a name, the object
+        // itself is missing.
         if (!isStatus(error, 'NotFound') || error.status.details?.name) throw error;
         throw new Error(`${resourceName(entry)} does not implement the scale subresource`);
       });

@@ -39,8 +39,8 @@ export function createEndpointsController({ client, informers, clock, hooks }: C
     const current = endpoints.byKey(key);
     if (service === undefined) {
       triggers.forget(key);
-      // Delete it regardless of its creator. Software that stores state in Endpoints, such as Patroni, then starts fresh with a
-      // recreated Service.
+      // The Service is gone, so delete its Endpoints even if another client created them. Software that stores state in
+      // Endpoints, such as Patroni, then starts fresh if the Service is recreated.
       if (current !== undefined) await deleteObserved(client, target, current);
       return undefined;
     }
@@ -75,7 +75,8 @@ export function createEndpointsController({ client, informers, clock, hooks }: C
   });
   endpoints.on({
     add: (created) => {
-      // The Service was deleted before the Endpoints reached the cache, or while the controller was not running.
+      // Clean up managed Endpoints that have no Service. The Service was deleted before the Endpoints reached the
+      // cache, or while the controller was not running.
       if (created.metadata.labels?.[MANAGED_BY] !== undefined && services.byKey(keyOf(created)) === undefined)
         later(keyOf(created));
     },

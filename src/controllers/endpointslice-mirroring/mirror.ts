@@ -44,7 +44,10 @@ interface MirrorPlan {
   readonly remove: readonly KubeObject[];
 }
 
-/** Whether to mirror the Endpoints: the Service has no selector, and they have no skip-mirror label or leader annotation. */
+/**
+ * Whether to mirror the Endpoints. The Service must have no selector, and the Endpoints must have neither the
+ * skip-mirror label nor a leader annotation.
+ */
 export function isMirrored(endpoints: Endpoints | undefined, service: Service | undefined): boolean {
   if (endpoints === undefined || service === undefined) return false;
   if (service.spec.selector !== undefined || endpoints.metadata.deletionTimestamp !== undefined) return false;

@@ -43,7 +43,10 @@ export function planSlices(
   return recycle({ create, update, remove: [...unused] });
 }
 
-/** Reuses a slice that would be deleted for one that would be created. This keeps the name and takes one write instead of two. */
+/**
+ * If the plan deletes one slice and creates another, updates the existing slice instead. This keeps the name and takes
+ * one write instead of two.
+ */
 function recycle({ create, update, remove }: SlicePlan): SlicePlan {
   const left = [...remove];
   const reused: EndpointSlice[] = [];

@@ -18,7 +18,7 @@ export interface Claims<T> {
   readonly members: readonly T[];
   /** Controlled by the owner but no longer selected. The owner reference is removed. */
   readonly release: readonly T[];
-  /** Selected orphans. They become members once adopted. */
+  /** Orphans that match the owner's selector and should be adopted. */
   readonly adopt: readonly T[];
 }
 
@@ -48,7 +48,7 @@ interface OwnershipOptions<T extends KubeObject> {
   /** Informer for the owned kind. */
   readonly informer: Informer<T>;
   readonly owner: OwnerKind & { readonly resource: ResourceId };
-  /** Added to adopted objects and removed from released ones. */
+  /** A finalizer that is added to adopted objects and removed from released objects. */
   readonly finalizer?: string;
 }
 
@@ -69,7 +69,10 @@ export class Ownership<T extends KubeObject> {
     return orphans.length === 0 ? owned : [...owned, ...orphans];
   }
 
-  /** Releases and adopts objects, and returns the resulting members. `checkLive` throws if the owner must not adopt. */
+  /**
+   * Releases and adopts objects, and returns the objects that the owner then controls. `checkLive` throws if the owner
+   * must not adopt.
+   */
   async claim(owner: KubeObject, claims: Claims<T>, checkLive: () => Promise<void>): Promise<readonly T[]> {
     const { members, release, adopt } = claims;
     if (release.length === 0 && adopt.length === 0) return members;

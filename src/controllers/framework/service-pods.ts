@@ -33,7 +33,7 @@ export class ServicePods<S extends Selecting> {
   podsOf(service: S): Pod[] {
     const pair = longestSelectorPair(service);
     if (pair === undefined) return [];
-    // Added only once a Service has a selector, because this is the most expensive pod index.
+    // Add the label index only once some Service has a selector, because it is the most expensive pod index.
     this.#pods.addIndex(BY_LABEL, (pod) => pairs(pod.metadata.namespace, pod.metadata.labels));
     return this.#pods.byIndex(BY_LABEL, pair).filter((pod) => selectsEqual(service.spec.selector, pod.metadata.labels));
   }

@@ -44,7 +44,7 @@ export interface VolumeSnapshotContent extends KubeObject {
     /** Nanoseconds since the epoch. */
     readonly creationTime?: number;
     readonly readyToUse?: boolean;
-    /** Bytes. */
+    /** The size in bytes. */
     readonly restoreSize?: number;
     readonly error?: SnapshotError;
   };

@@ -235,7 +235,8 @@ class GarbageCollector implements Controller {
     const { namespace } = dependent.metadata;
     if (monitor?.entry.namespaced && (namespace === undefined || namespace === '')) {
       this.#warn(owner, dependent, 'cluster-scoped objects cannot have namespaced owners');
-      // As upstream, such a reference cannot be resolved, so the object is never collected.
+      // The reference cannot be resolved. As upstream does, treat the owner as existing, so that the dependent is never
+      // collected.
       return 'solid';
     }
     if (this.#absent.has(owner.uid)) return 'dangling';

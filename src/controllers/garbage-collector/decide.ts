@@ -10,8 +10,9 @@ export type Verdict =
   | { readonly kind: 'delete'; readonly policy: 'Background' | 'Foreground' | 'Orphan' };
 
 /**
- * Decides what happens to a dependent (pkg/controller/garbagecollector). If it has a solid owner, it is kept and references to
- * non-solid owners are removed. Otherwise it is deleted, in the foreground if an owner is waiting and it has dependents itself.
+ * Decides what happens to a dependent (pkg/controller/garbagecollector). A dependent with a `solid` owner is kept, and
+ * its references to `dangling` and `waiting` owners are removed. Any other dependent is deleted. Foreground deletion is
+ * used if an owner is `waiting` and the dependent has its own dependents.
  */
 export function judge(
   object: KubeObject,

@@ -56,7 +56,7 @@ async function explaining<T>(step: () => Promise<T>, reword: (message: string) =
   }
 }
 
-/** Reads from the first of the versions that an adapter serves. */
+/** Reads metric samples from the newest version of the metrics API that an adapter serves. */
 async function fetchSamples(
   read: ReadExtension,
   api: 'custom' | 'external',
@@ -150,7 +150,7 @@ async function answerForObject(
   const byValue = target.type === 'Value';
   const { replicas, current } = answerForTotal(question, total, byValue ? { value: target.value } : target);
   const status = { type: 'Object', object: { metric, current, describedObject } };
-  // Upstream calls an object metric with an average target "external".
+  // Upstream's messages describe an Object metric as an "external metric" if its target is an average value.
   const text = byValue
     ? `${kind} metric ${metric.name}`
     : `external metric ${metric.name}(${goSelector(metric.selector)})`;

@@ -56,7 +56,7 @@ class Report {
 }
 
 interface Metrics {
-  /** The answer with the most replicas, or null if there are too few metrics to scale. */
+  /** The result of the metric that calls for the most replicas, or null if too few metrics are available to scale. */
   readonly best: Answer | null;
   readonly statuses: readonly object[];
   /** The first metric error and the number of failed metrics. */
@@ -292,7 +292,7 @@ class HorizontalPodAutoscaler {
     try {
       await this.#client.update(target, { ...autoscaler, status }, 'status');
     } catch (error) {
-      // The next pass writes the status again.
+      // A conflict can be ignored, because the next pass writes the status again.
       if (!isStatus(error, 'Conflict') && !isStatus(error, 'NotFound')) throw error;
     }
   }

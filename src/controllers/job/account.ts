@@ -17,9 +17,12 @@ export interface Tally {
 }
 
 interface Account {
-  /** Must be written before any finalizer is removed. Terminated pods are recorded in it but not yet counted. */
+  /**
+   * The status to write before any finalizer is removed. It lists terminated pods in uncountedTerminatedPods, but does
+   * not count them yet.
+   */
   readonly status: JobStatus;
-  /** Pods whose finalizers can be removed after that write. */
+  /** Pods whose finalizers can be removed once `status` has been written. */
   readonly release: readonly Pod[];
   /** False if the per-pass limit may have left terminated pods unrecorded. */
   readonly whole: boolean;
@@ -57,7 +60,10 @@ function tidy(status: JobStatus): JobStatus {
   };
 }
 
-/** Counts the recorded pods whose finalizers have been removed. `tracked` has the UIDs of pods that still have the finalizer. */
+/**
+ * Moves pods from uncountedTerminatedPods to the succeeded and failed counts once their finalizers are gone. `tracked`
+ * has the UIDs of pods that still have the finalizer.
+ */
 export function counted(status: JobStatus, tracked: ReadonlySet<string>): JobStatus {
   const { succeeded = [], failed = [] } = status.uncountedTerminatedPods ?? {};
   const [good, bad] = [succeeded, failed].map((uids) => uids.filter((uid) => tracked.has(uid))) as [string[], string[]];
@@ -75,7 +81,10 @@ function isSettled({ job, indexes }: Survey, verdict: Verdict | null, pod: Pod):
   return isFailed(job, pod) && indexes?.replaced.get(indexOf(pod))?.metadata.uid !== pod.metadata.uid;
 }
 
-/** Records terminated pods in the status. `before` must already count the recorded pods whose finalizers are gone. */
+/**
+ * Records newly terminated pods in the status. In `before`, previously recorded pods that have lost their finalizers
+ * must already be counted (see `counted`).
+ */
 export function account(
   survey: Survey,
   before: JobStatus,
@@ -99,7 +108,8 @@ export function account(
     const index = indexOf(pod);
     const valid = indexes === null || (index >= 0 && index < indexes.completions);
     if (pod.status?.phase === 'Succeeded' && !failed.has(uid)) {
-      // An indexed pod need not be recorded: completedIndexes already prevents double counting.
+      // A succeeded pod of an Indexed Job is not added to uncountedTerminatedPods, because completedIndexes already
+      // prevents double counting.
       if (indexes === null) succeeded.add(uid);
       else newIndexes++;
     } else if (isFailed(job, pod) || verdict?.succeeded === false) {

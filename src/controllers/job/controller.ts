@@ -26,10 +26,16 @@ import { type Survey, survey } from './survey.ts';
 import { podMaker } from './template.ts';
 import { completion, deadlineInMs, type Verdict, verdictOf } from './verdict.ts';
 
-/** Number of Jobs reconciled concurrently. High, because concurrent writes share a commit. */
+/**
+ * Number of Jobs reconciled concurrently. The number is high because the store batches concurrent writes into one
+ * commit.
+ */
 const WORKERS = 64;
 const MAX_DELAY_MS = 60_000;
-/** A pass scans all open pods of a Job, so with this many, events are batched for up to one second (upstream's delay). */
+/**
+ * Each pass scans all pods that the Job must still process. When a Job has this many such pods, its pod events are
+ * batched for up to one second (upstream's delay).
+ */
 const MANY_PODS = 20;
 const LONGEST_WAIT_MS = 1000;
 /** Index of the pods that a Job must still process. Avoids scanning all pods of a large Job on every pod event. */
@@ -64,7 +70,7 @@ class JobController {
   readonly #backoffs = new Map<string, Backoff>();
   /** UIDs of Jobs that this process has already reconciled. */
   readonly #reconciled = new Set<string>();
-  /** Per Job, the time since which only `ready` has been out of date in its status. */
+  /** For each Job with a deferred status write, the time at which `status.ready` became out of date. */
   readonly #readyStaleSince = new Map<string, number>();
 
   constructor({ client, informers, clock, events, hooks }: ControllerOptions) {
@@ -146,8 +152,8 @@ class JobController {
   }
 
   /**
-   * A previous leader may have counted pods that our cache, which can be arbitrarily stale at startup, shows as uncounted. Checks
-   * each such pod against the API server, once per Job.
+   * Checks the Job's apparently uncounted pods against the API server, once per Job. At startup the cache can be
+   * arbitrarily stale, so a previous leader may already have counted those pods.
    */
   async #firstSync(job: Job, open: readonly Pod[]): Promise<void> {
     const possiblyStale = open.filter((pod) => isTracked(pod) && (isFinished(pod) || isTerminating(pod)));
@@ -176,7 +182,7 @@ class JobController {
     let outcome: Outcome;
     if (verdict !== null) {
       outcome = await this.#remove(known, known.active, false);
-      // A pod that could not be deleted may still succeed, so defer the verdict until it is gone.
+      // A pod that could not be deleted may still succeed, so do not decide the Job's outcome until the pod is gone.
       if (outcome.active > 0) verdict = null;
     } else {
       if (job.metadata.deletionTimestamp === undefined) plan = planPods(known, backoff, now);
@@ -288,6 +294,7 @@ class JobController {
       const answer = await this.#client.patch<Pod>({ ...PODS, namespace: namespace! }, name, 'strategic', patch);
       this.#jobs.tracker.record(job.metadata.uid ?? '', this.#pods, answer);
     } catch (error) {
+      // NotFound means that the pod is gone, and its finalizer with it.
       // Any other refusal, a conflict too, leaves the finalizer where it is: the pod must not be counted yet.
       if (!isStatus(error, 'NotFound')) throw error;
     }

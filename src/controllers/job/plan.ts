@@ -7,7 +7,7 @@ import { failuresOn, type IndexSurvey, ignoredFailuresOn, indexOf, replacesOnlyF
 /** Maximum number of pods created or deleted in one pass. */
 const BURST = 500;
 
-/** The pod changes for a Job that has no verdict yet. A pass deletes pods or creates pods, never both. */
+/** The pod changes for a Job whose outcome is not decided yet. A pass deletes pods or creates pods, never both. */
 export interface Plan {
   readonly remove: readonly Pod[];
   /** The completion index of each new pod; null for a non-indexed Job. */
@@ -25,7 +25,10 @@ function wantedOf({ job, active, succeeded }: Survey): number {
   return succeeded > 0 ? active.length : parallelism;
 }
 
-/** All but the best pod of each index, plus pods whose index is out of range. */
+/**
+ * Returns the pods to delete from an Indexed Job: pods whose index is out of range, and duplicates. Among pods with the
+ * same index, the pod that a scale-down would delete last is kept.
+ */
 function superfluous(active: readonly Pod[], completions: number, now: number): readonly Pod[] {
   const byIndex = new Map<number, Pod[]>();
   for (const pod of active) {

@@ -4,8 +4,9 @@ import { isTracked } from '../framework/jobs.ts';
 import type { Pod } from '../framework/objects.ts';
 
 /**
- * Pods whose tracking finalizer we removed but which still have it in the cache. They must not be counted again. Comparing
- * resourceVersions does not work: the write that removes a deleted pod's last finalizer returns the old version.
+ * Remembers the pods whose tracking finalizer this controller has removed, until the cache shows the removal. These
+ * pods must not be counted again. Comparing resourceVersions cannot detect the stale cache: the write that removes a
+ * deleted pod's last finalizer returns the old version.
  */
 export class Released {
   readonly #uids = new Set<string>();
@@ -27,7 +28,7 @@ export class Released {
     if (cached?.metadata.uid === uid && isTracked(cached)) this.#uids.add(uid);
   }
 
-  /** Returns the pod without finalizers if we have released it. */
+  /** Returns the pod without finalizers if this controller has already removed its tracking finalizer. */
   current(pod: Pod): Pod {
     if (!this.#uids.has(pod.metadata.uid ?? '')) return pod;
     return { ...pod, metadata: { ...pod.metadata, finalizers: [] } };

@@ -52,7 +52,10 @@ class NodeLifecycle implements Controller {
   readonly #heartbeats = new Map<string, { at: number; first: boolean }>();
   /** Per zone, the earliest time at which another node may be tainted NoExecute. */
   readonly #nextEviction = new Map<string, number>();
-  /** Pods marked not ready since the last monitor tick. Prevents a write loop with a live kubelet that marks them ready again. */
+  /**
+   * Pods marked not ready since the last monitor tick. Each pod is marked only once per tick, which prevents a write
+   * loop if a live kubelet marks the pod ready again.
+   */
   readonly #marked = new Set<string | undefined>();
   #ttlStep = 0;
   #timer: Timer | null = null;
@@ -121,7 +124,7 @@ class NodeLifecycle implements Controller {
     this.#leases.on({ add: renewed, update: renewed });
   }
 
-  /** Requeues all nodes when the cluster size crosses into another TTL step. */
+  /** Requeues all nodes when a change in cluster size calls for a different TTL annotation (see marks.ts). */
   #counted(): void {
     const step = ttlStep(this.#ttlStep, this.#nodes.size);
     if (step === this.#ttlStep) return;

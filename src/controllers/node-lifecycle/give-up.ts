@@ -95,8 +95,9 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
   }
 
   /**
-   * Reads the pod before the lease and deletes only that resourceVersion. This is safe even if the node has just returned,
-   * because it starts only pods that were written after its return.
+   * Force-deletes a pod of a fenced node. Reads the pod first, then confirms from the lease that the node's pods are
+   * still being replaced, and deletes only the pod version that was read. This is safe even if the node has just
+   * returned, because a returning node starts only pods that were written after its return.
    */
   async function remove({ metadata }: Pod, node: string): Promise<void> {
     const target = { ...PODS, namespace: metadata.namespace! };

@@ -72,7 +72,10 @@ export function createPodGarbageCollector(
     return undefined;
   }
 
-  /** Scans all pods every 20 s. This is the only controller that polls this way, because it reacts to the absence of events. */
+  /**
+   * Scans all pods every 20 s. Unlike other controllers, this controller must poll, because it acts when an expected
+   * event has not happened.
+   */
   function sweep(): void {
     const now = clock.monotonic();
     const finished: Pod[] = [];

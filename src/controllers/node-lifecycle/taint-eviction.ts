@@ -14,7 +14,10 @@ const BY_NODE = 'node';
 const WORKERS = 8;
 /** Timers may fire slightly early on the monotonic clock. A remainder below this counts as zero. */
 const MOMENT_MS = 1;
-/** Pause between evictions of pods with the same name. A scheduler that has not seen the taint yet rebinds each replacement at once. */
+/**
+ * The pause between evictions of pods with the same name. It prevents a tight loop in which a scheduler that has not
+ * seen the taint yet binds each replacement to the same node.
+ */
 const PAUSE_MS = 250;
 
 const noExecute = (node: Node | undefined): readonly Taint[] =>
@@ -53,7 +56,7 @@ export function createTaintEvictionController({
     const pod = pods.byKey(key);
     if (pod === undefined || isTerminating(pod)) return undefined;
     if (remainingMs(pod) !== 0) {
-      // The node may have recovered, or its taints may have changed.
+      // The pod is no longer due for eviction: the node may have recovered, or its taints may have changed.
       consider(pod);
       return undefined;
     }

@@ -15,7 +15,10 @@ const PENDING = 'pending-by-class';
 const BY_REFERENCE = 'claim-reference';
 const CLAIM = 'claim ';
 const VOLUME = 'volume ';
-/** Binding takes four sequential durable writes. Concurrent bindings share commits. */
+/**
+ * The worker count is high because each binding waits for four durable writes in sequence, and the store batches
+ * concurrent writes into one commit.
+ */
 const WORKERS = 64;
 /** Retry delay for a claim whose volume is being bound to another claim. */
 const TAKEN_RETRY_MS = 100;
@@ -61,8 +64,9 @@ export function createPersistentVolumeController({
     try {
       await writer.bind(volume, claim);
     } catch (error) {
-      // Other claims may now take the volume. Skip this claim so that its backoff is preserved: two claims that requeue each other
-      // immediately would flood the API server for as long as it rejects the writes.
+      // The binding failed, so requeue the other pending claims, which may now take the volume. Do not requeue this
+      // claim, so that it keeps its backoff. Two claims that requeued each other immediately would flood the API server
+      // for as long as the writes are rejected.
       for (const other of claims.byIndex(PENDING, classOf(volume) ?? '')) {
         if (keyOf(other) !== keyOf(claim)) queue.addAfter(CLAIM + keyOf(other), TAKEN_RETRY_MS);
       }

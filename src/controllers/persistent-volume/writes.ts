@@ -37,7 +37,8 @@ export class VolumeWriter {
     const { namespace, name, uid, resourceVersion } = claim.metadata;
     const claimRef = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name, uid, resourceVersion };
     const next = { ...volume, spec: { ...volume.spec, claimRef } } as PersistentVolume;
-    // Annotate a claimRef that we set, so that unbind can tell it from one that the user set.
+    // If this controller sets the claimRef, record that in an annotation, so that `unbind` can distinguish it from a
+    // claimRef set by the user.
     const marked = volume.spec.claimRef === undefined ? withAnnotations(next, { [BOUND_BY_CONTROLLER]: 'yes' }) : next;
     return this.#client.update<PersistentVolume>(PERSISTENT_VOLUMES, marked);
   }
@@ -99,7 +100,9 @@ export class VolumeWriter {
     );
   }
 
-  /** Removes a claimRef that we set. One that the user set is kept, without the claim's UID. */
+  /**
+   * Removes the claimRef if this controller set it. A claimRef set by the user is kept, and only its UID is cleared.
+   */
   async unbind(volume: PersistentVolume): Promise<void> {
     const { claimRef, ...rest } = volume.spec;
     const { [BOUND_BY_CONTROLLER]: ours, ...annotations } = volume.metadata.annotations ?? {};

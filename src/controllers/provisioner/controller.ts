@@ -26,7 +26,10 @@ import { newVolume, PROVISIONER, PROVISIONER_FINALIZER, volumeNameOf } from './v
 
 export type { VolumeBackend } from '../framework/volume-backend.ts';
 
-/** Provisioning takes several sequential durable writes. Concurrent operations share commits. */
+/**
+ * The worker count is high because provisioning waits for several durable writes in sequence, and the store batches
+ * concurrent writes into one commit.
+ */
 const WORKERS = 64;
 const CLAIM = 'claim ';
 const VOLUME = 'volume ';
@@ -59,8 +62,9 @@ class Provisioner {
   readonly #attachments;
   readonly #recorder;
   /**
-   * Storage requested from the backend, per claim, until the claim is bound. Once a PersistentVolume may exist for it (`known`),
-   * only that object determines whether the storage is deleted.
+   * The storage requested from the backend for each claim that is not bound yet. `known` becomes true once a
+   * PersistentVolume may have been created for the storage. From then on, only the PersistentVolume determines whether
+   * the storage is deleted.
    */
   readonly #requested = new Map<string, { readonly name: string; known: boolean }>();
 

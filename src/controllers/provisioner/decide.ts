@@ -49,10 +49,16 @@ const refuse = (why: string, reschedule = false): ProvisionDecision => ({ kind: 
 const sizeOf = (claim: PersistentVolumeClaim): string => claim.spec.resources?.requests?.storage ?? '0';
 const modeOf = (claim: PersistentVolumeClaim): string => claim.spec.volumeMode ?? 'Filesystem';
 
-/** Tools such as Velero expect the class of a CSI volume to name its driver, so that name works too. */
+/**
+ * Whether a StorageClass names this provisioner. The CSI driver's name is accepted too, because tools such as Velero
+ * expect the class of a CSI volume to name the driver.
+ */
 export const isOurs = (provisioner: string): boolean => provisioner === PROVISIONER || provisioner === DRIVER;
 
-/** Cloud volumes outlive their node and are zonal. Our own volumes are directories on one node. */
+/**
+ * Volumes of Perdure's own provisioner are directories on one node by default. Under any other provisioner name they
+ * are zonal, like cloud volumes, which outlive their node.
+ */
 const defaultScope = (provisioner: string): Scope => (provisioner === PROVISIONER ? 'node' : 'zone');
 
 /** Decides whether and where to provision a volume for a claim (sig-storage-lib-external-provisioner). Pure. */

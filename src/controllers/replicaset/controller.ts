@@ -18,7 +18,10 @@ import { wakeOwners } from '../framework/wake-owners.ts';
 import { statusOf } from './status.ts';
 import type { ReplicaSet } from './types.ts';
 
-/** Number of sets reconciled concurrently. High, because concurrent writes share a commit. */
+/**
+ * Number of sets reconciled concurrently. The number is high because the store batches concurrent writes into one
+ * commit.
+ */
 const WORKERS = 64;
 /** Maximum number of pods created or deleted in one pass. */
 const BURST = 500;

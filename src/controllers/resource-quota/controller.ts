@@ -50,8 +50,9 @@ function countUsage(
 }
 
 /**
- * Keeps ResourceQuota status accurate. Admission charges new objects; this controller recalculates usage after a deletion or a
- * quota change. It lists from the API server, not from caches, because there a charge and its object become visible together.
+ * Keeps ResourceQuota status accurate. Admission charges new objects; this controller recalculates usage after a
+ * deletion or a quota change. It lists from the API server, not from caches, because only the server shows a new object
+ * and its quota charge at the same moment.
  */
 export function createResourceQuotaController({
   client,

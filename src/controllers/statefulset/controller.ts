@@ -29,13 +29,16 @@ import { completeRollingUpdate, nextAvailabilityMs, statusDiffers, withoutUpdate
 import { minReadySecondsOf, REVISION_LABEL, STATEFUL_SET, type StatefulSet, type StatefulSetStatus } from './types.ts';
 import { keyOfSet, MemberWriter } from './writes.ts';
 
-/** Number of StatefulSets reconciled concurrently. High, because concurrent writes share a commit. */
+/**
+ * Number of StatefulSets reconciled concurrently. The number is high because the store batches concurrent writes into
+ * one commit.
+ */
 const WORKERS = 64;
 const STATUS_ATTEMPTS = 5;
 
 interface PassResult {
   readonly status: StatefulSetStatus;
-  /** All replicas are available and the pass had nothing to do. */
+  /** Whether all replicas are available and the pass had nothing to do. */
   readonly idle: boolean;
   readonly error: unknown;
   readonly requeueInMs: number | null;
@@ -164,12 +167,14 @@ class StatefulSetController {
     return (
       set.metadata.generation === previous.metadata.generation &&
       set.metadata.deletionTimestamp === previous.metadata.deletionTimestamp &&
-      // Annotations hold the opt-ins, and another client may change them while our write is in flight.
+      // Compare the annotations too: they enable the opt-in features, and another client may change them while the
+      // status write is in flight.
       deepEqual(set.metadata.annotations, previous.metadata.annotations) &&
       now?.currentRevision === then?.currentRevision &&
       now?.updateRevision === then?.updateRevision &&
       now?.collisionCount === then?.collisionCount &&
-      // A pass reads currentReplicas only if there is no rollingUpdate block.
+      // A change to currentReplicas matters only if the set has no rollingUpdate block, because a pass does not read
+      // the field otherwise.
       (now?.currentReplicas === then?.currentReplicas || set.spec.updateStrategy?.rollingUpdate !== undefined)
     );
   }

@@ -42,7 +42,8 @@ export function decide(observed: Observed, now: number): Plan {
   // This is where a scale-up, scale-down or rollout blocks. A scale-down can also block in removeCondemned.
   if (stopAt >= 0) {
     const stuck = stuckMember(observed, replicas, stopAt);
-    // Delete it first: the other actions may fail for the same reason that the pod is stuck, which would end the pass.
+    // Delete the stuck pod before anything else. The fault that made the pod stuck may also make other actions fail,
+    // and a failed action ends the pass.
     if (stuck !== undefined) batches.unshift([[{ kind: 'delete', pod: stuck, why: 'stuck' }]]);
     return { batches: compact(batches), status };
   }
@@ -67,7 +68,10 @@ export function decide(observed: Observed, now: number): Plan {
   return { batches: compact(batches), status };
 }
 
-/** Step 5: the actions for one desired replica, and whether an OrderedReady set must stop at it. */
+/**
+ * Returns the actions for one desired replica, and whether an OrderedReady set must wait for this replica before it
+ * continues.
+ */
 function stepReplica(observed: Observed, slot: Slot, index: number, now: number): { unit: Unit; stop: boolean } {
   const { set } = observed;
   const { pod, exists } = slot;
@@ -87,7 +91,10 @@ function stepReplica(observed: Observed, slot: Slot, index: number, now: number)
   return { unit, stop: false };
 }
 
-/** Step 7: deletes out-of-range pods, highest ordinal first. OrderedReady sets delete one at a time. */
+/**
+ * Plans the deletion of condemned pods (pods outside the set's ordinal range), highest ordinal first. An OrderedReady
+ * set deletes one pod at a time.
+ */
 function removeCondemned(
   set: StatefulSet,
   condemned: readonly Pod[],
@@ -98,16 +105,18 @@ function removeCondemned(
   if (!isMonotonic(set)) return { units: condemned.map((pod) => (isTerminating(pod) ? [] : remove(pod))), stop: false };
   const highest = condemned[0];
   if (highest === undefined) return { units: [], stop: false };
-  // Wait until the previous pod is gone. An unavailable pod is deleted only if no lower ordinal is also unavailable.
+  // If the highest pod is already terminating, wait until it is gone. If it is unavailable, delete it only when all
+  // pods with lower ordinals are available.
   const mayGo = !isTerminating(highest) && (isRunningAndAvailable(set, highest, now) || highest === firstUnavailable);
   return { units: mayGo ? [remove(highest)] : [], stop: true };
 }
 
-/** Step 9: selects outdated pods to delete, so that they are recreated at the update revision. */
+/** Selects outdated pods to delete, so that they are recreated at the update revision. */
 function chooseUpdates(observed: Observed, replicas: readonly Slot[], now: number): Pod[] {
   const { set, update } = observed;
   const boundary = set.spec.updateStrategy?.rollingUpdate?.partition ?? 0;
-  // A held-back pod does not exist and must not be deleted: an unrelated pod may have its name.
+  // Skip a replica whose pod has not been created because it waits for an old PVC to be deleted (`isHeldBack`). A
+  // delete could hit an unrelated pod with the same name.
   const isOld = (slot: Slot) =>
     slot.pod.metadata.labels?.[REVISION_LABEL] !== update.name &&
     !isTerminating(slot.pod) &&
@@ -133,7 +142,9 @@ function chooseUpdates(observed: Observed, replicas: readonly Slot[], now: numbe
   return [];
 }
 
-/** Batches of 1, 2, 4 ... 500, so that an invalid template fails once instead of once per replica. */
+/**
+ * Groups the units into batches of 1, 2, 4 ... 500, so that an invalid template fails once instead of once per replica.
+ */
 function slowStart(units: readonly Unit[]): Unit[][] {
   const batches: Unit[][] = [];
   for (let at = 0, size = 1; at < units.length; at += size, size = Math.min(size * 2, SLOW_START_LIMIT)) {

@@ -38,7 +38,7 @@ export class History {
     return matching.length > 1 ? sortRevisions(matching) : matching;
   }
 
-  /** `checkLive` throws when the set must not adopt. */
+  /** Adopts the orphaned revisions that match the set. `checkLive` throws if the set is no longer allowed to adopt. */
   async adoptOrphans(set: StatefulSet, checkLive: () => Promise<void>): Promise<void> {
     const orphans = this.list(set).filter((revision) => controllerOf(revision) === undefined);
     if (orphans.length === 0) return;

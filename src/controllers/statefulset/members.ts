@@ -9,7 +9,10 @@ import type { NamedRevision, Observed, Slot } from './plan.ts';
 import { claimOwnersMatch, isClaimStale } from './retention.ts';
 import { minReadySecondsOf, REVISION_LABEL, replicasOf, type StatefulSet } from './types.ts';
 
-/** Step 2: splits pods into desired replicas by index, with placeholders for missing ones, and condemned pods, highest ordinal first. */
+/**
+ * Splits the pods into two lists. `replicas` has one slot per desired replica, with a placeholder if the pod is
+ * missing. `condemned` has the pods outside the set's ordinal range, highest ordinal first.
+ */
 export function membersOf(observed: Observed): { replicas: Slot[]; condemned: Pod[] } {
   const { set } = observed;
   const found: (Pod | undefined)[] = new Array(replicasOf(set)).fill(undefined);
@@ -41,7 +44,10 @@ function missingMember(observed: Observed, index: number): Pod {
   return withFailures(pod, observed.failures?.(pod.metadata.name ?? '') ?? 0);
 }
 
-/** Whether a failed pod is in backoff. It is not if it would be recreated at a different revision. */
+/**
+ * Whether the recreation of a failed pod must wait for its backoff. The backoff does not apply if the pod would be
+ * recreated at a different revision.
+ */
 export function isBackingOff(observed: Observed, pod: Pod, index: number, now: number): boolean {
   return (
     recreationWaitMs(observed.set, pod, now) > 0 &&
@@ -69,7 +75,7 @@ export function ownersMatch(observed: Observed, pod: Pod): boolean {
   return claimsOfPod(observed, pod).every((claim) => claimOwnersMatch(claim, observed.set, pod));
 }
 
-/** Step 3: whether the pod is terminating or unavailable. The phase is ignored. */
+/** Whether the pod is terminating or unavailable. The phase is ignored. */
 export function isUnavailable(set: StatefulSet, pod: Pod, now: number): boolean {
   return isTerminating(pod) || !isAvailable(pod, minReadySecondsOf(set), now);
 }

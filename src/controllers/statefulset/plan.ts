@@ -17,7 +17,9 @@ export type Unit = readonly Action[];
 /** Batches run in order, and the units in a batch run concurrently. A failed unit ends the pass after its batch. */
 export interface Plan {
   readonly batches: readonly (readonly Unit[])[];
-  /** The status as observed. Each successful `update` delete then decrements currentReplicas. */
+  /**
+   * The status before any action runs. currentReplicas is later decremented for each pod that is deleted for an update.
+   */
   readonly status: StatefulSetStatus;
 }
 

@@ -22,7 +22,10 @@ function refsOf(claim: PersistentVolumeClaim): readonly OwnerReference[] {
   return claim.metadata.ownerReferences ?? [];
 }
 
-/** Matches by kind and name. The UID may be that of an earlier object with the same name. */
+/**
+ * Whether an owner reference has the object's kind and name. The UID is not compared, because the reference may point
+ * to an earlier object with the same name.
+ */
 function names(ref: OwnerReference, object: KubeObject, kind: OwnerKind): boolean {
   return ref.apiVersion === kind.apiVersion && ref.kind === kind.kind && ref.name === object.metadata.name;
 }
@@ -79,8 +82,8 @@ export function withPolicyOwners(claim: PersistentVolumeClaim, set: StatefulSet,
 }
 
 /**
- * Whether the PVC is owned by a deleted pod of the same name. It then awaits garbage collection, and a new pod must not use it.
- * Applies only to whenScaled: Delete.
+ * Whether the PVC is owned by a deleted pod of the same name. Such a PVC awaits garbage collection, and a new pod must
+ * not use it. Applies only to whenScaled: Delete.
  */
 export function isClaimStale(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
   return policyOf(set).whenScaled === 'Delete' && hasStaleRef(claim, pod, POD);

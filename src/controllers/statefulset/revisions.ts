@@ -7,7 +7,10 @@ import { HASH_LABEL, type PodTemplate, STATEFUL_SET, type StatefulSet } from './
 /** Maximum length of the set name prefix in a revision's name (upstream controller/history). */
 const NAME_PREFIX_LIMIT = 223;
 
-/** FNV-1 32 (not 1a) over the data, then the collision count in decimal; digits mapped to a safe alphabet. */
+/**
+ * Hashes the revision data, followed by the collision count in decimal, with 32-bit FNV-1 (not FNV-1a). The digits of
+ * the hash are mapped to characters that are safe in names.
+ */
 export function revisionHash(bytes: string, collisionCount: number): string {
   return safeDigits(fnv32(bytes + String(collisionCount)));
 }
@@ -52,7 +55,10 @@ export function holdsTemplate(revision: ControllerRevision, set: StatefulSet): b
   return storedBytes(revision) === templateBytes(set.spec.template);
 }
 
-/** Builds a revision. The label keeps the hash of the first attempt, while the name changes with the collision count. */
+/**
+ * Builds a ControllerRevision. The hash in its label uses `firstCount`, the collision count of the first attempt. The
+ * hash in its name uses `count`, which increases after each name collision.
+ */
 export function newRevision(set: StatefulSet, number: number, firstCount: number, count: number): ControllerRevision {
   const bytes = templateBytes(set.spec.template);
   return {
@@ -79,8 +85,9 @@ export function templateOf(revision: ControllerRevision, set: StatefulSet): PodT
 }
 
 /**
- * Revisions to delete at the end of a pass, oldest first: those beyond `revisionHistoryLimit` that are not the current or update
- * revision and that no pod uses. A negative limit keeps all.
+ * Returns the revisions to delete at the end of a pass, oldest first. The current revision, the update revision and
+ * revisions that pods use are always kept. Of the rest, the newest `revisionHistoryLimit` are kept, or all if the limit
+ * is negative.
  */
 export function superfluousRevisions(
   set: StatefulSet,

@@ -35,14 +35,18 @@ export function aggregateStatus(observed: Observed, pods: readonly Pod[], now: n
 }
 
 /**
- * Decrements currentReplicas for each pod deleted for an update, whatever its revision (apps/v1 StatefulSetStatus). Clamped,
- * because a pod at a third revision was never counted and the API rejects negative values.
+ * Decrements currentReplicas for each pod deleted for an update, whatever its revision (apps/v1 StatefulSetStatus). The
+ * result is at least zero: a pod that was at neither the current nor the update revision was never counted, and the API
+ * rejects negative values.
  */
 export function withoutUpdated(status: StatefulSetStatus, updateDeletes: number): StatefulSetStatus {
   return { ...status, currentReplicas: Math.max(0, status.currentReplicas - updateDeletes) };
 }
 
-/** The last step of a rolling update: the update revision becomes the current one. OnDelete never completes. */
+/**
+ * The last step of a rolling update: the update revision becomes the current one. This never happens with the OnDelete
+ * strategy.
+ */
 export function completeRollingUpdate(set: StatefulSet, status: StatefulSetStatus): StatefulSetStatus {
   const wanted = replicasOf(set);
   const complete =

@@ -20,7 +20,10 @@ export interface StatefulSetStatus {
   readonly updateRevision: string;
   readonly collisionCount: number;
   readonly availableReplicas: number;
-  /** Set only with the opt-in. Upstream sets none. */
+  /**
+   * Present only if conditions are enabled for the set (see opt-ins/conditions.ts). Upstream's controller sets no
+   * conditions.
+   */
   readonly conditions?: readonly Condition[];
 }
 

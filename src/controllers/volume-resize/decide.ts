@@ -6,7 +6,7 @@ import type { PersistentVolume } from '../framework/volumes.ts';
 type ResizeDecision =
   /** The PVC has the requested size, or the next step is up to the kubelet or the user. */
   | { readonly kind: 'nothing' }
-  /** `begins`: expansion to this size has not been recorded in the status yet. */
+  /** Expand the volume. `begins` is true if the PVC's status does not yet record an expansion to this size. */
   | { readonly kind: 'grow'; readonly size: string; readonly begins: boolean };
 
 const NOTHING: ResizeDecision = { kind: 'nothing' };

@@ -286,7 +286,9 @@ const sourceOf = ({ metadata, spec }: VolumeSnapshot): string =>
 const isHeld = (claim: PersistentVolumeClaim | undefined): boolean =>
   claim?.metadata.finalizers?.includes(CLAIM_FINALIZER) === true;
 
-/** Also true after an error, because the snapshot is retried. */
+/**
+ * Whether the snapshot is still being taken. This remains true after an error, because a failed snapshot is retried.
+ */
 const isBeingCut = ({ status }: VolumeSnapshot): boolean => status?.readyToUse !== true;
 
 /** Name of the snapshot that is the PVC's data source, if any. */

@@ -17,7 +17,7 @@ export function createVolumeSnapshotController(
     return KINDS.every(({ group, resource }) => entries.some((e) => e.group === group && e.resource === resource));
   };
   const follow = (): void => {
-    // Once started, it keeps running. If the CRDs are removed, the informers simply deliver no events.
+    // Once started, the controller keeps running. If the CRDs are removed, the informers simply deliver no events.
     if (running !== null || !served()) return;
     running = new VolumeSnapshots(options);
     void running.reconciler.start();

@@ -75,7 +75,8 @@ function describePending(observed: Observed, pod: Pod): Blockage {
   const claim = claimsOfPod(observed, pod).find(isUnbound);
   const scheduled = conditionOf(pod, 'PodScheduled');
   const why = scheduled?.status === 'False' ? (scheduled.message ?? '') : '';
-  // An unbound WaitForFirstConsumer claim is not the cause if the pod is unschedulable for another reason.
+  // Report the claim only if the scheduler gives no other reason. A WaitForFirstConsumer claim also stays unbound when
+  // something else makes the pod unschedulable.
   if (claim !== undefined && (why === '' || /persistentvolumeclaim/i.test(why))) {
     return blocked(
       'ClaimPending',

@@ -18,7 +18,10 @@ export const EXPANSION_ANNOTATION = 'perdure.dev/volume-expansion';
 type GrowthStep =
   | { readonly kind: 'none' }
   | { readonly kind: 'raise'; readonly ordinal: number; readonly claims: readonly SizedClaim[] }
-  /** `claim` is waiting for a file system resize. Null if the volume itself is still expanding. */
+  /**
+   * Wait for an expansion to finish. `claim` is the PVC that awaits a file system resize, or null while the volume
+   * itself is still expanding.
+   */
   | { readonly kind: 'wait'; readonly ordinal: number; readonly claim: PersistentVolumeClaim | null };
 
 export interface SizedClaim {
@@ -52,7 +55,10 @@ export function decideGrowth(set: StatefulSet, claim: ClaimLookup): GrowthStep {
 const isBound = ({ status, metadata }: PersistentVolumeClaim): boolean =>
   status?.phase === 'Bound' && metadata.deletionTimestamp === undefined;
 
-/** False for a PVC that awaits garbage collection: one owned by a scaled-down pod, or by an earlier set of the same name. */
+/**
+ * Whether the PVC will be kept. A PVC awaits garbage collection if its owner is a scaled-down pod or an earlier set of
+ * the same name.
+ */
 function isToStay(set: StatefulSet, { metadata }: PersistentVolumeClaim): boolean {
   return !(metadata.ownerReferences ?? []).some(
     ({ kind, name, uid }) =>

@@ -98,7 +98,8 @@ function ordinals(pods: readonly Pod[]): string {
 /** Whether the conditions need a write. Order is ignored, and so are timestamps, which follow from the other fields. */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // Conditions are disabled: remove ours, which would go stale. Only this controller sets Blocked.
+  // Conditions are disabled, so any that this controller wrote earlier must be removed before they go stale. A Blocked
+  // condition shows that there are some, because no other controller sets that type.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||
@@ -115,8 +116,8 @@ export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | 
 }
 
 /**
- * Adapts a status to the set that it is about to overwrite, which may be newer than the one it was computed from. A condition
- * whose status is unchanged there keeps its lastTransitionTime.
+ * Copies lastTransitionTime from the conditions in `set` to the new conditions that have the same type and status. This
+ * is needed because `set` may be newer than the version from which the new status was computed.
  */
 export function withTimesOf(set: StatefulSet, status: StatefulSetStatus): StatefulSetStatus {
   const there = set.status?.conditions ?? [];

@@ -5,9 +5,10 @@ import type { Pod } from '../../framework/objects.ts';
 import type { StatefulSet } from '../types.ts';
 
 /**
- * `perdure.dev/ordinal-backoff` recreates a repeatedly failing pod with exponential backoff (Kubernetes issue 89067). The failed
- * pod is kept for inspection until then, and its timestamps determine the deadline. The failure count is stored in an annotation
- * on the replacement pod, so a controller restart loses it only for a pod that is being replaced at that moment.
+ * `perdure.dev/ordinal-backoff` recreates a repeatedly failing pod with exponential backoff (Kubernetes issue 89067).
+ * The failed pod is kept for inspection until then, and its timestamps determine the deadline. The failure count is
+ * stored in an annotation on the replacement pod, so a controller restart loses the count only for a pod that is being
+ * replaced at that moment.
  */
 
 /** Number of consecutive failures at this ordinal before the pod was created. Absent if zero. */

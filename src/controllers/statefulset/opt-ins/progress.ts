@@ -15,7 +15,10 @@ export interface Reached {
   readonly condemned: number;
 }
 
-/** Below the partition and with OnDelete, any revision counts as the target, because the controller will not update those pods. */
+/**
+ * Measures a set's progress. Below the partition and with OnDelete, any revision counts as the target, because the
+ * controller will not update those pods.
+ */
 export function reachedOf({ set, update }: Observed, { replicas, condemned }: Members, now: number): Reached {
   const { type, rollingUpdate } = set.spec.updateStrategy ?? {};
   const boundary = type === 'OnDelete' ? replicas.length : (rollingUpdate?.partition ?? 0);
@@ -41,8 +44,9 @@ interface Rollout {
 }
 
 /**
- * Tracks when each set last made progress. Only a new best counts; recovering from a regression does not. Kept in memory: after a
- * restart, a rollout gets its full deadline again, unless its status shows that it completed or timed out.
+ * Tracks when each set last made progress. A rollout makes progress only when it gets further than it has been before,
+ * so recovering from a setback does not count. The times are kept in memory. After a controller restart, a rollout gets
+ * its full deadline again, unless the set's status shows that the rollout completed or timed out.
  */
 export class ProgressWatch {
   readonly #rollouts = new Map<string, Rollout>();

@@ -68,7 +68,7 @@ function failureOf({ observed, error, failedPod, podNamed }: Passed, { replicas 
   if (squatter !== undefined && controllerOf(squatter)?.uid !== set.metadata.uid) {
     return blocked('ConflictingPod', failedPod, `pod ${name} already exists and does not belong to this StatefulSet`);
   }
-  // The cache is stale.
+  // The pod exists but the cache does not show it yet, so this error says nothing about whether the set is blocked.
   if (isStatus(error, 'AlreadyExists')) return 'unknown';
   const going = (set.spec.volumeClaimTemplates ?? [])
     .map((template) => observed.claim(claimName(set, template.metadata.name ?? '', ordinalOf(failedPod))))

@@ -11,16 +11,19 @@ import { REVISION_LABEL } from '../types.ts';
  */
 
 /**
- * Whether the pod's status proves that it has never been Ready: it has no Ready condition, or the condition is not True and dates
- * from the kubelet's first status report, as startTime does. A pod that lost readiness has a later transition time. Where
- * timestamps are too coarse to show that, `lostReadiness` supplies what the controller observed.
+ * Whether the pod's status proves that the pod has never been Ready. That is so if there is no Ready condition, or if
+ * the condition is not True and has not changed since the kubelet's first status report, which also sets startTime. A
+ * pod that lost readiness has a later transition time. Timestamps can be too coarse to show the difference, so
+ * `lostReadiness` also reports whether the controller saw the pod lose readiness.
  */
 export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): boolean {
   const ready = conditionOf(pod, 'Ready');
   if (ready === undefined) return true;
   if (isReady(pod) || lostReadiness(pod)) return false;
   const { startTime } = pod.status as { readonly startTime?: string };
-  // Kubelets set startTime just after the conditions. A much earlier condition means a clock jump; a missing time proves nothing.
+  // A kubelet sets startTime just after the first conditions, so the condition may be up to one second older. A larger
+  // gap means that the clock jumped. In that case, or if a timestamp is missing, nothing is proved and the result is
+  // false.
   const stampedBefore = parseTime(startTime) - parseTime(ready.lastTransitionTime);
   return stampedBefore >= 0 && stampedBefore <= 1000;
 }

@@ -5,7 +5,10 @@ export interface BudgetMember {
   readonly underway: boolean;
   /** At an old revision, not terminating, and at or above the partition. */
   readonly replaceable: boolean;
-  /** Replacing the pod costs no availability, because it is already unavailable. Upstream has no such case. */
+  /**
+   * Whether the pod is already unavailable and can be replaced without reducing availability. Upstream does not make
+   * this distinction.
+   */
   readonly free: boolean;
 }
 
