@@ -7,7 +7,10 @@ import type { NodeFilter, Verdict, World } from './types.ts';
 
 export type Decision =
   | { readonly kind: 'node'; readonly node: NodeInfo }
-  /** No node fits. Holds the verdict for each node and the filters that rejected one. */
+  /**
+   * No node fits. The result holds the reasons for each node, and the names of the filters that rejected at least one
+   * node.
+   */
   | { readonly kind: 'unfit'; readonly verdicts: ReadonlyMap<NodeInfo, Verdict>; readonly plugins: ReadonlySet<string> }
   /** A filter rejected the pod for all nodes. */
   | { readonly kind: 'refused'; readonly message: string; readonly plugins: ReadonlySet<string> }
@@ -23,7 +26,10 @@ interface PreparedFilter {
   readonly judge: NodeFilter;
 }
 
-/** Prepares the filters that apply to this pod. Returns a plugin and message instead if one rejects the pod outright. */
+/**
+ * Prepares the filters that apply to this pod. If a filter rejects the pod for all nodes, returns that filter's name
+ * and message instead.
+ */
 export function prepareFilters(
   pod: PodInfo,
   world: World,
@@ -91,7 +97,10 @@ export function decide(pod: PodInfo, world: World, start: number, random: Random
   };
 }
 
-/** The pod must fit both with the nominated pods of equal or higher priority and without them, as they may go elsewhere. */
+/**
+ * Runs the filters twice: with the node's nominated pods of equal or higher priority, and without them. The pod must
+ * fit in both cases, because the nominated pods may end up on other nodes.
+ */
 function refusalOf(prepared: readonly PreparedFilter[], node: NodeInfo, pod: PodInfo, world: World): Refusal | null {
   const expected = world.withNominated(node, pod);
   return (expected === null ? null : firstRefusal(prepared, expected)) ?? firstRefusal(prepared, node);

@@ -23,8 +23,8 @@ export class LabelIndex {
   }
 
   /**
-   * Returns a superset of the pods that have all the labels: those with the rarest one, or all pods in the namespace if
-   * `labels` is empty.
+   * Returns the candidates for a label match, which the caller must still filter. These are the pods with the rarest of
+   * the labels, or all pods in the namespace if `labels` is empty.
    */
   with(namespace: string, labels: Readonly<Record<string, string>>): ReadonlySet<PodInfo> {
     let rarest = this.#buckets.get(namespace);

@@ -14,7 +14,7 @@ const REFUSED_TAIL = 'not found';
 
 /**
  * The message of the FailedScheduling event and the PodScheduled condition (FitError in pkg/scheduler/framework).
- * `preemption` is the reason preemption did not help, or null if it did.
+ * `preemption` is the reason preemption did not help, or null if preemption found victims.
  */
 export function failureMessage(
   decision: Exclude<Decision, { kind: 'node' }>,

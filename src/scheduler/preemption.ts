@@ -23,7 +23,10 @@ const startOf = (pod: PodInfo): number =>
 
 const byImportance = (a: PodInfo, b: PodInfo): number => b.priority - a.priority || startOf(a) - startOf(b);
 
-/** Yields the terms with the pods in `gone` removed. All of those pods are on `node`. */
+/**
+ * Yields copies of the affinity terms in which the pods in `gone` no longer count as having the term. All of those pods
+ * must be on `node`.
+ */
 function* stayingTerms(
   terms: Iterable<PlacedTerm>,
   node: string,

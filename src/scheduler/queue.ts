@@ -219,8 +219,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Requeues a pod, behind untried pods while its backoff lasts. Otherwise, if events arrived faster than pods can be
-   * tried, pods that keep failing would starve the others.
+   * Requeues a pod. Until its backoff expires, the pod waits behind the pods that have not been tried yet. Otherwise,
+   * if events arrived faster than pods can be tried, pods that keep failing would starve the others.
    */
   #release(item: Queued): void {
     if (item.backoffUntil > this.#clock.now()) {

@@ -40,8 +40,9 @@ const NO_PLUGINS: ReadonlySet<string> = new Set();
 /** The number of pods to schedule before yielding the event loop, so that the API server stays responsive. */
 const PODS_PER_TURN = 64;
 /**
- * A retry counts as this many pods toward PODS_PER_TURN. The pod is waiting for other components (a node to become
- * ready, a pod to terminate), so they should run before it causes another event and status write.
+ * A retry counts as this many pods toward PODS_PER_TURN, so that the scheduler yields sooner. A retried pod is waiting
+ * for other components, for example for a node to become ready or a pod to terminate. Those components should run
+ * before the next attempt causes another event and status write.
  */
 const RETRY_COUNTS = 16;
 

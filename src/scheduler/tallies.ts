@@ -59,7 +59,10 @@ class Tally implements PodTally {
   }
 }
 
-/** Returns a copy of the tally without these pods. The tally must include those of them that match. */
+/**
+ * Returns a copy of the tally without the pods in `gone`. Every pod in `gone` that matches the selector must have been
+ * counted in the tally.
+ */
 export function without(tally: PodTally, gone: Iterable<PodInfo>): PodTally {
   const copy = new Tally(tally.namespace, tally.matcher, tally);
   for (const pod of gone) copy.count(pod, -1);
@@ -67,8 +70,9 @@ export function without(tally: PodTally, gone: Iterable<PodInfo>): PodTally {
 }
 
 /**
- * Tallies for the selectors in use. Adding or removing a pod updates only the tallies whose first selector label it
- * has, so neither scheduling a pod nor evaluating a node scans other pods.
+ * Tallies for the selectors in use. Each tally is indexed by the first label of its selector, and adding or removing a
+ * pod updates only the tallies indexed under that pod's labels. As a result, neither scheduling a pod nor evaluating a
+ * node scans other pods.
  */
 export class Tallies {
   readonly #bySelector = new Map<string, Tally>();

@@ -39,7 +39,7 @@ function requiredAffinity(pod: PodInfo, world: World): ((node: NodeInfo) => bool
   const terms = affinityTerms(pod.pod.spec.affinity?.podAffinity);
   if (terms.length === 0) return null;
   if (terms.length === 1) return affinityToOne(terms[0]!, pod, world);
-  // A pod must match every term at once; upstream counts a pod only when all terms select it.
+  // As upstream, an existing pod satisfies the affinity only if it matches all the terms.
   const matchers = terms.map((term) => termMatcher(term, pod, world));
   const found = terms.map(() => new Set<string>());
   for (const other of matchers[0]!.candidates()) {

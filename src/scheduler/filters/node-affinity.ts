@@ -4,7 +4,7 @@ import { unresolvable } from './verdict.ts';
 
 const MISMATCH = unresolvable("node(s) didn't match Pod's node affinity/selector");
 
-/** True when every term pins metadata.name to an empty intersection: no node can ever match. */
+/** Whether every term has `metadata.name` requirements with no name in common, so that no node can ever match. */
 function conflicting(terms: readonly NodeTerm[]): boolean {
   if (terms.length === 0) return false;
   return terms.every((term) => {
@@ -14,7 +14,7 @@ function conflicting(terms: readonly NodeTerm[]): boolean {
   });
 }
 
-/** spec.nodeSelector and required node affinity. */
+/** The node must match the pod's spec.nodeSelector and required node affinity. */
 export const nodeAffinity: Filter = {
   name: 'NodeAffinity',
   prepare(pod) {

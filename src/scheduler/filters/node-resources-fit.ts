@@ -13,7 +13,10 @@ function fits({ requests }: PodInfo, { podCount, maxPods, allocatable, requested
   );
 }
 
-/** Returns the insufficient resources, or null if the pod fits. A request above the node's allocatable is unresolvable. */
+/**
+ * Returns the insufficient resources, or null if the pod fits. If a request exceeds the node's allocatable, the result
+ * is marked unresolvable, because preemption cannot help.
+ */
 function shortage(pod: PodInfo, node: NodeInfo): Verdict | null {
   const { requests } = pod;
   const { allocatable, requested } = node;

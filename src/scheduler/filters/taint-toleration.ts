@@ -5,7 +5,7 @@ import { unresolvable } from './verdict.ts';
 const TAINTED = unresolvable('node(s) had untolerated taint(s)');
 const EFFECTS = ['NoSchedule', 'NoExecute'];
 
-/** NoSchedule and NoExecute taints need a toleration; PreferNoSchedule only scores. */
+/** NoSchedule and NoExecute taints need a toleration; PreferNoSchedule only affects scoring. */
 export const taintToleration: Filter = {
   name: 'TaintToleration',
   prepare(pod) {

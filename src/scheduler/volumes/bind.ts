@@ -45,7 +45,8 @@ export class VolumeBinder {
     for (const { claim, volume } of plan.bind) await this.#prebind(claim, volume);
     for (const claim of plan.provision) {
       if (claim.metadata.annotations?.[SELECTED_NODE] === node.name) continue;
-      // Require the version seen when the node was chosen: another node may have been selected since, and begun provisioning.
+      // Make the patch conditional on the claim version that was seen when the node was chosen. Another node may have
+      // been selected since then, and provisioning may already have begun there.
       const { name = '', uid, resourceVersion } = claim.metadata;
       await this.#client.patch(CLAIMS(pod.namespace), name, 'merge', {
         metadata: { uid, resourceVersion, annotations: { [SELECTED_NODE]: node.name } },
@@ -160,7 +161,7 @@ export class VolumeBinder {
       if (isBound(claim) && claim.status?.phase === 'Bound') {
         const volume = this.#listers.volume(claim.spec.volumeName);
         if (volume === undefined) return;
-        // The volume was provisioned for a node chosen in an earlier attempt.
+        // The volume may be inaccessible from this node if it was provisioned for a node that an earlier attempt chose.
         if (!reachable(volume, waiter.node)) {
           const what = `pv "${claim.spec.volumeName}" node affinity doesn't match node "${waiter.node.name}"`;
           waiter.finish(new Error(`binding volumes: ${what}: no matching NodeSelectorTerms`));
