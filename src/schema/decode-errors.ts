@@ -19,9 +19,9 @@ const MAX_UNKNOWN = 100;
 interface Place {
   /** Innermost Go struct, `PodSpec`; empty outside of structs. */
   readonly struct: string;
-  /** `spec.containers.name` */
+  /** The path without list indexes, as Go's type errors print it: `spec.containers.name`. */
   readonly goPath: string;
-  /** `spec.containers[0].name` */
+  /** The path with list indexes: `spec.containers[0].name`. */
   readonly path: string;
 }
 

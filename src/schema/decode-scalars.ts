@@ -57,7 +57,10 @@ function decodeQuantity(value: unknown): string {
   return canonicalQuantity(typeof value === 'object' ? JSON.stringify(value) : String(value));
 }
 
-/** A one-entry cache, because bodies repeat the same few timestamps. `-` is a placeholder. */
+/**
+ * The most recently decoded timestamp, cached because bodies repeat the same few timestamps. The initial `-` is a
+ * placeholder.
+ */
 let lastTime = '-';
 
 /** Normalizes a timestamp to whole seconds in UTC; returns null for Go's zero time. */
@@ -137,7 +140,7 @@ export const SELF_DECODING: ReadonlySet<Scalar> = new Set([
   'any',
 ]);
 
-/** What Go writes for the zero value. */
+/** Returns the JSON value that Go writes for the scalar's zero value. */
 export function zeroScalar(scalar: Scalar): unknown {
   switch (scalar) {
     case 'string':

@@ -18,7 +18,8 @@ const decoders = new Map<string, Decoder>();
 let sawUnknown = false;
 
 /**
- * Structs that keep empty lists. An empty `policies` list is invalid but a missing one is defaulted, so validation must see which it is.
+ * Structs that keep empty lists. An empty `policies` list is invalid but a missing one is defaulted, so validation must
+ * be able to distinguish the two.
  */
 const KEEPS_EMPTY: ReadonlySet<string> = new Set(['io.k8s.api.autoscaling.v2.HPAScalingRules']);
 
@@ -83,7 +84,8 @@ const roundedUp =
 /** Keys come out in byte order, as Go writes maps. */
 function mapDecoder(type: Extract<TypeRef, { kind: 'map' }>, rounds = type.go === 'v1.ResourceList'): Decoder {
   const element = rounds ? roundedUp(decoderOf(type.value)) : decoderOf(type.value);
-  // Storage returns empty bytes for a null map value, so a Secret's data contains only strings.
+  // In a map of bytes, a null value becomes an empty string, as it does in upstream's storage. A Secret's data
+  // therefore contains only strings.
   const bytes = type.value.kind === 'scalar' && type.value.scalar === 'bytes';
   return (value) => {
     if (!isRecord(value)) throw new Mismatch(jsonTypeName(value), type.go);
@@ -131,7 +133,8 @@ function planOf(field: FieldInfo, keepsEmpty: boolean): FieldPlan {
   const pointer = field.pointer;
   return {
     name: field.name,
-    // Upstream rounds during defaulting, which RuntimeClass does not have.
+    // Do not round the quantities in a RuntimeClass's `podFixed`. Upstream rounds during defaulting, and RuntimeClass
+    // has no defaulting.
     decode: field.name === 'podFixed' && type.kind === 'map' ? mapDecoder(type, false) : decoderOf(type),
     dropped: collection && keepsEmpty ? never : dropRule(field),
     collection,
@@ -264,7 +267,7 @@ export function decodes(struct: StructInfo, json: unknown): boolean {
   }
 }
 
-/** What Go writes for the zero value of the struct: its non-optional fields. */
+/** Returns the JSON that Go writes for the struct's zero value, which contains only the non-optional fields. */
 export function zeroOf(struct: StructInfo): JsonRecord {
   return structDecoder(struct)({}) as JsonRecord;
 }

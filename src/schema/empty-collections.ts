@@ -24,7 +24,7 @@ function structIn(type: TypeRef): StructInfo | null {
 const isOwn = ({ type, omitEmpty, pointer }: FieldInfo): boolean =>
   (type.kind === 'list' || type.kind === 'map') && !omitEmpty && !pointer;
 
-/** Whether any field at or below the struct can be an empty collection that is always written. */
+/** Whether the struct, or any struct nested in it, has a list or map field that Go writes even when it is empty. */
 function reaches(struct: StructInfo, seen: Set<string>): boolean {
   if (struct.name.startsWith(STORED_AS_JSON) || seen.has(struct.name)) return false;
   seen.add(struct.name);
@@ -56,9 +56,9 @@ function isEmpty(value: object): boolean {
 }
 
 /**
- * Replaces empty lists and maps with null in fields without omitempty, because storage does not distinguish empty from absent. Field
- * management does (an empty list is owned, null is not), so decoding keeps what was sent. Modifies the draft in place. Frozen parts come
- * from storage and are already normalized.
+ * Replaces empty lists and maps with null in fields without omitempty, because storage does not distinguish empty from
+ * absent. This cannot be done during decoding, because field management needs the distinction: an empty list is owned,
+ * and null is not. Modifies the draft in place. Frozen parts come from storage and are already normalized.
  */
 export function emptyToNull(struct: StructInfo, object: JsonRecord): void {
   if (Object.isFrozen(object)) return;

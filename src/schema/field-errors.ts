@@ -36,7 +36,9 @@ const WITHOUT_VALUE: ReadonlySet<FieldErrorKind> = new Set([
 /** Pass as the value to omit it from an error type that normally prints one. */
 export const OMITTED: unique symbol = Symbol('omitted');
 
-/** Go's %q for plain text: JSON quoting is the same for everything names and enums contain. */
+/**
+ * Quotes text like Go's %q. JSON quoting gives the same result for all characters that occur in names and enum values.
+ */
 export function quote(text: string): string {
   return JSON.stringify(text);
 }

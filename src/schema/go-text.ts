@@ -106,7 +106,7 @@ function quantityText(text: string): string {
   const powers = binary ? ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'].indexOf(suffix) + 1 : 0;
   const room = binary ? INT64_DIGITS - 4 - powers * 3 : INT64_DIGITS;
   if (digits.length <= room) {
-    // Go also caches the string when it can tell cheaply that it is canonical.
+    // A Go quantity also stores its source string, if the parser can cheaply tell that the string is canonical.
     const kept = !binary || BigInt(digits) % 8n !== 0n;
     return parts(unscaled, scale, '<nil>', kept ? text : '');
   }

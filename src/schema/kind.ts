@@ -123,18 +123,22 @@ export interface KindDefinition {
   readonly unconditionalUpdate?: boolean;
   readonly createOnUpdate?: boolean;
   /**
-   * The metadata checks that the kind repeats on update, after the generic ones: `change` applies the update rules and `itself` the create
-   * rules. Default: both, as for kinds whose update validation includes their create validation.
+   * The metadata checks that the kind repeats on update, after the generic ones: `change` applies the update rules and
+   * `itself` the create rules. The default is both, which suits kinds whose update validation includes their create
+   * validation.
    */
   readonly metadataOnUpdate?: readonly ('change' | 'itself')[];
   /** Finalizers without a domain are accepted, as they are on custom resources. */
   readonly anyFinalizers?: boolean;
   /** DELETE returns the object instead of a Status. */
   readonly returnsDeleted?: boolean;
-  /** Create keeps the status sent (Node); otherwise it is dropped before `create.prepare`. */
+  /**
+   * If true, a create keeps the status in the request, as for Nodes. Otherwise the status is dropped before
+   * `create.prepare`.
+   */
   readonly keepsStatusOnCreate?: boolean;
   readonly defaultPropagation?: 'Background' | 'Orphan';
-  /** Fills defaults of this version in place; runs after every decode, also of patches. */
+  /** Applies this version's defaults in place. It runs after every decode, including the decode of a patched object. */
   readonly defaults?: (draft: Draft) => void;
   /** Fields of features that are off by default. They are dropped before `prepare`. */
   readonly gatedFields?: readonly GatedFields[];
@@ -159,7 +163,10 @@ export interface KindDefinition {
   readonly secondVersion?: SecondVersion;
   /** For graceful deletion (Pod): the grace period in seconds for this request; 0 removes the object immediately. */
   readonly graceSeconds?: (object: KubeObject, requested: number | undefined) => number;
-  /** Returns the warning for creating an object that is wholly or partly ignored, or null if all of it takes effect. */
+  /**
+   * Returns a warning for the client if Perdure ignores all or part of a newly created object, or null if the whole
+   * object takes effect.
+   */
   readonly ignored?: (
     object: KubeObject,
     list: (resource: string, group: string) => readonly KubeObject[],

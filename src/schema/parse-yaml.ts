@@ -12,7 +12,7 @@ export class YamlError extends Error {
 
 interface ParsedYaml {
   readonly value: unknown;
-  /** `line 7: key "a" already set in map` */
+  /** One message per duplicate key, such as `line 7: key "a" already set in map`. */
   readonly duplicates: readonly string[];
 }
 

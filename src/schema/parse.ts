@@ -37,7 +37,10 @@ export interface ParsedBody {
   /** The body's apiVersion; empty if it has none. */
   readonly apiVersion: string;
   readonly kind: string;
-  /** `duplicate field "spec.x"`, `line 5: key "x" already set in map`: for strict decoding and warnings. */
+  /**
+   * The errors for strict decoding and warnings, such as `duplicate field "spec.x"` or
+   * `line 5: key "x" already set in map`.
+   */
   readonly strictErrors: readonly string[];
   /** Numbers written with a fraction or exponent, for `decodeObject`. */
   readonly forms: readonly NumberForm[];

@@ -163,8 +163,9 @@ function writeFields(plan: readonly Step[], out: ProtobufWriter, object: JsonRec
 }
 
 /**
- * Encodes an object as the protobuf message of its Go type, without the envelope. Fields are written in the order of their numbers, which
- * come from the generated facts. Fields absent from the JSON are omitted and decode as zero values.
+ * Encodes an object as the protobuf message of its Go type, without the envelope. Fields are written in the order of
+ * their numbers, which come from the generated type descriptions. Fields absent from the JSON are omitted and decode as
+ * zero values.
  */
 export function writeProtobuf(struct: StructInfo, object: object): Buffer {
   writeFields(planOf(struct), scratch.clear(), object as JsonRecord);

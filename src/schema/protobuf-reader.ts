@@ -34,7 +34,7 @@ export class ProtobufReader {
     return this.position >= this.end;
   }
 
-  /** Field number * 8 + wire type. */
+  /** Reads a field tag, which is the field number times 8 plus the wire type. */
   tag(): number {
     return this.varint();
   }

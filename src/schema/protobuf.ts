@@ -52,7 +52,7 @@ type Slot = (out: JsonRecord, reader: ProtobufReader, wireType: number) => void;
 type Plan = Map<number, Slot>;
 const plans = new Map<string, Plan>();
 
-/** One value of a type at the cursor. */
+/** Reads one value of the given type at the reader's position. */
 function readValue(type: TypeRef, reader: ProtobufReader, wireType: number): unknown {
   if (type.kind === 'struct') return readMessage(type.struct, reader.message());
   if (type.kind === 'list') return readWrapped(type, reader.message());
@@ -172,8 +172,8 @@ function readMessage(struct: StructInfo, reader: ProtobufReader): JsonRecord {
 }
 
 /**
- * Decodes a message (without the envelope) to the JSON form of its Go type, using field numbers from the generated facts. The result is not
- * canonical: `decodeObject` drops the zero values that protobuf includes.
+ * Decodes a message (without the envelope) to the JSON form of its Go type, using field numbers from the generated type
+ * descriptions. The result is not canonical: `decodeObject` drops the zero values that protobuf includes.
  * @throws ProtobufError
  */
 export function readProtobuf(struct: StructInfo, bytes: Uint8Array): JsonRecord {

@@ -134,7 +134,7 @@ function checkedRequirement(reader: Reader): LabelRequirement {
   }
 }
 
-/** Requirements in the order written. */
+/** Parses a label selector string and returns its requirements in source order. */
 export function parseLabelRequirements(text: string): LabelRequirement[] {
   const reader = new Reader(tokenize(text));
   const requirements: LabelRequirement[] = [];

@@ -86,11 +86,11 @@ function matcherOf(requirements: readonly LabelRequirement[]): LabelMatcher {
 
 /** Matches every object. */
 export const EVERYTHING: LabelMatcher = matcherOf([]);
-/** Matches no object: what an absent LabelSelector means. */
+/** Matches no object. This is the matcher for an absent LabelSelector. */
 export const NOTHING: LabelMatcher = { requirements: [], everything: false, matches: () => false, toString: () => '' };
 
 /**
- * The `labelSelector` query parameter: `a=b,c!=d,e in (f,g),!h,i>1`.
+ * Parses the `labelSelector` query parameter: `a=b,c!=d,e in (f,g),!h,i>1`.
  * @throws StatusError 400 with upstream's text
  */
 export function parseLabelSelector(text: string): LabelMatcher {
@@ -167,7 +167,7 @@ interface FieldRequirement {
 
 export interface FieldMatcher {
   readonly requirements: readonly FieldRequirement[];
-  /** The value a key must have, if one is required. */
+  /** Returns the value that the selector requires for this key, or undefined if it requires no exact value. */
   exact(key: string): string | undefined;
   /** `read` returns the value of a key, or '' if the field is unset. */
   matches(read: (key: string) => string): boolean;
@@ -208,7 +208,7 @@ function unescaped(text: string): string {
 const escaped = (text: string): string => text.replace(/[\\,=]/g, '\\$&');
 
 /**
- * The `fieldSelector` query parameter: `a.b=c,d!=e`, with `\,`, `\=` and `\\` in values.
+ * Parses the `fieldSelector` query parameter: `a.b=c,d!=e`, with `\,`, `\=` and `\\` in values.
  * @throws StatusError 400 with upstream's text
  */
 export function parseFieldSelector(text: string): FieldMatcher {

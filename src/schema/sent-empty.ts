@@ -1,5 +1,6 @@
-// Decoding drops empty optional lists and maps, as storage does. A few upstream rules run before that and distinguish empty from absent, so
-// the dropped fields are recorded here for them.
+// Decoding drops empty optional lists and maps, as upstream's storage does. A few upstream validation rules run before
+// storage and distinguish empty from absent. This module records the dropped fields, so that those rules can still see
+// the difference.
 
 const emptyFields = new WeakMap<object, readonly string[]>();
 

@@ -2,7 +2,10 @@ import { FACTS } from '../api/generated/facts.ts';
 import { fieldOf, type StructSource } from './structure-notation.ts';
 import type { FieldInfo, StructInfo } from './types.ts';
 
-/** The offset of each definition's line in the facts. A line is parsed when its struct is first requested. */
+/**
+ * The offset of each definition's line in the generated type descriptions (the "facts", see structure-notation.ts). A
+ * line is parsed when its struct is first requested.
+ */
 let lines: Map<string, number> | null = null;
 const built = new Map<string, StructInfo>();
 

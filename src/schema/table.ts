@@ -31,7 +31,9 @@ interface TableMeta {
   readonly remainingItemCount?: number;
 }
 
-/** meta.k8s.io Table. All columns are always there; clients hide those of a priority above 0. */
+/**
+ * A meta.k8s.io Table. It always includes all columns. By default, clients hide the columns whose priority is above 0.
+ */
 export interface Table {
   readonly kind: 'Table';
   readonly apiVersion: string;
@@ -63,12 +65,13 @@ export type TableKind = Pick<KindDefinition, 'columns' | 'rowConditions' | 'deri
 
 const definitions = new WeakMap<readonly Column[], readonly ColumnDefinition[]>();
 
-/** Column definitions of a kind, all five keys present. */
+/** Returns the column definitions of a kind, with defaults for any omitted format, description or priority. */
 export function columnDefinitions(kind: TableKind): readonly ColumnDefinition[] {
   const columns = kind.columns ?? DEFAULT_COLUMNS;
   const hit = definitions.get(columns);
   if (hit !== undefined) return hit;
-  // Never empty: upstream describes every column, and clients may show it.
+  // The description defaults to the column's name, because upstream describes every column and clients may show the
+  // description.
   const list = columns.map(({ name, type, format = '', description = name, priority = 0 }) => ({
     name,
     type,

@@ -47,7 +47,7 @@ export interface FieldInfo {
   readonly type: TypeRef;
   /** Omitted from JSON when zero (Go `omitempty`/`omitzero`); otherwise the zero value is written. */
   readonly omitEmpty: boolean;
-  /** Go pointer: an explicit zero is kept. */
+  /** Whether the Go field is a pointer, in which case an explicit zero value is kept. */
   readonly pointer: boolean;
   /** Protobuf field number, 0 when the field has none. */
   readonly number: number;
@@ -60,7 +60,7 @@ export interface FieldInfo {
   readonly patchMergeKey: string | null;
   /** Listed as required in OpenAPI. */
   readonly required: boolean;
-  /** Schema default, used for list-map keys (ports protocol TCP). */
+  /** The schema's default value. It fills in a missing list-map key, such as the protocol TCP of a port. */
   readonly default?: unknown;
 }
 

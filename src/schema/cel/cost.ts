@@ -91,7 +91,10 @@ function traversal(parts: readonly Part[]): Estimate {
   return { cost: times(sized(target).max, text ? add(1, times(itemSize(target).max, TEXT)) : 1) };
 }
 
-/** For one bound of a `replace` estimate: the number of replacements, and the length of the text that is kept. */
+/**
+ * Computes the number of replacements and the length of the unreplaced text, for either the lower or the upper bound of
+ * a `replace` estimate.
+ */
 function replaced(
   text: number,
   from: number,
@@ -347,7 +350,10 @@ class Estimator {
     return { place: this.#below(place, place?.element), ...sizeIf(entry?.value) };
   }
 
-  /** Like upstream, treats a child of a value that does not come from a variable as the root. Upstream's estimates depend on this. */
+  /**
+   * Returns the declaration of a child value. If the parent value does not come from a variable, returns the root
+   * declaration instead. Upstream does the same, and its cost estimates depend on that behaviour.
+   */
   #below(from: Declaration | null | undefined, to: Declaration | undefined): Declaration | null {
     return from === undefined ? this.#root : (to ?? null);
   }

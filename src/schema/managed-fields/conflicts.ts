@@ -10,7 +10,7 @@ export interface Conflict {
   readonly paths: FieldSet;
 }
 
-/** Conflicts with every other entry, sorted by manager. */
+/** Returns the conflicts between the changed paths and the other managers' entries, sorted by manager. */
 export function conflictsOf(others: Entries, changed: FieldSet | null): Conflict[] {
   if (changed === null) return [];
   return others
@@ -26,7 +26,7 @@ function managerText({ manager, subresource, operation, apiVersion }: ManagedFie
   return operation === 'Update' ? `${where} using ${apiVersion}` : where;
 }
 
-/** 409 with a cause per path (KEP-555). */
+/** Builds the 409 error for apply conflicts, with one cause per conflicting path (KEP-555). */
 export function conflictStatus(conflicts: readonly Conflict[]): StatusError {
   const groups = conflicts.map(({ entry, paths }) => ({ manager: managerText(entry), paths: pathsOf(paths) }));
   const causes = groups.flatMap(({ manager, paths }) =>

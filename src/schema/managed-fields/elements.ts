@@ -58,7 +58,10 @@ function keysOf(type: ListType): readonly KeyField[] {
   return keys;
 }
 
-/** Path element of a list item: by its keys, by its value, by its index. Missing keys take the schema's default. */
+/**
+ * Returns the path element that identifies a list item. Depending on the list type, the element holds the item's keys,
+ * its value or its index. Missing keys take the schema's default.
+ */
 export function itemElement(type: ListType, item: unknown, index: number): string {
   if (type.listType === 'set') return `v:${canonicalJson(item)}`;
   if (type.listType !== 'map' || !isRecord(item)) return `i:${index}`;
@@ -93,7 +96,10 @@ function keyElement(keys: readonly KeyField[], item: object): string {
   return `${text}}`;
 }
 
-/** The names of a list's keys if the item has none of them, and none has a default; otherwise null. */
+/**
+ * Returns the names of the list's key fields if the item cannot be identified, because every key is missing and has no
+ * default. Otherwise returns null.
+ */
 export function missingKeys(type: ListType, item: Readonly<Record<string, unknown>>): readonly string[] | null {
   const present = (key: KeyField): boolean => keyValue(key, item) !== undefined;
   return keysOf(type).some(present) ? null : keysOf(type).map(({ name }) => name);

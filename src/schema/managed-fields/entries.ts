@@ -9,7 +9,7 @@ export const NO_ENTRIES: Entries = Object.freeze([]);
 const MAX_UPDATE_ENTRIES = 10;
 const OLD_UPDATES = 'ancient-changes';
 
-/** An entry in the field order of the API. */
+/** Builds a managedFields entry with its fields in the API's order. */
 export function entryOf(
   of: Pick<ManagedFieldsEntry, 'manager' | 'operation' | 'apiVersion' | 'subresource'>,
   time: string | undefined,

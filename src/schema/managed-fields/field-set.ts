@@ -10,7 +10,7 @@ export interface FieldSet {
   readonly [element: string]: FieldSet;
 }
 
-/** A member without children. */
+/** A node whose path is in the set and that has no children. */
 export const LEAF: FieldSet = Object.freeze({});
 export const EMPTY: FieldSet = LEAF;
 
@@ -183,7 +183,7 @@ export function pathsOf(set: FieldSet, prefix = ''): string[] {
   return paths;
 }
 
-/** One element as errors print it. */
+/** Formats a path element for error messages. */
 export function elementText(element: string): string {
   const rest = element.slice(2);
   switch (element[0]) {

@@ -29,8 +29,8 @@ function itemsOf(type: ListType, list: readonly unknown[]): Items {
 }
 
 /**
- * Merges associative lists. Live items and applied items each keep their relative order. An item in both follows the applied order, and an
- * item in only one is placed before the next shared item.
+ * Merges associative lists. Live items and applied items each keep their relative order. An item that is in both lists
+ * follows the applied order, and an item that is in only one list is placed before the next shared item.
  */
 function mergeLists(type: ListType, live: readonly unknown[], config: readonly unknown[]): unknown[] {
   const left = itemsOf(type, live);

@@ -5,7 +5,8 @@ import { fieldSetOf } from './field-set-of.ts';
 import { removePaths, withNamedFields } from './remove.ts';
 
 /**
- * Removes the fields, list items and map keys that the manager applied last time, no longer applies, and no other manager owns (KEP-555).
+ * Removes the fields, list items and map keys that the manager applied last time but now omits, unless another manager
+ * owns them (KEP-555).
  *
  * @param last the paths that the manager applied last time
  * @param owned the paths that all managers own now, including the applied configuration
@@ -15,10 +16,10 @@ export function prune(struct: StructInfo, merged: JsonRecord, last: FieldSet, ow
   const lastMembers = members(last);
   const present = members(fieldSetOf(struct, merged));
   const afterLast = members(fieldSetOf(struct, removePaths(struct, merged, lastMembers)));
-  // Restore the paths that some manager still owns ...
+  // Restore the paths that some manager still owns.
   const keep = union(afterLast, members(owned));
   const withOwned = removePaths(struct, merged, difference(present, keep));
-  // ... and those that were removed with their parent although this manager never applied them.
+  // Also restore the paths that this manager never applied, which were only removed together with their parent.
   const remaining = members(fieldSetOf(struct, withOwned));
   return removePaths(struct, merged, intersection(difference(present, remaining), lastMembers));
 }

@@ -19,21 +19,24 @@ interface ApplyRequest {
   readonly struct: StructInfo;
   /** The stored object; null when the apply creates. */
   readonly live: KubeObject | null;
-  /** The applied configuration as parsed, not decoded. */
+  /** The applied configuration as plain parsed JSON. It has not been decoded against the kind's structure. */
   readonly patch: JsonRecord;
   readonly manager: string;
-  /** `apps/v1` */
+  /** The apiVersion of the request, such as `apps/v1`. */
   readonly apiVersion: string;
   /** '' for the main endpoint. */
   readonly subresource: string;
   readonly force: boolean;
-  /** RFC 3339, seconds. */
+  /** The current time in RFC 3339 format, in whole seconds. */
   readonly now: string;
   readonly reset: ResetPaths;
 }
 
 interface ApplyResult {
-  /** The merged and pruned object, without managedFields. It is not decoded and may contain nulls. The live object if nothing changed. */
+  /**
+   * The merged and pruned object, without managedFields. It is not decoded and may contain nulls. If nothing changed,
+   * this is the live object.
+   */
   readonly object: JsonRecord;
   readonly managedFields: Entries;
 }
@@ -43,7 +46,10 @@ const BEFORE_FIRST_APPLY = 'before-first-apply';
 /** The manager that may take over fields from its earlier client-side applies. */
 const KUBECTL = 'kubectl';
 
-/** Upstream treats a malformed list as absent here, and rejects it later. */
+/**
+ * Whether the value is a well-formed managedFields list. Upstream treats a malformed list as absent at this stage, and
+ * rejects it later.
+ */
 function isEntryList(value: unknown): boolean {
   const struct = structOf('io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry');
   return Array.isArray(value) && value.every((entry) => isRecord(entry) && decodes(struct, entry));
@@ -86,7 +92,10 @@ function startingEntries({ live, struct, apiVersion, subresource, now, reset }: 
 const isOwn = (entry: ManagedFieldsEntry, manager: string, subresource: string): boolean =>
   entry.operation === 'Apply' && entry.manager === manager && (entry.subresource ?? '') === subresource;
 
-/** Throws on conflicts, unless they are overridden by force, or by kubectl for fields from its own client-side apply. */
+/**
+ * Throws if there are conflicts, unless the apply is forced. kubectl may also take over fields from its own client-side
+ * apply without force.
+ */
 function judgeConflicts(
   request: ApplyRequest,
   others: Entries,

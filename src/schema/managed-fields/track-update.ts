@@ -30,11 +30,11 @@ interface UpdateTracking {
   /** The new object, after defaulting and before admission. Its managedFields are those of the request. */
   readonly after: ManagedObject;
   readonly manager: string;
-  /** `apps/v1` */
+  /** The apiVersion of the request, such as `apps/v1`. */
   readonly apiVersion: string;
   /** '' for the main endpoint. */
   readonly subresource: string;
-  /** RFC 3339, seconds. */
+  /** The current time in RFC 3339 format, in whole seconds. */
   readonly now: string;
   readonly reset: ResetPaths;
   /** The raw managedFields of the request. A client resets them by sending an empty list, which decoding drops. */

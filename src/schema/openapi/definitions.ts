@@ -73,7 +73,8 @@ export class Definitions {
     this.add(OBJECT_META, structOf(OBJECT_META));
     const head = this.headOf(name, OBJECT_META);
     const properties = { ...(schema.properties as JsonRecord | undefined), ...head };
-    // kubectl rejects undeclared fields once an OpenAPI 2 schema lists any properties.
+    // Omit the properties of a schema that preserves unknown fields. If an OpenAPI 2 schema lists any properties,
+    // kubectl rejects all undeclared fields.
     const isOpen = this.version === 2 && schema['x-kubernetes-preserve-unknown-fields'] === true;
     const shown = isOpen ? {} : { ...schema, properties };
     this.schemas.set(name, { ...shown, type: 'object', 'x-kubernetes-group-version-kind': gvk('') });

@@ -74,7 +74,8 @@ function operation(method: Method, each: OpenApiKind, id: string, version: OpenA
       ? { description, schema: answer }
       : { description, content: Object.fromEntries(media.map((type) => [type, { schema: answer }])) };
   const tag = `${kind.group === '' ? 'core' : kind.group.split('.')[0]}_${kind.version}`;
-  // `kubectl apply` sends a strategic merge patch if it is listed here, so omit it for custom kinds.
+  // `kubectl apply` sends a strategic merge patch whenever that media type is listed here. Custom kinds do not support
+  // it, so their list omits it.
   const patchMedia = each.schema === undefined ? PATCH_MEDIA : CUSTOM_PATCH_MEDIA;
   const bodyMedia = method.http === 'patch' ? patchMedia : ['*/*'];
   const body = method.body === undefined ? null : referenceTo(method.body, version);

@@ -41,7 +41,7 @@ const SCALARS: Readonly<Record<Scalar, JsonRecord>> = {
 /** The definition for patch bodies, which accepts any object. */
 export const PATCH_DEFINITION = `${META}.Patch`;
 
-/** Definition of a scalar that has one, by definition name. */
+/** Returns the OpenAPI definition of a named scalar type, such as Quantity or Time. */
 export function scalarDefinition(name: string, version: OpenApiVersion): JsonRecord {
   if (version === 3 && name === NAMED['resource.Quantity']) return { oneOf: [{ type: 'string' }, { type: 'number' }] };
   if (version === 3 && name === NAMED['intstr.IntOrString']) {

@@ -74,7 +74,7 @@ class DocumentWriter {
     this.extensions(31, source);
   }
 
-  /** Parameter { body | non-body { query | path } }. */
+  /** Writes a gnostic Parameter, which holds either a body parameter or a non-body (query or path) parameter. */
   private parameter(source: JsonRecord): void {
     const { out } = this;
     if (source.in === 'body') {

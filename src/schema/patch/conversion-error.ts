@@ -26,7 +26,8 @@ function scalarError(scalar: string, go: string, value: unknown): string | null 
   if (kind !== 'string' && kind !== 'bool' && numeric) {
     return kind === 'float64' || from === 'int64' ? null : `cannot convert float64 to ${go}`;
   }
-  // Upstream reports "cannot convert" only for integers, which Go could convert to strings.
+  // For a string field, upstream says "cannot convert" only if the value is an integer, because Go allows converting an
+  // integer to a string. Other mismatches get "unrecognized type".
   return kind === 'string' && from === 'int64' ? `cannot convert int64 to ${go}` : `unrecognized type: ${kind}`;
 }
 

@@ -1,7 +1,10 @@
 import { clone, compareText, deepEqual, getOwn, isRecord, type JsonRecord, setOwn } from '../../base/json.ts';
 import { badRequest, StatusError } from '../status.ts';
 
-/** RFC 6902 as apimachinery applies it (k8s.io/apiserver pkg/endpoints/handlers/patch.go): lenient about `replace` of a missing member and negative indexes. */
+/**
+ * One JSON patch operation (RFC 6902). Patches are applied as apimachinery applies them (k8s.io/apiserver
+ * pkg/endpoints/handlers/patch.go): negative indexes are allowed, and so is `replace` of a missing member.
+ */
 export interface JsonPatchOperation {
   readonly op?: string;
   readonly path?: string;

@@ -45,7 +45,7 @@ export interface Rule {
   readonly optionalOldSelf?: boolean;
 }
 
-/** `spec.items[0].name` from its parts. */
+/** Appends a field name or list index to a path, to build paths such as `spec.items[0].name`. */
 export function at(path: string, step: string | number): string {
   if (typeof step === 'number') return `${path}[${step}]`;
   return path === '' ? step : `${path}.${step}`;

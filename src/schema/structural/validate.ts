@@ -16,7 +16,7 @@ function fits(type: string, schema: Schema): boolean {
   return schema.type === undefined || schema.type === type || (schema.type === 'number' && type === 'integer');
 }
 
-/** Errors that upstream reports without a field. */
+/** Adds an error that has no field path. Upstream prints such a path as `<nil>`. */
 const nowhere = (errors: FieldErrors, message: string): void => errors.invalid('<nil>', '', message);
 
 /** Reports the first failure among length and pattern, and checks the format independently. Returns the number of checks. */

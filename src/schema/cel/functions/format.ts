@@ -116,7 +116,7 @@ function parts(pattern: string): readonly (string | Clause)[] {
 /** Whether a string names a non-finite number. `%f` and `%e` accept these strings. */
 const isNumeral = (value: unknown): boolean => ['NaN', 'Infinity', '-Infinity'].includes(value as string);
 
-/** `'%d of %s'.format([1, 'x'])`. */
+/** Implements CEL's `format` function, as in `'%d of %s'.format([1, 'x'])`. */
 export function format(pattern: string, values: readonly unknown[]): string {
   let next = 0;
   const write = (part: string | Clause): string => {

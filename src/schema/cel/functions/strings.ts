@@ -5,7 +5,7 @@ import { format } from './format.ts';
 
 const outOfRange = (index: bigint): CelError => new CelError(`index out of range: ${index}`);
 
-/** Splits a string into code points, which CEL indexes count. */
+/** Splits a string into code points, because CEL string indexes count code points. */
 const characters = (text: string): readonly string[] => [...text];
 
 function charAt(text: string, index: bigint): string {
