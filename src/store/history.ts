@@ -9,7 +9,10 @@ export interface HistoryLimits {
 
 export const DEFAULT_HISTORY: HistoryLimits = { maxEvents: 100_000, maxBytes: 32 * 1024 * 1024 };
 
-/** Watches rarely start more than this many events back. Older events are shrunk to the bytes that `maxBytes` counts. */
+/**
+ * The number of recent events that keep their parsed values and cached frames. Watches rarely start further back. Older
+ * events keep only their serialized bytes, which is the size that `maxBytes` limits.
+ */
 const RECENT = 512;
 
 /** The latest committed events in revision order, bounded by count and bytes. Holds every event after `oldest`. */

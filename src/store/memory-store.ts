@@ -230,7 +230,10 @@ export class MemoryStore implements Store {
     this.#waiting = this.#waiting.filter((waiter) => waiter.revision > revision);
   }
 
-  /** Rolls back all uncommitted writes, because the later ones were checked against the batch that failed. */
+  /**
+   * Rolls back all uncommitted writes. Writes queued after the failed batch are included, because their preconditions
+   * were checked against that batch's results.
+   */
   #fail(error: Error, batch: readonly PendingWrite[]): void {
     const passing = error instanceof NotStored;
     const reason = passing

@@ -6,7 +6,10 @@ interface Slot {
   entry: Entry;
 }
 
-/** Longer pages are split. With 150,000 pods in one array, an insert would cost more than the rest of the write. */
+/**
+ * The maximum number of keys in one page of the index. Longer pages are split. With 150,000 pods in one array, an
+ * insert would cost more than the rest of the write.
+ */
 const PAGE = 512;
 
 /** Binary search for the first index at which `isBefore` is false. */
@@ -27,7 +30,7 @@ const lowerBound = (page: readonly Slot[], key: string): number => firstNot(page
 const pageOf = (pages: readonly Slot[][], key: string): number =>
   Math.max(0, firstNot(pages, (page) => page[0]!.key <= key) - 1);
 
-/** `group/plural/` of a key or prefix. */
+/** Returns the `group/plural/` part of a key or prefix. */
 export function collectionOf(key: string): string {
   const first = key.indexOf('/');
   const second = key.indexOf('/', first + 1);

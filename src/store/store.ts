@@ -136,7 +136,7 @@ export interface BackendEntry {
 /** A past write that the backend retains, so that watches survive a restart. */
 export interface BackendEvent extends BackendEntry {
   readonly type: 'put' | 'delete';
-  /** The entry it replaced, or null. */
+  /** The entry that this write replaced, or null if the key was new. */
   readonly previous: BackendEntry | null;
 }
 
@@ -144,7 +144,9 @@ export interface BackendState {
   /** Highest revision ever committed. */
   readonly revision: number;
   readonly entries: Iterable<BackendEntry>;
-  /** Every write after `oldest`, in order. Without it nothing before `revision` can be watched. */
+  /**
+   * Every write after `oldest`, in order. If the backend provides no history, a watch cannot start before `revision`.
+   */
   readonly history?: { readonly oldest: number; readonly events: readonly BackendEvent[] };
 }
 

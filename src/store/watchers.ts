@@ -16,7 +16,7 @@ function offer(watcher: Watcher, batch: readonly StoreEvent[]): void {
   if (events.length > 0) watcher.onEvents(events);
 }
 
-/** `group/plural/namespace/` of a namespaced key, or the key itself. */
+/** Returns the `group/plural/namespace/` prefix of a namespaced key. Any other key is returned unchanged. */
 function namespacePrefixOf(key: string, collection: string): string {
   const slash = key.indexOf('/', collection.length);
   return slash < 0 ? key : key.slice(0, slash + 1);

@@ -15,14 +15,17 @@ import { join } from 'node:path';
 import { NotStored } from '../store.ts';
 
 const PAGE_BYTES = 4096;
-/** Pages that one write may touch: the path to the record in each tree, and to the records it pushes out of the history. */
+/**
+ * The number of pages that one write may modify. In each B-tree, the write touches the path to its own record and the
+ * paths to the old records that are trimmed from the history.
+ */
 const PAGES_PER_WRITE = 8;
 const PAGES_PER_COMMIT = 32;
 const STEP_BYTES = 512 * 1024;
 const ZEROS = Buffer.alloc(STEP_BYTES);
 const FULL = ['ENOSPC', 'EDQUOT'];
 
-/** Space for what LMDB writes before `Room` can preallocate. */
+/** The disk space that LMDB needs to create a database, before `Room` can preallocate any. */
 const BEGINNING_BYTES = 256 * 1024;
 
 /**

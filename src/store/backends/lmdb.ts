@@ -27,15 +27,16 @@ interface Kept {
 }
 
 /**
- * Address space is reserved up front, which costs nothing. A map that grew with the file would leak each smaller
- * mapping, along with every page read through it. Larger databases still work.
+ * The size of LMDB's memory map. Reserving address space up front costs nothing. A map that grew with the file would
+ * leak each earlier mapping, along with every page read through that mapping. A database can still grow beyond this
+ * size.
  */
 const ADDRESS_SPACE = 2 ** 34;
 /** Batches up to this size may be committed synchronously on the main thread. */
 const IN_PLACE_WRITES = 256;
 /**
- * Commits stay on the main thread only while a sync takes less than this. It is about one busy event loop turn; using
- * the writer thread costs several.
+ * Commits stay on the main thread only while an fsync takes less than this. The limit is about the length of one busy
+ * event loop turn, whereas a commit on the writer thread takes several turns.
  */
 const IN_PLACE_MS = 4;
 const OLDEST = 'oldest';
@@ -108,7 +109,8 @@ export class LmdbBackend implements Backend {
       noSubdir: false,
       mapSize: ADDRESS_SPACE,
     });
-    // Check before the first read, which would block on a process with the same PID in another container.
+    // Check for another process before the first read. The read would block if a process with the same PID in another
+    // container had the database open.
     if (isOpenElsewhere(root)) {
       await root.close();
       throw new StoreInUse(options.path);
@@ -207,7 +209,7 @@ export class LmdbBackend implements Backend {
         write();
         began = performance.now();
       });
-      // Cap the sample, because one slow sync says little about the next.
+      // Cap this measurement before averaging, because a single slow fsync does not mean that the next will be slow.
       this.#syncMs += (Math.min(performance.now() - began, 2 * IN_PLACE_MS) - this.#syncMs) / 8;
     } else {
       // Decay the average, so that main-thread commits are retried after a slow period.
