@@ -119,6 +119,7 @@ export default defineConfig({
         provide: { renderCodes: true },
       }),
       ...Object.entries(REAL).map(([name, settings]) => project(name, [`tests/${name}/**/*.test.ts`], settings)),
+      project('bench', ['bench/**/*.test.ts'], { ...timeouts(30, 5), disableConsoleIntercept: true }),
       ...ciParts,
       project('ci:e2e', ['tests/e2e/**/*.test.ts'], { ...REAL.e2e, exclude: ciParts.flatMap(({ test }) => test.include) }),
     ],
