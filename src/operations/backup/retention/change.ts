@@ -91,6 +91,11 @@ function volumeChange(newer: Backup, older: Backup, before: SavedVolume): Change
   );
 }
 
+const consistencyChange = (newer: Backup, older: Backup): Change | undefined =>
+  newer.status.consistency === 'live' && older.status.consistency !== 'live'
+    ? lacks(`a consistent copy of ${older.spec.statefulSet}`)
+    : undefined;
+
 /** The entry in an application's inventory that stands for the Secrets that no pod uses. */
 export const OTHER_SECRETS = 'other Secrets';
 
@@ -117,6 +122,7 @@ function workloadChange(candidates: readonly Backup[], older: Backup): Change | 
     (newer) =>
       databaseChange(newer, older) ??
       firstOf(older.status.volumes ?? [], (volume) => volumeChange(newer, older, volume)) ??
+      consistencyChange(newer, older) ??
       secretsChange(newer, older),
   );
   if (changes.includes(undefined)) return undefined;
