@@ -20,7 +20,9 @@ const COUNT = Math.round(BYTES / 10_000);
 const ROUNDS = 3;
 
 function example(name: string, adapt = (_object) => {}) {
-  const objects = readManifests(join(root, 'examples', name, `${name}.yaml`)).filter(({ kind }) => !/DataPolicy|Job/.test(kind));
+  const objects = readManifests(join(root, 'examples', name, `${name}.yaml`)).filter(
+    ({ kind }) => !/DataPolicy|Job/.test(kind),
+  );
   for (const object of objects) adapt(object);
   return objects;
 }
@@ -44,7 +46,8 @@ const SUBJECTS = {
     objects: example('zookeeper', ({ kind, data, spec }) => {
       if (kind === 'ConfigMap') data['zoo.cfg'] = data['zoo.cfg'].replace(/^server\..*\n/gm, '');
       if (kind === 'StatefulSet')
-        spec.template.spec.containers[0].env[0].value = '-Xmx4g -Dzookeeper.snapCount=1000000 -Dzookeeper.preAllocSize=65536';
+        spec.template.spec.containers[0].env[0].value =
+          '-Xmx4g -Dzookeeper.snapCount=1000000 -Dzookeeper.preAllocSize=65536';
     }),
     ...{ fill: 'zookeeper', packages: ZOOKEEPER_CLIENT.packages },
     tool: 'tar -C /data -c version-2',

@@ -38,12 +38,18 @@ export async function mysql(count, host) {
 export async function search(count, host) {
   async function send(method, path, ...lines) {
     const body = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
-    const response = await fetch(`http://${host}:9200/${path}`, { method, body, headers: { 'content-type': 'application/json' } });
+    const response = await fetch(`http://${host}:9200/${path}`, {
+      method,
+      body,
+      headers: { 'content-type': 'application/json' },
+    });
     const result = await response.json();
     if (!response.ok || result.errors) throw new Error(JSON.stringify(result).slice(0, 500));
   }
   await send('PUT', 'filler', { mappings: { dynamic: false }, settings: { number_of_replicas: 0 } });
-  await inBatches(count, (rows) => send('POST', 'filler/_bulk', ...rows.flatMap(([, value]) => [{ index: {} }, { value }])));
+  await inBatches(count, (rows) =>
+    send('POST', 'filler/_bulk', ...rows.flatMap(([, value]) => [{ index: {} }, { value }])),
+  );
   await send('POST', 'filler/_flush');
 }
 
@@ -58,8 +64,12 @@ export async function kafka(count, host) {
 
 export async function cassandra(count, host) {
   const client = new (await driver('cassandra-driver')).Client({ contactPoints: [host], localDataCenter: 'dc1' });
-  await client.execute("CREATE KEYSPACE IF NOT EXISTS bench WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}");
-  await client.execute("CREATE TABLE IF NOT EXISTS bench.filler (n int PRIMARY KEY, value text) WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'enabled': 'false'}");
+  await client.execute(
+    "CREATE KEYSPACE IF NOT EXISTS bench WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}",
+  );
+  await client.execute(
+    "CREATE TABLE IF NOT EXISTS bench.filler (n int PRIMARY KEY, value text) WITH compaction = {'class': 'SizeTieredCompactionStrategy', 'enabled': 'false'}",
+  );
   const insert = 'INSERT INTO bench.filler (n, value) VALUES (?, ?)';
   await oneByOne(count, (...row) => client.execute(insert, row, { prepare: true, isIdempotent: true }));
 }

@@ -104,6 +104,7 @@ spec:
             - --pid-file=/tmp/mysql.pid
             - --skip-name-resolve
             - --log-bin=binlog
+            - --binlog-format=ROW
             - --log-slave-updates
             - --sync-binlog=1
             - --relay-log=relay

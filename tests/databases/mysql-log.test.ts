@@ -18,7 +18,10 @@ for (const [flavor, plain, options, reset] of [
   ],
 ] as const)
   describe.skipIf(plain.programs().includes(null))(`the binary log of ${flavor}`, () => {
-    const serve = plain.shell.serve.replace('--skip-log-bin', `--log-bin=binlog --sync-binlog=0 ${options}`);
+    const serve = plain.shell.serve.replace(
+      '--skip-log-bin',
+      `--log-bin=binlog --binlog-format=ROW --sync-binlog=0 ${options}`,
+    );
     const subject = { ...plain, shell: { ...plain.shell, serve } };
     let source: Server;
     const begin = () => new Archive(subject.commands.log, source).begin();
@@ -63,6 +66,20 @@ CREATE PROCEDURE fill() WHILE NOT EXISTS (SELECT * FROM stop) DO INSERT INTO key
       if (notes.length > 0) for (const server of [source, copy]) server.ask('ALTER EVENT s.yearly DISABLE');
       const all = `SELECT COUNT(*) FROM busy.keyless; SHOW REPLICA STATUS; ${print}`;
       expect(copy.ask(all)).toBe(source.ask(all));
+    });
+
+    it('is refused while the server logs statements', async () => {
+      source.ask('SET GLOBAL binlog_format = MIXED');
+      onTestFinished(() => void source.ask('SET GLOBAL binlog_format = ROW'));
+      expect(await (await begin()).end()).toEqual({ unavailable: expect.stringContaining('--binlog-format=ROW') });
+    });
+
+    it('does not continue a physical backup with a MEMORY table', () => {
+      source.ask('CREATE TABLE busy.memory (n INT) ENGINE = MEMORY');
+      onTestFinished(() => void source.ask('DROP TABLE busy.memory'));
+      const { save, log } = physicalBackup(flavor);
+      const messages = source.run(['sh', '-c', '"$@" 2>&1 >/dev/null', 'sh', ...save]);
+      expect(log.whyNoBase(String(messages))).toMatch(/MEMORY table .*memory/);
     });
 
     it('reports a purged log', async () => {

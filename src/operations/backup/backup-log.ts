@@ -166,7 +166,11 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
     if (isLogDriver(log)) await logEndOf(source, log, []);
     if (isLogDriver(log) && backup?.status.consistency === 'live')
       throw new OperationError(
-        `${backup.metadata.name} is a live copy, so the log cannot be replayed onto it. See what it lists as not saved`,
+        `${backup.metadata.name} is a live copy, so the log cannot be replayed onto it. See what it lists as not saved${profile.physicalBackup ? ', or back up with --physical' : ''}`,
+      );
+    if (isLogDriver(log) && backup !== undefined)
+      throw new NeedsBackup(
+        `the log cannot start from ${backup.metadata.name}, the newest backup. ${RESTART}, and fix what it warns about.`,
       );
     throw new NeedsBackup(`${store.address('')} has no base backup of this set. ${RESTART} first.`);
   }

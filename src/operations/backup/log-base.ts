@@ -24,9 +24,7 @@ async function byDriver(member: Member, driver: LogDriver): Promise<Finish | und
   const before = await driver.end(source, [], 'backup');
   if ('unavailable' in before) return undefined;
   return async ({ messages, isConsistent }) => {
-    // The log cannot be replayed onto an inconsistent copy. No warning is needed, because the backup already reports
-    // that it is a live copy.
-    if (!isConsistent) return undefined;
+    if (!isConsistent) throw new Error('it is a live copy');
     const why = driver.whyNoBase?.(messages);
     if (why) throw new Error(why);
     const after = await driver.end(source, [before.cursor], 'backup');

@@ -48,6 +48,8 @@ export interface Replayed {
   /** Replaces `at` if the log's timestamps are too coarse for it. */
   readonly until?: string | undefined;
   readonly notes?: readonly string[];
+  /** Reasons why the replayed data may differ from the source's. With any of them, the restore is not verified. */
+  readonly doubts?: readonly string[];
   /** What the profile's `count` printed before the replay. */
   readonly counts?: string;
 }

@@ -133,7 +133,15 @@ async function replay(run: DatabaseRun, driver: LogDriver): Promise<Replayed> {
 
 async function recoverWith(run: DatabaseRun, driver: LogDriver): Promise<void> {
   const { stored, pieces, journal, found, verify } = run;
-  const { counts, ...replayed } = await replay(run, driver);
+  const { counts, doubts = [], ...replayed } = await replay(run, driver);
+  if (doubts.length > 0)
+    found.checks.push({
+      name: 'replay',
+      proves: 'contents',
+      result: 'unknown',
+      incomplete: true,
+      detail: doubts.join('; '),
+    });
   const { contents } = stored.backup.status;
   if (verify && counts !== undefined && contents?.objects !== undefined) {
     const outcome = compareContents(contents, [], countedIn(rowsOf(counts)), false);

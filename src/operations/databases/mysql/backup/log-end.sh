@@ -9,10 +9,11 @@ case $version in
   *) id=@@server_uuid gtids="REPLACE(@@global.gtid_executed, CHAR(10), '')" ;;
 esac
 case $version in *MariaDB* | 8.[01].*) status='MASTER STATUS' ;; *) status='BINARY LOG STATUS' ;; esac
-wrong=$(sql -e "SHOW GLOBAL VARIABLES WHERE Variable_name = 'gtid_mode' AND Value <> 'ON'
+wrong=$(sql -e "SHOW GLOBAL VARIABLES WHERE Variable_name = 'gtid_mode' AND Value <> 'ON' OR Variable_name = 'binlog_format' AND Value <> 'ROW'
   OR Variable_name IN ('binlog_encryption', 'encrypt_binlog', 'binlog_transaction_compression', 'wsrep_on') AND Value = 'ON'")
 case $wrong in
   '') ;;
+  binlog_format*) unavailable 'logs statements, which may fail or give other results when they are replayed. Start it with --binlog-format=ROW' ;;
   gtid_mode*) unavailable 'has no GTIDs. Start it with --gtid-mode=ON --enforce-gtid-consistency=ON' ;;
   *) unavailable "has ${wrong%%"$tab"*} on, which point-in-time recovery does not support" ;;
 esac

@@ -58,10 +58,33 @@ const replay = (archived: string, at?: string) =>
   );
 
 it('replays each transaction after the backup once', async () => {
-  expect(await replay('0-1-3,0-2-5')).toEqual({ times: [2, 3, 4, 5], result: 4n });
+  expect(await replay('0-1-3,0-2-5')).toEqual({
+    times: [2, 3, 4, 5],
+    result: { count: 4, isUnordered: false },
+  });
   await expect(replay('0-1-3,0-2-6')).rejects.toThrow('lacks');
 });
 
 it("replays nothing from the second of MariaDB's target time", async () => {
   expect((await replay('0-1-3,0-2-5', '1970-01-01T00:00:04.5Z')).times).toEqual([2, 3]);
+});
+
+it.each([
+  [[990, 980, 1001, 995], false],
+  [[990, 90_000, 995], true],
+  [[990, 5], true],
+  [[990, 5, 995, 1001], false],
+])('doubts a stop at time 1000 among the timestamps %j: %s', async (times, isUnordered) => {
+  const events = times.map((_, index) => by(1, index + 2));
+  for (const [index, time] of times.entries()) events[index].writeUInt32LE(time);
+  const restored = parseGtids('0-1-1');
+  const at = new Date(1_000_000).toISOString();
+  const relayed = relayLog({
+    pieces: [log(...events)],
+    restored,
+    archived: restored,
+    last: { source: '0-9', number: 7n },
+    at,
+  });
+  expect((await drain(relayed)).result).toMatchObject({ isUnordered });
 });

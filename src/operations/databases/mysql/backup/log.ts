@@ -8,7 +8,7 @@ import { parseGtids } from './events.ts';
 import logEnd from './log-end.sh?raw' with { type: 'text' };
 import logRead from './log-read.sh?raw' with { type: 'text' };
 import { pieceOf } from './piece.ts';
-import { relayLog, wholeSecond } from './relay-log.ts';
+import { type Relayed, relayLog, wholeSecond } from './relay-log.ts';
 import replayScript from './replay.sh?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
 
@@ -24,6 +24,8 @@ interface Place extends Coordinates {
 
 const FIRST_EVENT = 4;
 const WORK = '/perdure-restore/mysql';
+const UNORDERED =
+  'the timestamps in the binary log go backwards near --at, as after SET timestamp or a very slow statement, so recovery may have stopped too early or too late';
 
 const placeOf = (cursor: string): Place => JSON.parse(cursor);
 const keyOf = ({ file, offset }: Coordinates): string => `${file}:${offset}`;
@@ -65,9 +67,9 @@ async function end(flavor: Flavor, source: LogSource, earlier: readonly string[]
   const [gtids, server, checksum] = [parseGtids(valueIn(text, 'gtids')), valueIn(text, 'server'), checksumAt(last)];
   if (checksum === undefined) return { unavailable: `runs as a user that cannot read ${directory}${last.file}` };
   const now: Place = { gtids: formatGtidSet(gtids), server, ...last, checksum };
-  const listed = rowsIn(text, 'file').map(([file = '', size]) => ({ file, offset: Number(size) }));
-  const indexOf = ({ file }: Coordinates): number => listed.findIndex((each) => each.file === file);
-  const files = [...listed.slice(0, Math.max(0, indexOf(last))), last];
+  const present = rowsIn(text, 'file').map(([file = '', size]) => ({ file, offset: Number(size) }));
+  const indexOf = ({ file }: Coordinates): number => present.findIndex((each) => each.file === file);
+  const files = [...present.slice(0, Math.max(0, indexOf(last))), last];
   const numberOf = ({ file }: Coordinates): number => Number(file.split('.').at(-1));
   const isRewritten = (place: Place): boolean =>
     place.server === server &&
@@ -102,13 +104,15 @@ async function replay(flavor: Flavor, access: ReplayAccess): Promise<Replayed> {
     throw new Error(`the restored server has unexpected GTIDs: ${formatGtidSet(logged)}`);
   const at = access.at && (/^\d+-\d+$/.test(source) ? wholeSecond(access.at) : access.at);
   const last = { source, number: BigInt(sizeOf(logged)) };
-  let count = 0;
+  let relayed!: Relayed;
   async function* content(): AsyncGenerator<Buffer> {
     const archived = parseGtids(placeOf(access.to).gtids);
-    count = Number(yield* relayLog({ pieces: access.pieces, restored, archived, last, at }));
+    relayed = yield* relayLog({ pieces: access.pieces, restored, archived, last, at });
   }
   await access.feed(shell([`cat >${WORK}/archived`]), content());
-  if (count === 0) return { until: at };
+  const { count, isUnordered } = relayed;
+  const doubts = isUnordered ? [UNORDERED] : [];
+  if (count === 0) return { until: at, doubts };
   const result = await access.text(onFiles(flavor, 'replay', replayScript));
   const applied = sizeOf(subtract(parseGtids(valueIn(result, 'perdure-logged')), logged));
   if (applied !== count)
@@ -118,7 +122,7 @@ async function replay(flavor: Flavor, access: ReplayAccess): Promise<Replayed> {
   const notes = rowsIn(result, 'note').map(String);
   if (/^\d+\t\d+\t\d+\t/m.test(result))
     notes.push('XA transactions were prepared where recovery stopped. See XA RECOVER');
-  return { until: at, notes };
+  return { until: at, notes, doubts };
 }
 
 export const binaryLog = (flavor: Flavor): LogDriver => ({

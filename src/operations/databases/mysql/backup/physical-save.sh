@@ -29,4 +29,6 @@ case $version in
     sql -e "CLONE LOCAL DATA DIRECTORY = '$scratch/data'"
     tar -C "$scratch/data" -cf - . ;;
 esac
-echo 'perdure-log-base: ok' >&2
+# A MEMORY table is restored empty, so its logged changes would fail. MySQL also gives its emptying a GTID that the replay needs.
+memory=$(sql -e "SELECT CONCAT('it lacks the rows of MEMORY table ', $table) $tables AND engine = 'MEMORY' LIMIT 1")
+echo "perdure-log-base: ${memory:-ok}" >&2

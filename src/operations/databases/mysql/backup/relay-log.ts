@@ -2,11 +2,23 @@
 import { crc32 } from 'node:zlib';
 import { parseTime } from '../../../../base/time.ts';
 import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';
-import { eventsIn, FORMAT, HEADER_BYTES, has, type LogEvent, MARIADB_GTID, ROTATE, setOf } from './events.ts';
+import {
+  eventsIn,
+  FORMAT,
+  HEADER_BYTES,
+  has,
+  type LogEvent,
+  MARIADB_GTID,
+  ROTATE,
+  setOf,
+  type Transaction,
+} from './events.ts';
 
 const MAGIC = Buffer.from('fe62696e', 'hex');
 /** As in temporary-server.sh. A restored replica would skip the events that its namesake in the source wrote. */
 const SERVER_ID = 4294967294;
+/** MariaDB logs when a statement began, so a slow statement appears after transactions with later timestamps. */
+const USUAL_DISORDER_MICROSECONDS = 60e6;
 
 export interface Replay {
   readonly pieces: readonly (() => AsyncIterable<Buffer>)[];
@@ -17,6 +29,12 @@ export interface Replay {
   /** The last GTID of the restored server. The transactions are numbered on from it, so the copy has none of the source's GTIDs. */
   readonly last: { readonly source: string; readonly number: bigint };
   readonly at: string | undefined;
+}
+
+export interface Relayed {
+  readonly count: number;
+  /** Whether the timestamps go backwards where the replay stops, so that they do not show which transactions precede `at`. */
+  readonly isUnordered: boolean;
 }
 
 function sealed(bytes: Buffer, hasChecksum: boolean): Buffer {
@@ -54,29 +72,39 @@ export const wholeSecond = (time: string): string => time.replace(/\.\d+/, '');
 const microsecondsOf = (time: string): number =>
   parseTime(wholeSecond(time)) * 1000 + Number((/\.(\d{1,6})/.exec(time)?.[1] ?? '').padEnd(6, '0'));
 
-/** Yields each transaction after the backup once, up to the first that may be later than `at`. Returns their number. */
-export async function* relayLog({ pieces, restored, archived, last, at }: Replay): AsyncGenerator<Buffer, bigint> {
+/** Yields each transaction after the backup once, up to the first that may be later than `at`. */
+export async function* relayLog({ pieces, restored, archived, last, at }: Replay): AsyncGenerator<Buffer, Relayed> {
   const limit = at === undefined ? Number.POSITIVE_INFINITY : microsecondsOf(at);
   let [applied, count, isWanted, isReached] = [restored, 0n, false, false];
+  let [latest, isUnordered] = [0, false];
+  const goesBack = ({ microseconds }: Transaction): boolean => microseconds < latest - USUAL_DISORDER_MICROSECONDS;
   let format: LogEvent | undefined;
   yield MAGIC;
   // Each piece is read to its end, where its checksum is verified.
   for (const piece of pieces)
     for await (const event of eventsIn(piece())) {
       const { type, bytes, hasChecksum, begins } = event;
-      if (isReached) continue;
+      if (isReached) {
+        isUnordered ||=
+          begins !== undefined && !has(applied, begins) && begins.microseconds <= limit && goesBack(begins);
+        continue;
+      }
       if (type === FORMAT) {
         // A repeated description would look like a restart of the source, which drops temporary tables.
         sealed(bytes, true);
         if (!format?.bytes.equals(bytes)) yield bytes;
         if (format === undefined) yield rotation('perdure.000001', event);
         format = event;
+        // This event has the time at which the server opened the file.
+        latest = Math.max(latest, bytes.readUInt32LE(0) * 1e6);
         continue;
       }
       if (begins !== undefined) {
         isWanted = !has(applied, begins);
         isReached = isWanted && begins.microseconds + (type === MARIADB_GTID ? 999_999 : 0) > limit;
+        latest = Math.max(latest, begins.microseconds);
         if (!isWanted || isReached) continue;
+        isUnordered = at !== undefined && goesBack(begins);
         applied = union(applied, setOf(begins));
         renumber(event, last, ++count);
       }
@@ -85,5 +113,5 @@ export async function* relayLog({ pieces, restored, archived, last, at }: Replay
   const missing = subtract(archived, applied);
   if (!isReached && missing.size > 0) throw new Error(`it lacks the transactions ${formatGtidSet(missing)}`);
   if (format !== undefined) yield rotation('perdure.000002', format);
-  return count;
+  return { count: Number(count), isUnordered };
 }
