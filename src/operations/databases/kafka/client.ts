@@ -1,6 +1,7 @@
 import { askAny, type Peer, type Session } from '../driver.ts';
 import { CREDENTIALS, JAVA, shell } from '../shell/script.ts';
 import { type Node, parseFormat, parseNode, parsePartitions, parseQuorum, parseSpace, type Space } from './answers.ts';
+import login from './login.sh?raw' with { type: 'text' };
 import node from './node.sh?raw' with { type: 'text' };
 import server from './server.sh?raw' with { type: 'text' };
 import space from './space.sh?raw' with { type: 'text' };
@@ -54,7 +55,7 @@ export class Client {
   }
 
   runOn(member: Peer, name: Tool, args: readonly string[], input = ''): Promise<string> {
-    const command = shell([CREDENTIALS, JAVA, server, tool], name, CONFIG_OPTIONS[name], ...args);
+    const command = shell([CREDENTIALS, JAVA, server, login, tool], name, CONFIG_OPTIONS[name], ...args);
     return this.#session.exec(member, command, { input: `${input}\n`, maxBytes: MAX_BYTES });
   }
 

@@ -3,6 +3,7 @@ import { unless } from '../../base/member-facts.ts';
 import type { Driver, Report } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { afterLeave, afterRollout, cancelDrain, drain } from './actions.ts';
+import { kafkaBackup } from './backup/index.ts';
 import { Client } from './client.ts';
 import { ownReport, reportOf, whyQueryFailed, whyUnknownStays } from './verdicts.ts';
 
@@ -41,6 +42,7 @@ export const kafka: DataProfile = {
   reports: ['identity', 'writes', 'soleCopies'],
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterLeave, afterRollout } },
+  clusterBackup: kafkaBackup,
   timeoutSeconds: 40,
   idleSeconds: 600,
 };

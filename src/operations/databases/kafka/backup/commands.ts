@@ -1,0 +1,22 @@
+import type { Command } from '../../backup-profile.ts';
+import { CREDENTIALS, JAVA, ROWS, shell } from '../../shell/script.ts';
+import login from '../login.sh?raw' with { type: 'text' };
+import server from '../server.sh?raw' with { type: 'text' };
+import compiled from './program.txt?raw' with { type: 'text' };
+import run from './run.sh?raw' with { type: 'text' };
+import scratch from './scratch.sh?raw' with { type: 'text' };
+import survey from './survey.sh?raw' with { type: 'text' };
+
+/** The stored file, whose format is described in java/Format.java. */
+export const RECORDS = 'records';
+
+export const SURVEY: Command = shell([ROWS, JAVA, server, survey]);
+
+/** The first line of `compiled` is the hash of its sources. */
+export const program = (action: 'describe' | 'save' | 'load' | 'load-test' | 'count', report = ''): Command =>
+  shell([CREDENTIALS, JAVA, server, login, scratch, run], compiled.split('\n')[1]!, action, report);
+
+export const readReport = (name: string): Command => shell([scratch, 'cat "$scratch.$1.report"'], name);
+
+/** Also removes what a killed backup has left. */
+export const CLEAN: Command = shell([scratch, 'rm -rf "$scratch".*']);

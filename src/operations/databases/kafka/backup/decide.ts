@@ -1,0 +1,85 @@
+// The decisions of a backup and of a restore, from the reports of java/Main.java.
+import type { MemberFacts } from '../../../base/member-facts.ts';
+import type { StatefulSet } from '../../../base/observed.ts';
+import { listed } from '../../../base/text.ts';
+import type { CountRow } from '../../cluster-backup.ts';
+import type { Node } from '../answers.ts';
+
+/** A stored format. */
+export interface Index {
+  /** A copy has the cluster ID of its manifests, so only these identify the source. */
+  readonly topicIds: readonly string[];
+  readonly replicationFactor: number;
+  /** The partitions whose offsets change in a restore. */
+  readonly renumbered: readonly string[];
+}
+
+/** The fields of a report's rows of one kind. */
+export const rows = (report: string, kind: string): readonly (readonly string[])[] =>
+  report
+    .split('\n')
+    .map((line) => line.split('\t'))
+    .flatMap(([first, ...fields]) => (first === kind ? [fields] : []));
+
+export const names = (report: string, kind: string): readonly string[] => rows(report, kind).map(([name = '']) => name);
+
+export interface Membership {
+  readonly replicas: number;
+  /** The members that responded. */
+  readonly nodes: readonly Pick<Node, 'id' | 'isBroker' | 'isController'>[];
+  readonly facts: readonly Pick<MemberFacts, 'voters'>[];
+}
+
+const ONE_SET =
+  'and a restore creates only one StatefulSet. Replicate the cluster with MirrorMaker, or back it up while it is stopped';
+
+export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | null {
+  if (nodes.length === 0) return null;
+  if (!nodes.some(({ isBroker }) => isBroker)) return `the brokers are outside this StatefulSet, ${ONE_SET}`;
+  const hasQuorum =
+    nodes.some(({ isController }) => isController) && facts.every(({ voters }) => (voters ?? 0) <= replicas);
+  return hasQuorum ? null : `the cluster has controllers outside this StatefulSet, ${ONE_SET}`;
+}
+
+/** A member that is down does not report its ID, so it accounts for any one broker. */
+export function whyNotWhole(description: string, { nodes, replicas }: Membership): string | null {
+  const brokers = new Set([...names(description, 'broker'), ...names(description, 'holder')]);
+  const others = [...brokers].filter((broker) => !nodes.some(({ id }) => `${id}` === broker));
+  if (others.length > Math.max(0, replicas - nodes.length))
+    return `the cluster has brokers outside this StatefulSet (${listed(others)}), ${ONE_SET}`;
+  const offline = names(description, 'offline');
+  return offline.length === 0 ? null : `the backup would be partial: there is no leader for ${listed(offline)}`;
+}
+
+/** The topics that have a partition's directory, but are not described. An authorizer hides topics without an error. */
+export function hiddenTopics(description: string, directories: readonly string[]): readonly string[] {
+  const known = new Set(['__cluster_metadata', ...names(description, 'topic')]);
+  return [...new Set(directories.flatMap((name) => /^(.+)-\d+$/.exec(name)?.[1] ?? []))].filter(
+    (name) => !known.has(name),
+  );
+}
+
+/** The advertised hosts that are not known to lead to the pods with these addresses. */
+export function foreignHosts(description: string, addresses: readonly string[], namespace: string): readonly string[] {
+  const local = new RegExp(String.raw`^([a-z][\w-]*|.*\.${namespace}(\.svc(\..*)?)?)$`);
+  return rows(description, 'broker').flatMap(([, host = '', address = '']) =>
+    [...addresses, '127.0.0.1'].some((each) => each === address || each === host) || local.test(host) ? [] : host,
+  );
+}
+
+export const indexOf = (report: string): Index => ({
+  topicIds: rows(report, 'topic').map(([, id = '']) => id),
+  replicationFactor: rows(report, 'topic').reduce((most, [, , replicas]) => Math.max(most, Number(replicas)), 1),
+  renumbered: rows(report, 'partition').flatMap(([name = '', count, , end]) => (count === end ? [] : name)),
+});
+
+export const whyUnfit = ({ replicationFactor }: Index, { spec }: StatefulSet): string | null =>
+  replicationFactor > (spec.replicas ?? 1) ? `the backup's topics need at least ${replicationFactor} brokers` : null;
+
+/** `isCleaned`: retention and compaction are on. A partition that they have shortened counts with the records that it accepted. */
+export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [
+  ...rows(report, 'partition').map(([name = '', count = '', checksum = '', end = '']) =>
+    isCleaned && count !== end ? [name, end] : [name, count, count, 'exact', checksum],
+  ),
+  ...names(report, 'unread').map((name) => [name, '-', '0', 'unread']),
+];

@@ -1,0 +1,10 @@
+// Backs up Kafka as a consumer, and restores it as a producer.
+import type { BackupDriver, ClusterBackup } from '../../cluster-backup.ts';
+import { SURVEY } from './commands.ts';
+import { type Index, whyUnfit } from './decide.ts';
+import { count, restore } from './restore.ts';
+import { save } from './save.ts';
+
+const driver: BackupDriver<Index> = { save, whyUnfit, restore, count };
+
+export const kafkaBackup: ClusterBackup = { driver, survey: SURVEY, keepsPosition: false };

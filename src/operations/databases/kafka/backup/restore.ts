@@ -1,0 +1,57 @@
+import { OperationError } from '../../../base/context.ts';
+import { listed } from '../../../base/text.ts';
+import type { CountRow, RestoreAccess } from '../../cluster-backup.ts';
+import { Client } from '../client.ts';
+import { program, RECORDS } from './commands.ts';
+import { countsOf, foreignHosts, type Index, names, rows } from './decide.ts';
+
+const FORMING_MS = 10 * 60_000;
+
+const brokersOf = async (access: RestoreAccess<Index>) => {
+  const client = await Client.of(await access.session());
+  const [silent] = client.silent.values();
+  if (silent !== undefined) throw new Error(silent);
+  return client
+    .members(({ isBroker }) => isBroker)
+    .map((peer) => ({ ...peer, id: `${client.nodes.get(peer.name)!.id}` }));
+};
+
+/** Waits until the members are one cluster, proves that it is theirs alone, and returns a broker. */
+async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
+  let brokers: Awaited<ReturnType<typeof brokersOf>> = [];
+  let description = '';
+  const hasFormed = async (): Promise<boolean> => {
+    brokers = await brokersOf(access);
+    description = await access.text(brokers[0]!.name, program('describe'));
+    return brokers.every(({ id }) => names(description, 'broker').includes(id));
+  };
+  await access.until('the members have formed a cluster', hasFormed, FORMING_MS);
+  const addresses = brokers.flatMap(({ pod }) => pod.status?.podIP ?? []);
+  const isForeign =
+    names(description, 'broker').length > brokers.length ||
+    foreignHosts(description, addresses, access.set.metadata.namespace ?? '').length > 0 ||
+    rows(description, 'topic').some(([, id = '']) => access.index.topicIds.includes(id));
+  if (isForeign)
+    throw new OperationError(
+      'the members lead to brokers of another cluster, so nothing was restored. Check advertised.listeners and the controller quorum',
+    );
+  return brokers[0]!.name;
+}
+
+export async function restore(access: RestoreAccess<Index>): Promise<void> {
+  const { isTest, index } = access;
+  await access.feed(RECORDS, await ownCluster(access), program(isTest ? 'load-test' : 'load'));
+  if (isTest) return;
+  access.warn(
+    "the records have their original timestamps, so Kafka soon deletes those that are older than their topic's retention",
+  );
+  if (index.renumbered.length > 0)
+    access.warn(
+      `offsets have changed in ${listed(index.renumbered)}. Those of consumer groups were translated; reset any that applications store themselves`,
+    );
+}
+
+export async function count(access: RestoreAccess<Index>): Promise<readonly CountRow[]> {
+  const [broker] = await brokersOf(access);
+  return countsOf(await access.text(broker!.name, program('count')), !access.isTest);
+}
