@@ -2,6 +2,7 @@ import { unless } from '../../base/member-facts.ts';
 import type { Driver, Report } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { afterRollout, cancelDrain, drain } from './actions.ts';
+import { cassandraBackup } from './backup/index.ts';
 import { survey } from './client.ts';
 import { CASSANDRA_REASONS as WHY } from './reasons.ts';
 import { ownReport, reportOf, whyItOwnsTokens } from './verdicts.ts';
@@ -31,6 +32,7 @@ export const cassandra: DataProfile = {
   verdicts: true,
   observe: [],
   driver: { observe, actions: { drain, cancelDrain, afterRollout } },
+  clusterBackup: cassandraBackup,
   timeoutSeconds: 40,
   idleSeconds: 900,
 };

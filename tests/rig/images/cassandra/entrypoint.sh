@@ -19,12 +19,12 @@ broadcast_rpc_address: $address
 native_transport_port: 9042
 # Whole SSTables cannot be throttled below 1 MiB/s.
 stream_entire_sstables: false
-storage_compatibility_mode: ${STORAGE_COMPATIBILITY_MODE:-CASSANDRA_4}
 seed_provider:
   - class_name: org.apache.cassandra.locator.SimpleSeedProvider
     parameters:
       - seeds: "${CASSANDRA_SEEDS:-$address}"
 END
+[[ $home = *-4.* ]] || echo "storage_compatibility_mode: ${STORAGE_COMPATIBILITY_MODE:-CASSANDRA_4}" >>$conf/cassandra.yaml
 jars=("$home"/libs/*)
 exec java "@$home/conf/modules" -javaagent:"$(echo "$home"/libs/jamm-*.jar)" -Xmx"${MAX_HEAP_SIZE:-1G}" ${JVM_EXTRA_OPTS:-} \
   -Dcassandra.jmx.local.port=7199 -Dcom.sun.management.jmxremote.authenticate=false -Dcassandra-foreground=yes \

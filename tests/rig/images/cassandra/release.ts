@@ -28,6 +28,8 @@ export function cassandraRelease(version: string): string | null {
     'bin/nodetool': script('nodetool.sh'),
     'conf/modules': Object.entries(OPENED)
       .flatMap(([module, names]) => names.split(/\s+/).map((name) => `--add-opens ${module}/${name}=ALL-UNNAMED\n`))
+      // Saves CPU time in every start.
+      .concat('-XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote\n')
       .join(''),
     'conf/logback.xml': logging('INFO', 'System.out'),
     'conf/logback-tools.xml': logging('WARN', 'System.err'),

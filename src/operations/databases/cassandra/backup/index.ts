@@ -1,0 +1,10 @@
+// Backs up Cassandra with a snapshot on every node. The system tables in it hold the schema, and each node's tokens and host ID.
+import type { BackupDriver, ClusterBackup } from '../../cluster-backup.ts';
+import { SURVEY } from './commands.ts';
+import { type Index, whyUnfit } from './decide.ts';
+import { count, load, restore } from './restore.ts';
+import { save } from './save.ts';
+
+const driver: BackupDriver<Index> = { save, whyUnfit, load, restore, count };
+
+export const cassandraBackup: ClusterBackup = { driver, survey: SURVEY, verbatim: true, keepsPosition: false };

@@ -1,0 +1,42 @@
+import { OperationError } from '../../../base/context.ts';
+import type { CountRow, LoadAccess, RestoreAccess } from '../../cluster-backup.ts';
+import { nodetool, unpack } from './commands.ts';
+import { type Index, identityIn, servedBy } from './decide.ts';
+import { wholeRing } from './ring.ts';
+
+const GOSSIP_MS = 15 * 60_000;
+
+export async function load({ index, members, member, feed }: LoadAccess<Index>): Promise<void> {
+  for (const [directory, file] of index.nodes[members.indexOf(member)]!.files.entries())
+    await feed(file, unpack(directory));
+}
+
+/** The nodes start on their data, so this only proves that they have formed the saved ring, and no other. */
+export async function restore(access: RestoreAccess<Index>): Promise<void> {
+  const { index, members } = access;
+  const isWhole = async (): Promise<boolean> => (await wholeRing(access)).members.every(({ listening }) => listening);
+  await access.until('the members have formed their ring', isWhole, GOSSIP_MS);
+  for (const [position, member] of members.entries()) {
+    const { id, tokens } = identityIn(await access.text(member, nodetool('info', '--tokens')));
+    const saved = index.nodes[position]!;
+    if (id !== saved.id || tokens.join() !== saved.tokens.join())
+      throw new OperationError(`${member} does not have the host ID and the tokens that were saved`);
+  }
+  if (!access.isTest && members.length > 1)
+    access.warn('the replicas are from slightly different moments. Run nodetool repair --full -pr on every node');
+}
+
+/** Compares each SSTable with the checksum that the source wrote with it. Cassandra 4.0 has no `--force`, and 4.1 needs it. */
+const verify = (access: RestoreAccess<Index>, member: string): Promise<string> =>
+  access.text(member, nodetool('verify', '--force')).catch((error: Error) => {
+    if (!error.message.includes('--force')) throw error;
+    return access.text(member, nodetool('verify'));
+  });
+
+export async function count(access: RestoreAccess<Index>): Promise<readonly CountRow[]> {
+  const ofMember = async (member: string, position: number): Promise<readonly CountRow[]> => {
+    if (access.isTest) await verify(access, member);
+    return servedBy(access.index.nodes[position]!, position, await access.text(member, nodetool('tablestats')));
+  };
+  return (await Promise.all(access.members.map(ofMember))).flat();
+}

@@ -1,0 +1,20 @@
+import { OperationError } from '../../../base/context.ts';
+import type { ClusterAccess } from '../../cluster-backup.ts';
+import { survey } from '../client.ts';
+import type { Member } from '../verdicts.ts';
+import { whyNotWhole } from './decide.ts';
+
+/** A node that has just flushed or started is busy, and a backup can wait longer than a rollout gate. */
+const QUERY_SECONDS = 120;
+
+/** The members, and a text that changes with the ring or the schema. @throws OperationError unless they are one whole ring */
+export async function wholeRing(access: ClusterAccess): Promise<{ members: readonly Member[]; version: string }> {
+  const session = await access.session();
+  if (session.members.some(({ leaving }) => leaving)) throw new OperationError('a scale-down is in progress');
+  const found = await survey({ ...session, connection: { timeoutSeconds: QUERY_SECONDS, ...session.connection } });
+  const refusal = whyNotWhole(found, session.absent);
+  if (refusal !== null) throw new OperationError(refusal);
+  const { members, description } = found;
+  const schemas = description instanceof Error ? [] : description.schemas.values();
+  return { members, version: [...schemas, ...members[0]!.ring.map(({ id }) => id).sort()].join() };
+}

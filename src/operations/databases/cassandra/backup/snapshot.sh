@@ -1,0 +1,23 @@
+# shellcheck shell=sh
+# Handles the files of a snapshot. Arguments: the action, the tag, and the data directories. For `remove`, the tag may be a pattern.
+set -e
+action=$1 tag=$2
+shift 2
+list() { for each in */*/snapshots/"$tag"; do [ ! -d "$each" ] || find "$each" -type f; done; }
+for directory; do
+  cd "$directory"
+  case $action in
+  list) list ;;
+  pack)
+    # Status 1 means that a file changed, and compaction changes the link counts. A missing file gives status 2.
+    status=0
+    list | tar -cf - --hard-dereference --warning=no-file-changed -T - || status=$?
+    [ $status -le 1 ]
+    ;;
+  # Unlike `nodetool clearsnapshot`, this takes a pattern, and works while the server hangs.
+  remove)
+    # shellcheck disable=SC2086
+    rm -rf ./*/*/snapshots/$tag
+    ;;
+  esac
+done
