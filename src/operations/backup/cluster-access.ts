@@ -16,22 +16,35 @@ export async function databaseAccess(
   context: Context,
   set: StatefulSet,
   profile: DataProfile,
+  partners: readonly StatefulSet[] = [],
 ): Promise<DatabaseAccess> {
   const { client, clock } = context;
   const { namespace = '' } = set.metadata;
+  const pods = await podsIn(context, namespace);
+  const running = (each: StatefulSet) => ({ set: each, pods: runningPods(each, pods) });
   return {
-    sets: [{ set, pods: runningPods(set, await podsIn(context, namespace)) }],
+    sets: [running(set), ...partners.map(running)],
     profile,
     transport: memberTransport(client, clock, ANSWER_MS),
     credentials: () => credentialsIn(client, namespace, profile.connection ?? {}),
   };
 }
 
-export function clusterAccess(context: Context, set: StatefulSet, profile: DataProfile): ClusterAccess {
+/** The StatefulSet that a member belongs to. */
+export const setOf = (member: string, { set, partners }: Pick<ClusterAccess, 'set' | 'partners'>): StatefulSet =>
+  partners.find(({ metadata }) => metadata.name === member.replace(/-\d+$/, '')) ?? set;
+
+export function clusterAccess(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile,
+  partners: readonly StatefulSet[] = [],
+): ClusterAccess {
   const { clock, signal, warn } = context;
-  const current = (): Promise<DatabaseAccess> => databaseAccess(context, set, profile);
+  const current = (): Promise<DatabaseAccess> => databaseAccess(context, set, profile, partners);
   return {
     set,
+    partners,
     warn,
     session: async () => openSession(await current(), 'action'),
     facts: async () =>
@@ -39,7 +52,8 @@ export function clusterAccess(context: Context, set: StatefulSet, profile: DataP
         signal,
         queryDatabase(await current(), () => clock.now()),
       ),
-    text: (member, command, values) => memberOf(context, set, profile, member).text(command, values),
+    text: (member, command, values) =>
+      memberOf(context, setOf(member, { set, partners }), profile, member).text(command, values),
     until: (what, isDone, withinMs) => until(context, what, isDone, withinMs),
     progress: (reason) => context.report({ kind: 'waiting', reason }),
   };

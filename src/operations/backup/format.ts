@@ -73,6 +73,8 @@ export interface BackupStatus extends Measured {
   readonly consistency?: Consistency;
   /** The files that a backup driver saved. `data` then has the driver's index, as JSON. */
   readonly files?: readonly StoredFile[];
+  /** The other StatefulSets of the cluster. `files`, `volumes` and the manifests cover these too. */
+  readonly partners?: readonly Partner[];
   /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
   /** Set if the backup, or a part of it, leaves out a database's main data. */
@@ -125,6 +127,13 @@ export interface SavedVolume {
   readonly fileBytes?: number;
   readonly archive?: StoredFile;
   readonly restic?: ResticSnapshot;
+}
+
+export interface Partner {
+  readonly name: string;
+  readonly inventory: Inventory;
+  /** The claims in `status.volumes` that belong to this StatefulSet. */
+  readonly claims: readonly string[];
 }
 
 export interface Part {

@@ -2,12 +2,16 @@
 
 import { Readable } from 'node:stream';
 import { type Context, OperationError, uncancellable } from '../base/context.ts';
+import type { SetDataFacts } from '../base/member-facts.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
 import type { ClusterBackup, SaveAccess, Saved } from '../databases/cluster-backup.ts';
 import { whyDataLost } from '../members/history.ts';
 import { containerFor, type DataProfile, withHistory } from '../members/index.ts';
-import { clusterAccess, databaseAccess } from './cluster-access.ts';
+import { clusterAccess, databaseAccess, setOf } from './cluster-access.ts';
 import { driverFile } from './description.ts';
 import { type Backup, LATEST_FORMAT, type StoredFile, weakest } from './format.ts';
+import { joinManifests, joinSets, type SavedSet } from './joint.ts';
+import { hasMembers, nameOf, readPartners } from './partners.ts';
 import { inventoryOf, unrestorable } from './proof/inventory.ts';
 import { countedContents, NOT_COUNTED, surveyedContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
@@ -25,10 +29,16 @@ interface Cluster extends Workload {
 
 const FILE_NAME = /^[a-z0-9][a-z0-9.-]*$/i;
 
-async function runDriver(context: Context, cluster: Cluster, { name, options }: SaveOrder, write: WriteFile) {
+async function runDriver(
+  context: Context,
+  cluster: Cluster,
+  partners: readonly StatefulSet[],
+  { name, options }: SaveOrder,
+  write: WriteFile,
+) {
   const { set, profile, commands, history = [] } = cluster;
-  const access = clusterAccess(context, set, profile);
-  const data = withHistory(await access.facts(), history, [set]);
+  const access = clusterAccess(context, set, profile, partners);
+  const data = withHistory(await access.facts(), history, [set, ...partners]);
   const lost = whyDataLost(data);
   if (lost !== null) context.warn(`this backup may lack data that earlier ones have: ${lost.message}`);
   const writes = new Map<string, Promise<StoredFile>>();
@@ -40,7 +50,10 @@ async function runDriver(context: Context, cluster: Cluster, { name, options }: 
       defer: (...cleanUp) => void cleanUps.unshift(cleanUp),
       async save(file, pod, command, values = {}) {
         if (!FILE_NAME.test(file) || writes.has(file)) throw new Error(`"${file}" is not a valid, unused file name`);
-        writes.set(file, write(driverFile(file), { member: memberOf(context, set, profile, pod), command, values }));
+        writes.set(
+          file,
+          write(driverFile(file), { member: memberOf(context, setOf(pod, access), profile, pod), command, values }),
+        );
         await writes.get(file);
       },
     });
@@ -50,7 +63,7 @@ async function runDriver(context: Context, cluster: Cluster, { name, options }: 
     // deleted.
     await Promise.allSettled(writes.values());
     for (const [what, cleanUp] of cleanUps)
-      await cleanUp(clusterAccess(uncancellable(context), set, profile)).catch((error: Error) =>
+      await cleanUp(clusterAccess(uncancellable(context), set, profile, partners)).catch((error: Error) =>
         context.warn(`could not ${what}: ${error.message}`),
       );
   }
@@ -63,31 +76,61 @@ const withMissing = (survey: Survey, { missing = [], isConsistent }: Saved<unkno
   isConsistent: isConsistent && survey.isConsistent,
 });
 
+/** The pod in which a set is surveyed: the driver's member if the set has it, and otherwise a member that responded. */
+const surveyedPod = (pods: readonly Pod[], { member }: Saved<unknown>, { members }: SetDataFacts): Pod =>
+  [member, ...members.filter(({ silent }) => !silent).map(({ name }) => name)].flatMap((name) =>
+    pods.filter(({ metadata }) => metadata.name === name),
+  )[0] ?? pods[0]!;
+
+/** The cluster's StatefulSets that have members, and the manifests of all its StatefulSets. */
+async function readSets(context: Context, { set, profile }: Cluster, order: SaveOrder) {
+  const found = await readPartners(context, set, profile);
+  const partners = found.filter(hasMembers);
+  const sets = [];
+  for (const each of (await databaseAccess(context, set, profile, partners)).sets) {
+    if (each.pods.length === 0)
+      throw new OperationError(
+        `no member ${each.set === set ? '' : `of ${referenceTo(each.set)} `}is running. See: perdure why ${referenceTo(each.set)} -n ${set.metadata.namespace}`,
+      );
+    sets.push({ ...each, ...(await readManifests(context, { set: each.set, profile }, each.pods, order)) });
+  }
+  const lists = sets.map(({ manifests }) => manifests);
+  // The restored DataPolicy waits for every set that it lists. In an application, a set without members is a part of its own.
+  for (const idle of order.savedClaims === undefined ? found.filter((each) => !hasMembers(each)) : [])
+    lists.push((await readManifests(context, { set: idle, profile }, [], order)).manifests);
+  return { sets, partners, manifests: joinManifests(lists) };
+}
+
 export async function saveCluster(context: Context, cluster: Cluster, order: SaveOrder): Promise<Backup> {
-  const { set, profile, commands } = cluster;
+  const { profile, commands } = cluster;
   const { name, holdsUntil, destination } = order;
-  checkReplicas(set);
-  const [{ pods }] = (await databaseAccess(context, set, profile)).sets;
-  if (pods.length === 0)
-    throw new OperationError(`no member is running. See: perdure why ${referenceTo(set)} -n ${set.metadata.namespace}`);
-  const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, cluster, pods, order);
+  checkReplicas(cluster.set);
+  const { sets, partners, manifests } = await readSets(context, cluster, order);
   return writeBackup(context, destination, name, async (write, ahead) => {
     ahead.manifests(manifests);
-    context.report({ kind: 'step', step: 'copy', description: `copy the data of ${referenceTo(set)}` });
-    const { saved, data, files } = await runDriver(context, cluster, order, write);
+    const references = sets.map(({ set }) => referenceTo(set)).join(', ');
+    context.report({ kind: 'step', step: 'copy', description: `copy the data of ${references}` });
+    const { saved, data, files } = await runDriver(context, cluster, partners, order, write);
     const { file: _, ...index } = await write(
       'data',
       streamSource(Readable.from([Buffer.from(JSON.stringify(saved.index))])),
     );
     ahead.readBack();
-    const pod = pods.find(({ metadata }) => metadata.name === saved.member) ?? pods[0]!;
-    const container = containerFor(set, profile, pod.spec.containers)!;
-    const member = memberOf(context, set, profile, saved.member);
-    const survey = withMissing(await surveyOf(member, commands.survey, container), saved);
-    const refusal = unrestorable(set, survey);
-    if (refusal) throw new OperationError(refusal);
     const into = { store: destination.store, name, write };
-    const { volumes, copied } = await copyOtherClaims(context, { set, profile, container, survey }, order, into);
+    const savedSets: (SavedSet & { readonly survey: Survey })[] = [];
+    for (const { set, pods, claimSizes, claimUids, ...read } of sets) {
+      const pod = surveyedPod(pods, saved, data);
+      const container = containerFor(set, profile, pod.spec.containers)!;
+      const member = memberOf(context, set, profile, pod.metadata.name ?? '');
+      const survey = withMissing(await surveyOf(member, commands.survey, container), saved);
+      const refusal = unrestorable(set, survey);
+      if (refusal) throw new OperationError(refusal);
+      const { volumes, copied } = await copyOtherClaims(context, { set, profile, container, survey }, order, into);
+      const inventory = { ...inventoryOf({ set, pod, container, survey, copied, ...read }), claimSizes, claimUids };
+      savedSets.push({ name: nameOf(set), survey, volumes, inventory });
+    }
+    const { survey } = savedSets[0]!;
+    const { volumes, ...joint } = joinSets(savedSets);
     const backup = describe(name, cluster, {
       ...{ holdsUntil, endedAt: endOf(context), position: null, ...index, files, guarantee: saved.guarantee },
       ...(commands.partial && { partial: commands.partial }),
@@ -96,7 +139,7 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
         ...(saved.counts ? countedContents(context, saved.counts) : NOT_COUNTED),
       },
       ...(volumes.length > 0 && { volumes }),
-      inventory: { ...inventoryOf({ set, pod, container, survey, copied, manifests, ...read }), claimSizes, claimUids },
+      ...joint,
       consistency: weakest([
         ...volumes.map(({ consistency }) => consistency),
         survey.isConsistent ? undefined : 'live',

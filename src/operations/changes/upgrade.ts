@@ -1,3 +1,4 @@
+import { hasMembers, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
 import { databaseOf } from '../databases/identify.ts';
@@ -155,9 +156,12 @@ async function plan(run: Run, view: View, options: UpgradeOptions, earlier: Chan
     isNewSeries ? finalizing : NO_WORK,
   );
   if (wanted === from) return rolling;
+  const hasFormat = (snapshot.data?.members ?? []).some(({ format }) => format !== null);
   const isReversible =
     rules !== undefined &&
-    (isNewSeries ? rules.defersFormat === true && finalizing.steps.length === 0 : !rules.isOneWay?.(from.version));
+    (isNewSeries
+      ? rules.defersFormat === true && hasFormat && finalizing.steps.length === 0
+      : !rules.isOneWay?.(from.version));
   const back = isReversible ? from : undefined;
   const isPartial = snapshot.profile?.clusterBackup?.partial !== undefined;
   if (begun !== undefined) return { ...rolling, back };
@@ -177,16 +181,21 @@ function wayBackFrom(
   back: Upgrade['back'],
   backup: string | undefined,
   keyFile: string | undefined,
+  hasPartners: boolean,
 ): UpgradeResult['wayBack'] {
   if (kept !== undefined) return { command: commandLine(`volumes use ${kept}`, result), losesWrites: true };
   if (back !== undefined) {
     const flags = { image: back.image, 'to-version': versionIn(back.image) !== back.version && back.version };
     return { command: commandLine(`upgrade sts/${name}`, result, flags), losesWrites: false };
   }
+  // A cluster with several StatefulSets cannot be restored in place.
+  const [flag, place] = hasPartners
+    ? ['', { ...result, namespace: `${result.namespace}-restored` }]
+    : [' --in-place', result];
   return backup === undefined
     ? undefined
     : {
-        command: commandLine(`restore ${shellQuote(backup)} --in-place`, result, { 'key-file': keyFile }),
+        command: commandLine(`restore ${shellQuote(backup)}${flag}`, place, { 'key-file': keyFile }),
         losesWrites: true,
       };
 }
@@ -194,6 +203,7 @@ function wayBackFrom(
 /** Checks the version path, backs up, rehearses on a restored copy, and then upgrades. @throws OperationError */
 export async function upgrade(options: UpgradeOptions, context: OperationContext): Promise<UpgradeResult> {
   let planned: { readonly run: Run; readonly work: Upgrade; readonly view: View } | undefined;
+  let hasPartners = false;
   const result = await runChange(context, options, {
     operation: 'upgrade',
     command: commandLine(`upgrade sts/${options.name}`, options, {
@@ -204,11 +214,15 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
     mayUndo: true,
     async plan(run, view, earlier) {
       planned = { run, view, work: await plan(run, view, options, earlier) };
+      const { facts, profile } = view.snapshot;
+      hasPartners = (await readPartners(run.context, facts.set, profile)).some(hasMembers);
       return planned.work;
     },
   });
   const { backup } = planned?.run.journal.state ?? {};
   const whole = planned?.view.snapshot.profile?.clusterBackup?.partial ? undefined : backup;
-  const wayBack = result.done ? wayBackFrom(result, planned?.work.back, whole, options.keyFile) : undefined;
+  const wayBack = result.done
+    ? wayBackFrom(result, planned?.work.back, whole, options.keyFile, hasPartners)
+    : undefined;
   return { ...result, ...(backup && { backup }), ...(wayBack && { wayBack }) };
 }

@@ -13,6 +13,8 @@ export type CountRow = readonly string[];
 /** Access to the running members. Unlike in a `Session`, commands have no time limit. */
 export interface ClusterAccess {
   readonly set: StatefulSet;
+  /** The cluster's other StatefulSets, if the backup has `spansSets`. Their members follow those of `set` in every list. */
+  readonly partners: readonly StatefulSet[];
   /** A session with the pods that are running now, for the profile's own client. */
   session(): Promise<Session>;
   /** Queries the members now. */
@@ -89,7 +91,7 @@ export interface BackupDriver<Index = unknown> {
    * Why the backup cannot be restored into this StatefulSet, for example because the set has too few members. Called
    * before anything is created.
    */
-  whyUnfit?(index: Index, set: StatefulSet): string | null;
+  whyUnfit?(index: Index, set: StatefulSet, members: readonly string[]): string | null;
   /** Runs for each member before any starts. */
   load?(access: LoadAccess<Index>): Promise<void>;
   /** True if members may become Ready only after `restore`. `restore` then starts as soon as their containers run. */
@@ -117,6 +119,8 @@ export interface ClusterBackup
   extends Omit<BackupProfile, 'save' | 'load' | 'read' | 'count' | 'files' | 'loadsEveryMember'> {
   readonly survey: Command;
   readonly driver: BackupDriver;
+  /** True if the driver saves and restores all StatefulSets of a cluster together. */
+  readonly spansSets?: boolean;
   /**
    * True if the database may hold data in memory that its files lack. A restore in place then backs up the running
    * database first.

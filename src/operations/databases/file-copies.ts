@@ -26,7 +26,7 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
   kafka: {
     needs: 'stopped',
     because: 'brokers that are copied at different moments disagree about partitions and metadata',
-    instead: 'Replicate a running cluster with MirrorMaker',
+    instead: 'Or, in KRaft mode, take its own backup, which saves the records',
   },
   rabbitmq: {
     needs: 'stopped',
@@ -36,7 +36,7 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
   cassandra: {
     needs: 'stopped',
     because: 'compaction deletes files during the copy, and acknowledged writes may still be in memory',
-    instead: 'Or give it hooks that run nodetool snapshot and clearsnapshot',
+    instead: 'Or take its own backup, which runs nodetool snapshot on every node',
   },
   zookeeper: {
     needs: 'atomic',

@@ -14,11 +14,15 @@ import { outdatedOf } from './fence.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
-/** The StatefulSets in the record of an application's backup. The CRD does not validate `status.parts`. */
+/** The StatefulSets in the record of an application's or a cluster's backup. The CRD does not validate these fields. */
 export function setsInParts({ status }: KubeObject): readonly string[] {
   const parts: readonly unknown[] = Array.isArray(status?.parts) ? status.parts : [];
   const workloads = parts.map((part) => (isRecord(part) && typeof part.workload === 'string' ? part.workload : ''));
-  return workloads.filter((workload) => workload.startsWith('sts/')).map((workload) => workload.slice('sts/'.length));
+  const partners: readonly unknown[] = Array.isArray(status?.partners) ? status.partners : [];
+  return [
+    ...workloads.filter((workload) => workload.startsWith('sts/')).map((workload) => workload.slice('sts/'.length)),
+    ...partners.flatMap((partner) => (isRecord(partner) && typeof partner.name === 'string' ? partner.name : [])),
+  ];
 }
 
 /**

@@ -3,6 +3,7 @@ import { readManifests } from '../database.ts';
 import { cassandraRelease, LEAN_JVM } from '../images/cassandra/release.ts';
 import { fromConda } from '../images/releases.ts';
 import { root } from '../paths.ts';
+import { soon } from '../soon.ts';
 import type { BackupTrial } from '../trials/backup-trial.ts';
 import { imageOf } from '../trials/trial.ts';
 import { adapterOf } from '../writer.ts';
@@ -43,6 +44,7 @@ export const cassandraBackupTrial = (version: string): BackupTrial => ({
   troubles: {
     async 'is refused while a node is cut off'(source) {
       await source.sh('nodetool disablegossip', 1);
+      await soon(() => source.sh('nodetool status'), 120_000).toMatch(/^DN/m);
       await source.refuses(/cassandra-0 sees cassandra-1 as DN/);
     },
   },

@@ -9,13 +9,16 @@ import { soon } from '../soon.ts';
 import type { BackupTrial, Source } from '../trials/backup-trial.ts';
 import { imageOf } from '../trials/trial.ts';
 import { adapterOf } from '../writer.ts';
+import { restore } from './commands.ts';
 
 const administer = (source: Source, method: string, options?: object) =>
   source.writer.call('administer', method, options);
 
+const example = () => readManifests(join(root, 'examples/kafka/kafka.yaml'));
+
 /** The example, with a login and an authorizer. */
 function manifestsOf(image: string, replicas: number) {
-  const objects = readManifests(join(root, 'examples/kafka/kafka.yaml')).filter(({ kind }) => kind !== 'DataPolicy');
+  const objects = example().filter(({ kind }) => kind !== 'DataPolicy');
   for (const { kind, data, spec } of objects) {
     if (kind === 'ConfigMap')
       Object.assign(data, {
@@ -84,21 +87,31 @@ export function kafkaBackupTrial(version: string, replicas: number): BackupTrial
     },
     litter: (source) => source.sh('mkdir /tmp/perdure-kafka.killed'),
     leftovers: (source) => source.sh("find /tmp -maxdepth 1 -name 'perdure-kafka.*'"),
+    // With the example's DataPolicy, the backup also has the StatefulSet that is scaled to zero.
+    async otherBackup(source) {
+      await source.kube.apply(example().find(({ kind }) => kind === 'DataPolicy'));
+      return (await source.backUp()).path;
+    },
     troubles: {
-      ...(replicas > 1 && { "resumes an interrupted load, and does not load into a client's topic": resumesLoad }),
+      async 'has kept both StatefulSets and the DataPolicy'(source) {
+        expect((await source.sets()).map(({ spec }) => spec.replicas)).toEqual([replicas, 0]);
+        await source.kube.ok(['delete', 'datapolicy', 'kafka']);
+      },
+      "resumes an interrupted load, and does not load into a client's topic": resumesLoad,
       async 'is refused if a topic is on disk, but not listed'(source) {
         await source.sh('mkdir $KAFKA_LOG_DIRS/secret-0');
         await source.refuses(/files of secret, but do not list them/);
         await source.sh('rmdir $KAFKA_LOG_DIRS/secret-0');
       },
+      async 'is not restored in place once another StatefulSet has a broker'(source) {
+        const { path } = await source.backUp();
+        await source.scale(1, 'kafka-broker');
+        await soon(async () => (await administer(source, 'describeCluster')).brokers).toHaveLength(replicas + 1);
+        await expect(restore(source.kube, path, '--in-place')).rejects.toThrow(/also has sts\/kafka-broker/);
+      },
       async 'is refused while an open transaction hides later records'(source) {
         await source.writer.call('leaveOpen');
         await source.refuses(/payments-0 cannot be read beyond offset \d+: a transaction is still open/);
-      },
-      async 'is refused if another StatefulSet has a broker'(source) {
-        await source.scale(1, 'kafka-broker');
-        await soon(async () => (await administer(source, 'describeCluster')).brokers).toHaveLength(replicas + 1);
-        await source.refuses(/brokers outside this StatefulSet \(100\)/);
       },
     },
   };

@@ -79,6 +79,8 @@ export const kafka: Subject = {
     packages: ['kafkajs@2.2.4'],
     env: { BROKERS: 'kafka-0.kafka:9092,kafka-1.kafka:9092,kafka-2.kafka:9092' },
   },
+  // A record's key and value, each after its length.
+  inBackup: (n) => `\0\0\0${String.fromCharCode(`${n}`.length)}${n}`.repeat(2),
   prepare: (s) => create(s, 'orders', Object.values(IDS)),
   leader: (s) => partition(s).then(({ leader }) => Object.keys(IDS).find((pod) => IDS[pod] === leader)),
   replicates: async (s) => (await partition(s)).isr.length === 3,

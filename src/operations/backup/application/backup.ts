@@ -66,6 +66,8 @@ export async function findApplication(context: Context, options: ApplicationOpti
   return { uid, workloadUids, save: (order) => saveApplication(context, { namespace, name, uid, ...found }, order) };
 }
 
+const partnersIn = ({ status }: Backup): readonly string[] => (status.partners ?? []).map(({ name }) => `sts/${name}`);
+
 /**
  * Saves each workload, databases first. Files are thus copied after the database rows that refer to them, so the backup
  * has every such file. The order also makes the databases start first after a restore.
@@ -81,11 +83,17 @@ async function saveParts(
   const parts: SavedPart[] = [];
   const save = async (workload: Workload, purpose: 'part' | 'replica'): Promise<void> => {
     const reference = referenceTo(workload.set);
+    if (parts.some(({ backup }) => partnersIn(backup).includes(reference))) return;
     context.report({ kind: 'step', step: 'part', description: `back up ${reference}` });
     const own = { ...order, name: `${order.name}.${reference.replace('/', '.')}`, savedClaims };
     const saving =
       purpose === 'part' ? saveWorkload(context, workload, own, purpose) : saveClaims(context, workload, own, purpose);
     const backup = await saving.catch(failedTo(context, reference));
+    const twice = parts.map((part) => referenceTo(part.workload.set)).find((each) => partnersIn(backup).includes(each));
+    if (twice !== undefined)
+      throw new OperationError(
+        `${twice} and ${reference} are one cluster, so they need the same hooks and one DataPolicy`,
+      );
     const { volumes = [], inventory } = backup.status;
     for (const { claim } of volumes) savedClaims.set(claim, null);
     const unsavedClaims: string[] = [];
@@ -156,7 +164,7 @@ const partOf = ({ workload, backup: { metadata, status } }: SavedPart): Part => 
 
 function inventoryOf({ objects, unread }: Application, parts: readonly SavedPart[], withSecrets: boolean): Inventory {
   const claims = objects.filter(({ kind }) => kind === 'PersistentVolumeClaim');
-  const mounted = parts.flatMap(({ workload: { set } }) =>
+  const mounted = (objects.filter(isWorkload) as unknown as readonly StatefulSet[]).flatMap((set) =>
     volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims)),
   );
   const of = <T>(pick: (inventory: Inventory, reference: string) => readonly T[]): T[] =>

@@ -3,6 +3,7 @@ import { listed, shortened } from '../../base/text.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
+import { isPartner } from '../joint.ts';
 import { compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
@@ -160,6 +161,7 @@ export async function checkServer(run: DatabaseRun): Promise<void> {
   await check(run, 'placement', 'placement', () => placement(run, member));
   await check(run, 'position', 'placement', async () => position(run));
   throwIfFailed(run);
+  if (isPartner(run.stored.backup)) return;
   await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
   if (verify) await runVerifiers(run, 'server', member);
   const { commands } = target;

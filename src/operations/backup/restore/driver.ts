@@ -2,11 +2,13 @@
 import { json } from 'node:stream/consumers';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
 import { isClusterBackup, type LoadAccess, type RestoreAccess } from '../../databases/cluster-backup.ts';
-import { clusterAccess } from '../cluster-access.ts';
+import { clusterAccess, setOf } from '../cluster-access.ts';
 import { driverFile } from '../description.ts';
+import { hasMembers, nameOf, readPartners } from '../partners.ts';
 import { type Member, memberOf, type Values } from '../transfer/member.ts';
-import { isDeployment, resourceOf } from '../workload.ts';
+import { isDeployment, referenceTo, resourceOf } from '../workload.ts';
 import { inputFor } from './input.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { loadedMembers } from './storage.ts';
@@ -26,7 +28,7 @@ async function feed(
 }
 
 const commonOf = async (run: Run, members: readonly string[]) => ({
-  members,
+  members: run.cluster?.flatMap((set) => loadedMembers(set, run.target.commands, run.target.test)) ?? members,
   index: await indexOf(run),
   isTest: run.target.test,
   token: run.journal.state.token,
@@ -34,8 +36,19 @@ const commonOf = async (run: Run, members: readonly string[]) => ({
 
 /** @throws OperationError if the driver cannot restore the backup into this set */
 export async function checkFit(run: Run): Promise<void> {
-  const { commands, set } = run.target;
-  const why = isClusterBackup(commands) && commands.driver.whyUnfit?.(await indexOf(run), set);
+  const { context, target, cluster = [] } = run;
+  const { commands, set, profile, test } = target;
+  const restored = cluster.map(nameOf);
+  // Members that kept their data would join the restored ones, and might then delete that data as obsolete.
+  const others = (test ? [] : await readPartners(context, set, profile)).filter(
+    (each) => hasMembers(each) && !restored.includes(nameOf(each)),
+  );
+  if (others.length > 0)
+    throw new OperationError(
+      `the cluster also has ${listed(others.map(referenceTo))}, which the backup lacks. Nothing was changed. Restore it into another namespace with -n`,
+    );
+  const { index, members } = await commonOf(run, loadedMembers(set, commands, test));
+  const why = isClusterBackup(commands) && commands.driver.whyUnfit?.(index, set, members);
   if (why) throw new OperationError(why);
 }
 
@@ -59,12 +72,15 @@ export async function restoreAccess(run: DatabaseRun): Promise<RestoreAccess<unk
   const { context, target, found } = run;
   const { namespace, profile } = target;
   // Read the live workload, because its pods are found by its UID.
-  const live = await context.client.get({ ...resourceOf(target.set), namespace }, target.set.metadata.name ?? '');
-  const set = live as unknown as StatefulSet;
+  const live = async (saved: StatefulSet): Promise<StatefulSet> =>
+    (await context.client.get({ ...resourceOf(saved), namespace }, nameOf(saved))) as unknown as StatefulSet;
+  const partners = await Promise.all((run.cluster ?? []).slice(1).map(live));
+  const access = clusterAccess(context, await live(target.set), profile, partners);
   const members = isDeployment(target.set) ? [found.member!] : loadedMembers(target.set, target.commands, target.test);
   return {
-    ...clusterAccess(context, set, profile),
+    ...access,
     ...(await commonOf(run, members)),
-    feed: (file, pod, command, values = {}) => feed(run, file, memberOf(context, set, profile, pod), command, values),
+    feed: (file, pod, command, values = {}) =>
+      feed(run, file, memberOf(context, setOf(pod, access), profile, pod), command, values),
   };
 }

@@ -1,9 +1,12 @@
-// Splits the restore of an application into one restore for each workload.
+// Splits the restore of an application, or of a cluster with several StatefulSets, into one restore for each workload.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { isReleaseRecord } from '../application/objects.ts';
+import { splitSets } from '../joint.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
+import { isWorkload } from '../workload.ts';
 import type { Request } from './plan.ts';
 
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
@@ -21,15 +24,43 @@ function distribute(parts: readonly (readonly KubeObject[])[], others: readonly 
   // Objects of these kinds describe a part's own storage or commands, so each part keeps them. They are never
   // overwritten.
   const isForEach = ({ kind = '' }: KubeObject): boolean =>
-    ['DataProfile', 'StorageClass', 'PersistentVolumeClaim'].includes(kind);
+    ['DataProfile', 'DataPolicy', 'StorageClass', 'PersistentVolumeClaim'].includes(kind);
   const own = parts.map((objects) => objects.filter((object) => isNew(object) || isForEach(object)));
   // Objects that belong to no part are created first, because any workload may need them to start.
   own[0]!.push(...others.filter(isNew));
   return own;
 }
 
+/** Returns one restore request for each StatefulSet of a cluster. @throws OperationError */
+function setsOf(request: Request): readonly Request[] {
+  const { stored, options, part } = request;
+  const sets = splitSets(stored);
+  if (sets.length === 1) return [request];
+  if ((options.name ?? options.member) !== undefined || options.inPlace)
+    throw new OperationError(
+      `--name, --member and --in-place apply to one StatefulSet, and this backup has ${listed(
+        sets.map(({ backup }) => backup.spec.statefulSet),
+        8,
+      )}. Nothing was changed. Restore it into another namespace with -n`,
+    );
+  const manifests = distribute(
+    sets.map((each) => each.manifests),
+    [],
+  );
+  const cluster = manifests.flatMap((each) => each.find(isWorkload) ?? []) as unknown as readonly StatefulSet[];
+  const { peers = stored.manifests, isFirst = true } = part ?? {};
+  return sets.map((each, index) => ({
+    ...request,
+    stored: { ...each, manifests: manifests[index]! },
+    part: { peers, cluster, isFirst: isFirst && index === 0 },
+  }));
+}
+
 /** Returns one restore request for each workload in the backup. @throws OperationError */
-export async function partsOf(context: Context, request: Request): Promise<readonly Request[]> {
+export const partsOf = async (context: Context, request: Request): Promise<readonly Request[]> =>
+  (await applicationParts(context, request)).flatMap(setsOf);
+
+async function applicationParts(context: Context, request: Request): Promise<readonly Request[]> {
   const { stored, options, namespace, test } = request;
   const { metadata, status } = stored.backup;
   if (status.parts === undefined) return [request];

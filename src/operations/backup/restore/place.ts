@@ -25,7 +25,7 @@ export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
  * Other workloads may depend on objects of these kinds. Like cluster-scoped objects, they are left as they are if they
  * exist.
  */
-const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy'];
+const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy', 'StatefulSet'];
 export const FIELD_MANAGER = 'perdure-restore';
 
 const affectsPods = ({ set, profile }: Target, object: KubeObject): boolean =>

@@ -55,7 +55,7 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
 export interface Request extends FoundBackup {
   readonly options: RestoreOptions;
   /** Set for one part of an application. `peers` has the objects of all parts, and the first part creates the namespace. */
-  readonly part?: { readonly peers: readonly KubeObject[]; readonly isFirst: boolean };
+  readonly part?: { readonly peers: readonly KubeObject[]; readonly isFirst: boolean } & Pick<Run, 'cluster'>;
   readonly namespace: string;
   readonly test: boolean;
   readonly startedAt: string;
@@ -245,6 +245,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     ...(swaps && { swaps: { savesCopy: options.safetyCopy ?? true } }),
     ...(staging && { staging, adaptPod: podAdapter(context, namespace, staging) }),
     ownsNamespace,
+    cluster: part?.cluster,
     queries,
     verify,
     patienceMs,

@@ -2,6 +2,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
+import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
 import { CorruptBackup } from '../stored.ts';
@@ -124,7 +125,11 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   // A partial test, which covers one member or starts no pod, must not clear the recorded failure of a full test.
   const isJudged = test && options.member === undefined && options.start !== false;
   try {
-    for (const before of ['start', 'check', undefined]) for (const each of executions) await each.advance(before);
+    for (const each of executions) await each.advance('start');
+    // The first set of a cluster waits for the members of its partners, so the partners start first.
+    for (const [index, { run }] of plans.entries())
+      if (isPartner(run.stored.backup)) await executions[index]!.advance('check');
+    for (const before of ['check', undefined]) for (const each of executions) await each.advance(before);
   } catch (error) {
     // Record a corrupt backup even outside a test, so that retention stops counting it as good. A corrupt log piece is
     // not recorded, because the backup itself is still usable.
@@ -150,7 +155,9 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   }
   const results: RestoreResult[] = [];
   for (const each of executions.toReversed()) results.unshift(await each.finish());
-  const parts = plans.map(({ run }, index) => ({ run, result: results[index]! }));
+  const parts = plans
+    .map(({ run }, index) => ({ run, result: results[index]! }))
+    .filter(({ run }) => !isPartner(run.stored.backup));
   const result = stored.backup.status.parts === undefined ? results[0]! : applicationResult(request, parts);
   const isCutShort = plans.some(({ run: { target } }) => target.needsIsolation && target.staysStopped !== undefined);
   if (isJudged && !isCutShort) await recordTest(context, stored, testPassed(context, result));

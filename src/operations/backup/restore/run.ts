@@ -1,4 +1,5 @@
 import type { Context } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import type { Recorded } from '../created.ts';
 import type { Omission } from '../format.ts';
 import type { Journal } from '../journal.ts';
@@ -23,6 +24,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly pieces: readonly StoredBackup[];
   readonly at: string | undefined;
   readonly target: Target;
+  /** All StatefulSets of the cluster, as they were saved, if it has several. Each has its own run. */
+  readonly cluster?: readonly StatefulSet[] | undefined;
   /** Whether this is a test that creates its own namespace. */
   readonly ownsNamespace: boolean;
   readonly queries: readonly Query[];

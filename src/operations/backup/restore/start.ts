@@ -7,7 +7,9 @@ import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { type BackupDriver, isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
+import { setOf } from '../cluster-access.ts';
 import { create } from '../created.ts';
+import { isPartner } from '../joint.ts';
 import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from '../pods/claims.ts';
@@ -73,8 +75,10 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
 async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod: Pod) => boolean): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace, set } = target;
-  const owner = isDeployment(set) ? undefined : set.metadata.name;
-  for (const name of names) await untilPod(context, { namespace, name, owner, withinMs: READY_MS, patienceMs, holds });
+  for (const name of names) {
+    const owner = isDeployment(set) ? undefined : setOf(name, { set, partners: run.cluster ?? [] }).metadata.name;
+    await untilPod(context, { namespace, name, owner, withinMs: READY_MS, patienceMs, holds });
+  }
 }
 
 async function restoreCluster(run: DatabaseRun, driver: BackupDriver): Promise<void> {
@@ -108,6 +112,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);
   if (storage.loadsInMember) await releaseLoader(run);
   run.found.member = await currentMember(run);
+  if (isPartner(run.stored.backup)) return;
   if (isClusterBackup(commands)) await restoreCluster(run, commands.driver);
   else {
     await untilEach(run, [run.found.member], isReady);

@@ -3,6 +3,7 @@ import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import { isClusterBackup, loadsFiles } from '../../databases/cluster-backup.ts';
 import { dataOf, snapshotsOf } from '../description.ts';
+import { isPartner } from '../joint.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { referenceTo } from '../workload.ts';
 import { checkMembers } from './check-members.ts';
@@ -37,12 +38,13 @@ export interface Step extends PlannedStep {
 /** Verifies the checksums before anything is created, so that a damaged backup never becomes a database. */
 async function checkChecksums({ context, stored, pieces, target, found, swaps }: Run): Promise<void> {
   const { backup, store, address } = stored;
+  const hasData = backup.spec.method === undefined && !isPartner(backup);
   const files = [
-    ...(backup.spec.method === undefined ? [stored, ...pieces] : []).map((each) => ({
+    ...(hasData ? [stored, ...pieces] : []).map((each) => ({
       of: each,
       file: dataOf(each.backup),
     })),
-    ...(backup.status.files ?? []).map((file) => ({ of: stored, file })),
+    ...(hasData ? (backup.status.files ?? []) : []).map((file) => ({ of: stored, file })),
     ...target.volumes.flatMap(({ saved: { archive } }) => (archive ? { of: stored, file: archive } : [])),
   ];
   async function* everything(): AsyncGenerator<Buffer> {
@@ -145,7 +147,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
       ...{ name: 'checksum', judgesBackup: true, run: checkChecksums },
       description: `verify the checksum of the backup${pieces.length > 0 ? ` and of ${counted(pieces.length, 'log piece')}` : ''}`,
     },
-    ...when(isClusterBackup(target.commands), {
+    ...when(isClusterBackup(target.commands) && !isPartner(planned.stored.backup), {
       name: 'fit',
       description: `check that ${referenceTo(set)} fits the backup`,
       run: checkFit,
@@ -179,7 +181,7 @@ export function loadingSteps(planned: Planned): readonly Step[] {
   ];
 }
 
-function workloadSteps({ target, verify }: Planned): readonly Step[] {
+function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
   const { set, test, staysStopped } = target;
   const finish = (description: string): readonly Step[] =>
     when(!test, { name: 'finish', description, run: startOthers });
@@ -195,7 +197,7 @@ function workloadSteps({ target, verify }: Planned): readonly Step[] {
   return [
     {
       name: 'start',
-      description: `start ${listed(members)}${isClusterBackup(target.commands) ? ', and restore the cluster' : ''}`,
+      description: `start ${listed(members)}${isClusterBackup(target.commands) && !isPartner(stored.backup) ? ', and restore the cluster' : ''}`,
       judgesBackup: true,
       run: on(target, startMember),
     },

@@ -16,6 +16,7 @@ import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.t
 import { uidsOf } from '../claims.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
+import { isPartner } from '../joint.ts';
 import { isLeaderRecord } from '../leader-records.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
@@ -268,9 +269,11 @@ export async function targetOf(
       "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
     );
   // Drop the source's NetworkPolicies: policies are additive, so they would allow traffic that the test blocks.
-  const rest = test
-    ? [...isolationPolicies(set, profile), ...others.filter(({ kind }) => kind !== 'NetworkPolicy')]
-    : others;
+  // The policy of a cluster's first set also confines its partners, and is deleted last.
+  const rest =
+    test && !isPartner(backup)
+      ? [...isolationPolicies(set, profile), ...others.filter(({ kind }) => kind !== 'NetworkPolicy')]
+      : others;
   const fieldManagers = recordedManagers(manifests);
   return {
     ...chosen,

@@ -129,6 +129,12 @@ function isFinal({ data }: PolicySnapshot, series: string): boolean {
 export function planFinalizing({ snapshot }: View, series: string, rules: ReleaseRules): Work {
   const { description } = FINALIZERS[snapshot.profile!.name] ?? {};
   if (description === undefined || (rules.defersFormat && isFinal(snapshot, series))) return NO_WORK;
+  if (
+    rules.formatSince &&
+    compare(series, rules.formatSince.series) < 0 &&
+    snapshot.data?.members.every(({ format }) => format === null)
+  )
+    return { steps: [], risks: ['the members report no format, so the upgrade is not finalized'] };
   const own = snapshot.facts.members.map(({ name }) => name);
   const other = snapshot.data?.members.find(
     ({ name, version }) => !own.includes(name) && seriesOf(version, rules) !== series,

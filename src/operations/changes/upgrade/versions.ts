@@ -11,6 +11,8 @@ export interface ReleaseRules {
   readonly defersFormat?: boolean;
   /** The previous upgrade must be finalized before the next can start. */
   readonly needsOwnFormat?: boolean;
+  /** The first series in which every member reports a format, and what an older member without a format needs first. */
+  readonly formatSince?: { readonly series: string; readonly advice: string };
   /** Whether even a patch upgrade is irreversible. */
   readonly isOneWay?: (version: string) => boolean;
 }
@@ -32,7 +34,12 @@ const RULES: Readonly<Record<string, ReleaseRules>> = {
     stops: ['4.2', '4.4', ...range(5, 20, (major) => `${major}.0`)],
   },
   etcd: { parts: 2, stops: range(3, 20, (minor) => `3.${minor}`) },
-  kafka: { parts: 2, stops: ['3.3'], defersFormat: true },
+  kafka: {
+    parts: 2,
+    stops: ['3.3'],
+    defersFormat: true,
+    formatSince: { series: '4', advice: 'If it uses ZooKeeper, migrate it to KRaft first' },
+  },
   rabbitmq: { parts: 2, stops: [...range(9, 13, (minor) => `3.${minor}`), '4.2'] },
   elasticsearch: { parts: 2, stops: ['6.8', '7.17', '8.19'], isOneWay: always },
   opensearch: { parts: 2, stops: ['1.3', '2.19'], isOneWay: always },
@@ -88,6 +95,9 @@ export function whyNoPath(
   }
   const stop = rules.stops?.find((each) => compare(has, each) < 0 && compare(each, to) < 0);
   if (stop !== undefined) return `${name} runs ${version}, which cannot go straight to ${to}. Upgrade to ${stop} first`;
+  const { formatSince: since } = rules;
+  if (since && format === null && compare(has, since.series) < 0 && compare(to, since.series) >= 0)
+    return `${name} reports no format, which ${to} needs. ${since.advice}`;
   if (has !== gets && rules.needsOwnFormat && !isFormatOf(has, format))
     return `${name} runs ${version} with the compatibility version ${format ?? 'unknown'}. Finalize that upgrade first, by running this command with the present image`;
   return undefined;

@@ -150,6 +150,8 @@ export const afterLeave: Action = onNode(
     if (client.members((node) => node.isBroker).length === 0) return DONE;
     const step = await evacuate(subject, ledgerOf(task));
     if (step !== null) return step;
+    // A registration in ZooKeeper ends with the broker's session.
+    if (client.usesZooKeeper) return DONE;
     await client.run('cluster', ['unregister', '--id', String(id)]).catch((error: Error) => {
       if (!/BrokerIdNotRegistered|not (currently )?registered/.test(error.message)) throw error;
     });

@@ -7,6 +7,7 @@ export interface Node {
   readonly cluster: string | null;
   readonly isBroker: boolean;
   readonly isController: boolean;
+  readonly usesZooKeeper: boolean;
   readonly rack: string;
   /** Its static `min.insync.replicas`. */
   readonly minInSync: number;
@@ -33,6 +34,7 @@ export function parseNode(text: string): Node {
     cluster: field('cluster') || null,
     isBroker: field('roles').includes('broker'),
     isController: field('roles').includes('controller'),
+    usesZooKeeper: field('roles').includes('zookeeper'),
     rack: field('rack'),
     minInSync: Number(field('minInSync')) || 1,
     fetchTimeoutMs: Number(field('fetchTimeout')) || 2000,
@@ -80,6 +82,13 @@ export function parseQuorum(text: string): readonly Replica[] {
           : null,
     }))
     .toSorted((a, b) => Number(b.votes) - Number(a.votes) || (a.behindMs ?? 1e15) - (b.behindMs ?? 1e15));
+}
+
+/** The IDs of the registered brokers that answered `kafka-broker-api-versions.sh`. */
+export function parseBrokers(text: string): readonly number[] {
+  const ids = [...text.matchAll(/^\S+ \(id: (\d+) .*\) -> \($/gm)].map(([, id]) => Number(id));
+  if (ids.length === 0) throw new Error('no registered broker responds');
+  return ids;
 }
 
 export interface Partition {

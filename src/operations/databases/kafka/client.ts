@@ -1,6 +1,15 @@
 import { askAny, type Peer, type Session } from '../driver.ts';
 import { CREDENTIALS, JAVA, shell } from '../shell/script.ts';
-import { type Node, parseFormat, parseNode, parsePartitions, parseQuorum, parseSpace, type Space } from './answers.ts';
+import {
+  type Node,
+  parseBrokers,
+  parseFormat,
+  parseNode,
+  parsePartitions,
+  parseQuorum,
+  parseSpace,
+  type Space,
+} from './answers.ts';
 import login from './login.sh?raw' with { type: 'text' };
 import node from './node.sh?raw' with { type: 'text' };
 import server from './server.sh?raw' with { type: 'text' };
@@ -16,6 +25,7 @@ const CONFIG_OPTIONS = {
   'reassign-partitions': '--command-config',
   'leader-election': '--admin.config',
   cluster: '--config',
+  'broker-api-versions': '--command-config',
 } as const;
 type Tool = keyof typeof CONFIG_OPTIONS;
 
@@ -70,7 +80,22 @@ export class Client {
     return askAny(order.slice(0, 3), (member) => this.runOn(member, name, args, input));
   }
 
+  get usesZooKeeper(): boolean {
+    return this.members((each) => each.usesZooKeeper).length > 0;
+  }
+
+  /** Describing topics needs both the controller and ZooKeeper, so the query fails while no leader could be elected. */
+  async #clusterOnZooKeeper(): Promise<Cluster> {
+    if (this.members((each) => !each.usesZooKeeper).length > 0) throw new Error('a migration to KRaft is in progress');
+    const [registered, partitions] = await Promise.all([
+      this.run('broker-api-versions', []).then(parseBrokers),
+      this.run('topics', ['--describe']).then(parsePartitions),
+    ]);
+    return { nodes: this.nodes, quorum: [], registered, partitions };
+  }
+
   async cluster(): Promise<Cluster> {
+    if (this.usesZooKeeper) return this.#clusterOnZooKeeper();
     // A database that is only controllers has no partitions to protect.
     const hasBrokers = this.members((each) => each.isBroker).length > 0;
     const [quorum, partitions] = await Promise.all([
@@ -81,7 +106,7 @@ export class Client {
   }
 
   async format(): Promise<string | null> {
-    return parseFormat(await this.run('features', ['describe']));
+    return this.usesZooKeeper ? null : parseFormat(await this.run('features', ['describe']));
   }
 
   /** By broker ID. */

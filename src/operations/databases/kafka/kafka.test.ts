@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Session } from '../driver.ts';
 import { afterLeave, cancelDrain, drain } from './actions.ts';
-import { parseFormat, parseNode, parsePartitions, parseQuorum } from './answers.ts';
+import { parseBrokers, parseFormat, parseNode, parsePartitions, parseQuorum } from './answers.ts';
 import { decodeLedger, encodeLedger, planDrain, whyNoSpace } from './moves.ts';
 import { kafka } from './profile.ts';
 import features from './testing/features.txt?raw' with { type: 'text' };
@@ -62,6 +62,15 @@ describe("Kafka's verdicts", () => {
   ])('may stop: %s', (_, id, only, behind, code) => {
     const { mayStop } = reportOf(node(id), cluster([only], behind));
     expect([mayStop.value, mayStop.why?.reason]).toEqual([code === undefined, code]);
+  });
+
+  it('counts only the brokers that respond, with ZooKeeper', () => {
+    const answers =
+      'a:9092 (id: 0 rack: null) -> (\n\tProduce(0): 0 to 11\n)\nb:9092 (id: 1 rack: null) -> ERROR: timeout\n';
+    const state = { ...cluster([partition([0, 1])]), quorum: [], registered: parseBrokers(answers) };
+    const [up, down] = [0, 1].map((id) => reportOf(node(id, { usesZooKeeper: true }), state));
+    expect(up).toMatchObject({ healthy: { value: true }, mayStop: { why: { reason: 'KafkaLastInSync' } } });
+    expect(down.healthy.why.reason).toBe('KafkaNotRegistered');
   });
 
   it('needs downtime to restart one of two voters', () => {

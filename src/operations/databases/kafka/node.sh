@@ -1,6 +1,9 @@
 # shellcheck shell=sh disable=SC2154
 # Prints what can be read about this node without starting a JVM.
-echo "id=$(setting node.id broker.id)"
+id=$(setting node.id broker.id)
+# ZooKeeper may have generated the ID.
+case $id in '' | -1) id=$(sed -n 's/^broker\.id=//p' "$metadata/meta.properties") ;; esac
+echo "id=$id"
 echo "roles=$roles"
 echo "rack=$(setting broker.rack)"
 echo "minInSync=$(setting min.insync.replicas)"

@@ -26,16 +26,12 @@ const observe: Driver['observe'] = async (session) => {
   return reports;
 };
 
-const USES_ZOOKEEPER = /zookeeper[._-](connect|server-start)/i;
-
-/** Kafka in KRaft mode: brokers, controllers, and nodes that are both. */
+/** Brokers, KRaft controllers, and nodes that are both. */
 export const kafka: DataProfile = {
   name: 'kafka',
   images: ['kafka', 'cp-kafka', 'cp-server'],
-  matches: (container) =>
-    ![commandLine(container), ...(container.env ?? []).map(({ name }) => name)].some((text) =>
-      USES_ZOOKEEPER.test(text),
-    ),
+  // Kafka's images can also run ZooKeeper.
+  matches: (container) => !commandLine(container).includes('zookeeper-server-start'),
   unit: 'records',
   votes: true,
   verdicts: true,

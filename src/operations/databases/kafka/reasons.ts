@@ -11,6 +11,7 @@ export const KAFKA_REASONS = reasons({
   KafkaLoadingLogs: (p: { id: number }) => `broker ${p.id} is loading or recovering its logs`,
   KafkaNotListening: (p: { id: number }) => `node ${p.id} does not accept connections yet`,
   KafkaMetadataBehind: (p: { id: number }) => `node ${p.id} has not caught up with the active controller`,
+  KafkaNotRegistered: (p: { id: number }) => `broker ${p.id} is not registered in ZooKeeper, or does not respond`,
   KafkaOutOfSync: (p: { partition: string; count: number }) =>
     `it is not an in-sync replica of ${p.partition}${andOthers(p.count)}`,
   KafkaMinInSync: (p: { partition: string; inSync: number; minimum: number; count: number }) =>

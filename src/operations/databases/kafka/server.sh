@@ -25,7 +25,8 @@ setting() {
 split() { setting "$@" | tr ',' ' '; }
 
 roles=$(setting process.roles)
-[ -n "$roles" ] || { echo 'process.roles is not set; only KRaft mode is supported' >&2; exit 1; }
+# A server without roles is a broker that uses ZooKeeper.
+roles=${roles:-broker,zookeeper}
 directories=$(split log.dirs log.dir)
 directories=${directories:-/tmp/kafka-logs}
 metadata=$(setting metadata.log.dir)

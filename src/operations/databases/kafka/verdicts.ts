@@ -9,6 +9,8 @@ export interface Cluster {
   /** The members that responded, by pod name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly quorum: readonly Replica[];
+  /** With ZooKeeper, there is no quorum, and these are the registered brokers that respond. */
+  readonly registered?: readonly number[];
   readonly partitions: readonly Partition[];
 }
 
@@ -17,6 +19,7 @@ export const replicaOf = ({ quorum }: Cluster, id: number): Replica | undefined 
 
 /** A node that has just stopped stays in the ISR until its session expires, but it stops fetching metadata at once. */
 export function isCaughtUp(cluster: Cluster, id: number): boolean {
+  if (cluster.registered) return cluster.registered.includes(id);
   const nodes = [...cluster.nodes.values()];
   const leader = nodes.find((node) => replicaOf(cluster, node.id)?.leads) ?? nodes[0];
   return (replicaOf(cluster, id)?.behindMs ?? Infinity) < (leader?.fetchTimeoutMs ?? 0);
@@ -38,7 +41,8 @@ function whyUnhealthy(node: Node, cluster: Cluster): Reason | null {
   const { id } = node;
   if (node.recovering) return WHY.KafkaLoadingLogs({ id });
   if (!node.listening) return WHY.KafkaNotListening({ id });
-  if (!isCaughtUp(cluster, id)) return WHY.KafkaMetadataBehind({ id });
+  if (!isCaughtUp(cluster, id))
+    return node.usesZooKeeper ? WHY.KafkaNotRegistered({ id }) : WHY.KafkaMetadataBehind({ id });
   const behind = cluster.partitions.filter(
     (each) => each.leader !== null && settled(each).includes(id) && !each.inSync.includes(id),
   );
@@ -46,7 +50,9 @@ function whyUnhealthy(node: Node, cluster: Cluster): Reason | null {
 }
 
 function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
-  const alive = new Set(cluster.quorum.map((each) => each.id).filter((each) => isCaughtUp(cluster, each)));
+  const alive = new Set(
+    cluster.registered ?? cluster.quorum.map((each) => each.id).filter((each) => isCaughtUp(cluster, each)),
+  );
   const held = cluster.partitions
     .filter((each) => settled(each).includes(id) || each.inSync.includes(id))
     .map((each) => ({

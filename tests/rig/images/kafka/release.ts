@@ -10,6 +10,8 @@ const TOOLS = {
   'reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
   'leader-election': 'org.apache.kafka.tools.LeaderElectionCommand',
   'producer-perf-test': 'org.apache.kafka.tools.ProducerPerformance',
+  // Only Kafka 3 needs this tool, and Kafka 4 has it in another package.
+  'broker-api-versions': 'kafka.admin.BrokerApiVersionsCommand',
   configs: 'kafka.admin.ConfigCommand',
   storage: 'kafka.tools.StorageTool',
 };

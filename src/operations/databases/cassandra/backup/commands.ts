@@ -13,7 +13,10 @@ export const LAYOUT: Command = shell([JAVA, server, layout]);
 /** Has no time limit. */
 export const nodetool = (...args: readonly string[]): Command => shell([CREDENTIALS, JAVA, server, tool], '0', ...args);
 
-export const snapshot = (action: 'list' | 'pack' | 'remove', tag: string, directories: readonly string[]): Command =>
-  shell([script], action, tag, ...directories);
+export const snapshot = (
+  action: 'begin' | 'list' | 'pack' | 'remove',
+  tag: string,
+  directories: readonly string[],
+): Command => shell([script], action, tag, ...directories);
 
 export const unpack = (directory: number): Command => shell([ROWS, unpacking], '{locations}', `data-${directory}`);

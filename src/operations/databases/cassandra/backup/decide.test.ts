@@ -29,19 +29,28 @@ describe('a backup of Cassandra', () => {
 
   it.each([
     ['db-0.peers.shop.svc.cluster.local:7000, db-1.peers,peers', true],
+    ['rack-0.peers', true],
+    ['other-0.peers', false],
     ['10.0.0.1', true],
     ['10.0.0.2', false],
     ['db-0.peers,db-0.peers.other.svc', false],
     ['seeds.example.com', false],
     ['', false],
   ])('with the seeds "%s" is safe to restore: %s', (seeds, isSafe) => {
-    expect(whySeedsUnsafe(`provider=a.SimpleSeedProvider\nseeds=${seeds}`, '10.0.0.1', setOf()) === null).toBe(isSafe);
+    expect(
+      whySeedsUnsafe(`provider=a.SimpleSeedProvider\nseeds=${seeds}`, '10.0.0.1', [setOf(), setOf('rack')]) === null,
+    ).toBe(isSafe);
   });
 
   it('needs as many nodes, apart from its source', () => {
     const index = { namespace: 'shop', set: 'db', nodes: [node] };
     const sets = [setOf(), setOf('copy', 'other'), setOf('copy'), setOf('db', 'shop', 2)];
-    expect(sets.map((set) => whyUnfit(index, set) === null)).toEqual([true, true, false, false]);
+    expect(sets.map((set) => whyUnfit(index, set, Array(set.spec.replicas).fill('')) === null)).toEqual([
+      true,
+      true,
+      false,
+      false,
+    ]);
   });
 
   it('needs the tables with the tokens and the schema', () => {

@@ -13,7 +13,7 @@ export interface SavedNode {
   readonly tables: readonly string[];
 }
 
-/** A stored format. The nodes are in ordinal order. */
+/** A stored format. The nodes are in the order of their StatefulSets and ordinals. */
 export interface Index {
   readonly namespace: string;
   readonly set: string;
@@ -33,7 +33,7 @@ export function whyNotWhole({ members, silent, description }: Survey, absent: re
       .map(({ address }) => address)
       .filter((each) => !members.some(({ address }) => address === each));
     if (outside.length > 0)
-      return `the ring has nodes outside this StatefulSet (${listed(outside)}), and a restore creates only one StatefulSet`;
+      return `the ring has nodes outside this backup (${listed(outside)}). List all its StatefulSets in one DataPolicy, and remove dead nodes`;
   }
   if (description instanceof Error) return description.message;
   const versions = new Set(members.map(({ address }) => description.schemas.get(address)));
@@ -45,15 +45,17 @@ export const valuesOf = (layout: string, key: string): readonly string[] =>
 
 /**
  * A copy has its source's host IDs, so it would replace the source's nodes if it reached one. A restore redirects only the names
- * of the StatefulSet's own Service. The images default to the node's own address.
+ * of the StatefulSets' own Services. The images default to the node's own address.
  */
-export function whySeedsUnsafe(layout: string, address: string, { metadata, spec }: StatefulSet): string | null {
+export function whySeedsUnsafe(layout: string, address: string, sets: readonly StatefulSet[]): string | null {
   const seeds = valuesOf(layout, 'seeds').flatMap((each) => each.match(/[^\s,]+/g) ?? []);
   if (seeds.length === 0 || !valuesOf(layout, 'provider')[0]?.endsWith('.SimpleSeedProvider'))
     return 'a restored copy could join this cluster, because cassandra.yaml lists no seeds for SimpleSeedProvider';
-  const pod = String.raw`${metadata.name}-\d+`;
+  const { metadata, spec } = sets[0]!;
+  const pod = String.raw`(${sets.map((each) => each.metadata.name).join('|')})-\d+`;
+  const service = `(${sets.map((each) => each.spec.serviceName).join('|')})`;
   const own = new RegExp(
-    String.raw`^(localhost|127\.0\.0\.1|${pod}|(${pod}\.)?${spec.serviceName}(\.${metadata.namespace}(\.svc(\..*)?)?)?)$`,
+    String.raw`^(localhost|127\.0\.0\.1|${pod}|(${pod}\.)?${service}(\.${metadata.namespace}(\.svc(\..*)?)?)?)$`,
   );
   const foreign = seeds.filter(
     (seed) => ![seed, seed.replace(/:\d+$/, '')].some((host) => host === address || own.test(host)),
@@ -63,8 +65,12 @@ export function whySeedsUnsafe(layout: string, address: string, { metadata, spec
     : `a restored copy could join this cluster through ${listed(foreign)}. Name the seeds like ${metadata.name}-0.${spec.serviceName}`;
 }
 
-export function whyUnfit({ nodes, namespace, set }: Index, { metadata, spec }: StatefulSet): string | null {
-  if (nodes.length !== (spec.replicas ?? 1))
+export function whyUnfit(
+  { nodes, namespace, set }: Index,
+  { metadata }: StatefulSet,
+  members: readonly string[],
+): string | null {
+  if (nodes.length !== members.length)
     return `the backup has the tokens of ${counted(nodes.length, 'node')}, so it needs exactly that many replicas`;
   return metadata.namespace === namespace && metadata.name !== set
     ? `a copy in ${namespace} could join its source through the seeds. Restore it into another namespace`

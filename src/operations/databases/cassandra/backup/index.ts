@@ -7,4 +7,10 @@ import { save } from './save.ts';
 
 const driver: BackupDriver<Index> = { save, whyUnfit, load, restore, count };
 
-export const cassandraBackup: ClusterBackup = { driver, survey: SURVEY, verbatim: true, keepsPosition: false };
+export const cassandraBackup: ClusterBackup = {
+  driver,
+  survey: SURVEY,
+  spansSets: true,
+  verbatim: true,
+  keepsPosition: false,
+};

@@ -24,11 +24,12 @@ interface Source {
 
 async function prepare(access: SaveAccess, { name, address }: Member, tag: string): Promise<Source> {
   const layout = await access.text(name, LAYOUT);
-  const refusal = whySeedsUnsafe(layout, address, access.set);
+  const refusal = whySeedsUnsafe(layout, address, [access.set, ...access.partners]);
   if (refusal !== null) throw new OperationError(refusal);
   const directories = valuesOf(layout, 'directory');
   await access.text(name, snapshot('remove', `${TEMPORARY}*`, directories));
   access.defer(`remove snapshot ${tag} on ${name}`, (later) => later.text(name, snapshot('remove', tag, directories)));
+  await access.text(name, snapshot('begin', tag, directories));
   return { name, directories };
 }
 

@@ -7,7 +7,12 @@ list() { for each in */*/snapshots/"$tag"; do [ ! -d "$each" ] || find "$each" -
 for directory; do
   cd "$directory"
   case $action in
-  list) list ;;
+  # A concurrent backup removes this marker before the snapshot, so a snapshot that still has its marker is whole.
+  begin) : >"$tag" ;;
+  list)
+    list
+    [ -e "$tag" ] || { echo 'another backup has removed the snapshot' >&2; exit 1; }
+    ;;
   pack)
     # Status 1 means that a file changed, and compaction changes the link counts. A missing file gives status 2.
     status=0
@@ -17,7 +22,7 @@ for directory; do
   # Unlike `nodetool clearsnapshot`, this takes a pattern, and works while the server hangs.
   remove)
     # shellcheck disable=SC2086
-    rm -rf ./*/*/snapshots/$tag
+    rm -rf ./$tag ./*/*/snapshots/$tag
     ;;
   esac
 done

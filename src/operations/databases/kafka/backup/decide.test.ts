@@ -2,7 +2,13 @@ import { describe, expect, it } from 'vitest';
 import { countsOf, foreignHosts, hiddenTopics, indexOf, whyNotWhole, whyRolesUnfit } from './decide.ts';
 
 const report = (...lines: readonly string[]): string => lines.join('\n').replaceAll(' ', '\t');
-const node = (id: number, isBroker = true, isController = true) => ({ id, isBroker, isController });
+const node = (id: number, isBroker = true, isController = true) => ({
+  id,
+  isBroker,
+  isController,
+  cluster: 'a',
+  usesZooKeeper: false,
+});
 const oneDown = { replicas: 3, nodes: [node(0), node(1)], facts: [{ voters: 3 }] };
 
 describe('a backup of Kafka', () => {
@@ -13,9 +19,16 @@ describe('a backup of Kafka', () => {
     expect(whyNotWhole(report(...brokers, 'holder 100'), oneDown)).toContain('100');
   });
 
-  it('needs brokers and all controllers in the StatefulSet', () => {
+  it('needs brokers and all controllers of one cluster', () => {
     expect(whyRolesUnfit(oneDown)).toBeNull();
-    for (const change of [{ nodes: [node(0, false)] }, { nodes: [node(0, true, false)] }, { facts: [{ voters: 5 }] }])
+    for (const change of [
+      { replicas: 1, nodes: [node(0, false)], facts: [] },
+      { nodes: [node(0), node(1, true, false)] },
+      { nodes: [node(0), { ...node(1), cluster: 'b' }] },
+      { nodes: [{ ...node(0), usesZooKeeper: true }] },
+      { nodes: [node(0, true, false)] },
+      { facts: [{ voters: 5 }] },
+    ])
       expect(whyRolesUnfit({ ...oneDown, ...change })).not.toBeNull();
   });
 

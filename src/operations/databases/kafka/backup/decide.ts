@@ -26,19 +26,26 @@ export const names = (report: string, kind: string): readonly string[] => rows(r
 export interface Membership {
   readonly replicas: number;
   /** The members that responded. */
-  readonly nodes: readonly Pick<Node, 'id' | 'isBroker' | 'isController'>[];
+  readonly nodes: readonly Pick<Node, 'id' | 'cluster' | 'isBroker' | 'isController' | 'usesZooKeeper'>[];
   readonly facts: readonly Pick<MemberFacts, 'voters'>[];
 }
 
-const ONE_SET =
-  'and a restore creates only one StatefulSet. Replicate the cluster with MirrorMaker, or back it up while it is stopped';
+const LIST_ALL = 'List all its StatefulSets in one DataPolicy';
 
+/** A restored broker would join any controller or ZooKeeper that is not restored with it. */
 export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | null {
-  if (nodes.length === 0) return null;
-  if (!nodes.some(({ isBroker }) => isBroker)) return `the brokers are outside this StatefulSet, ${ONE_SET}`;
-  const hasQuorum =
-    nodes.some(({ isController }) => isController) && facts.every(({ voters }) => (voters ?? 0) <= replicas);
-  return hasQuorum ? null : `the cluster has controllers outside this StatefulSet, ${ONE_SET}`;
+  if (nodes.some(({ usesZooKeeper }) => usesZooKeeper))
+    return 'an online backup needs KRaft mode. Scale the brokers to zero and back them up with their ZooKeeper, or use MirrorMaker';
+  if (new Set(nodes.flatMap(({ cluster }) => cluster ?? [])).size > 1) return 'the members have different cluster IDs';
+  const down = Math.max(0, replicas - nodes.length);
+  if (down === 0 && !nodes.some(({ isBroker }) => isBroker))
+    return `the cluster's brokers are outside this backup. ${LIST_ALL}`;
+  const controllers = nodes.filter(({ isController }) => isController).length;
+  if (nodes.length > 0 && controllers === 0)
+    return `no controller of the cluster is among the members that respond. ${LIST_ALL}`;
+  return facts.every(({ voters }) => (voters ?? 0) <= controllers + down)
+    ? null
+    : `the cluster has controllers outside this backup. ${LIST_ALL}`;
 }
 
 /** A member that is down does not report its ID, so it accounts for any one broker. */
@@ -46,7 +53,7 @@ export function whyNotWhole(description: string, { nodes, replicas }: Membership
   const brokers = new Set([...names(description, 'broker'), ...names(description, 'holder')]);
   const others = [...brokers].filter((broker) => !nodes.some(({ id }) => `${id}` === broker));
   if (others.length > Math.max(0, replicas - nodes.length))
-    return `the cluster has brokers outside this StatefulSet (${listed(others)}), ${ONE_SET}`;
+    return `the cluster has brokers outside this backup (${listed(others)}). ${LIST_ALL}`;
   const offline = names(description, 'offline');
   return offline.length === 0 ? null : `the backup would be partial: there is no leader for ${listed(offline)}`;
 }
@@ -73,8 +80,8 @@ export const indexOf = (report: string): Index => ({
   renumbered: rows(report, 'partition').flatMap(([name = '', count, , end]) => (count === end ? [] : name)),
 });
 
-export const whyUnfit = ({ replicationFactor }: Index, { spec }: StatefulSet): string | null =>
-  replicationFactor > (spec.replicas ?? 1) ? `the backup's topics need at least ${replicationFactor} brokers` : null;
+export const whyUnfit = ({ replicationFactor }: Index, _: StatefulSet, members: readonly string[]): string | null =>
+  replicationFactor > members.length ? `the backup's topics need at least ${replicationFactor} brokers` : null;
 
 /** `isCleaned`: retention and compaction are on. A partition that they have shortened counts with the records that it accepted. */
 export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [

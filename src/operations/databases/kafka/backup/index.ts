@@ -7,4 +7,10 @@ import { save } from './save.ts';
 
 const driver: BackupDriver<Index> = { save, whyUnfit, restore, count };
 
-export const kafkaBackup: ClusterBackup = { driver, survey: SURVEY, keepsPosition: false };
+export const kafkaBackup: ClusterBackup = {
+  driver,
+  survey: SURVEY,
+  spansSets: true,
+  keepsPosition: false,
+  namesPeers: (line) => /controller[._]quorum[._](voters|bootstrap)/i.test(line),
+};

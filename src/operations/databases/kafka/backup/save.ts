@@ -34,7 +34,11 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
   const { set, data } = access;
   const session = await access.session();
   const client = await Client.of(session);
-  const membership = { replicas: set.spec.replicas ?? 1, nodes: [...client.nodes.values()], facts: data.members };
+  const membership = {
+    replicas: session.members.length + session.absent.length,
+    nodes: [...client.nodes.values()],
+    facts: data.members,
+  };
   refuse(whyRolesUnfit(membership));
   const member = healthyBroker(access, client);
   access.defer('remove temporary files', (later) =>

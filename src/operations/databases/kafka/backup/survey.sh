@@ -1,3 +1,3 @@
 # shellcheck shell=sh disable=SC2154
-for directory in $directories; do row data log "$directory"; done
+case $roles in *broker*) for directory in $directories; do row data log "$directory"; done ;; esac
 row data metadata "$metadata"

@@ -1,0 +1,75 @@
+// One backup of several StatefulSets: how their descriptions are joined, and split again for a restore.
+import type { KubeObject } from '../../schema/object.ts';
+import type { Backup, Inventory, Partner, SavedVolume } from './format.ts';
+
+export interface SavedSet {
+  readonly name: string;
+  readonly inventory: Inventory;
+  readonly volumes: readonly SavedVolume[];
+}
+
+const distinct = <T>(all: readonly T[], keyOf: (each: T) => string): readonly T[] => [
+  ...new Map(all.map((each) => [keyOf(each), each])).values(),
+];
+
+export const joinManifests = (lists: readonly (readonly KubeObject[])[]): readonly KubeObject[] =>
+  distinct(lists.flat(), ({ kind, metadata }) => `${kind}/${metadata.name}`);
+
+/** The backup is named after the first set. The joint inventory keeps the locations and claim sizes of that set. */
+export function joinSets(
+  sets: readonly SavedSet[],
+): Omit<SavedSet, 'name'> & { readonly partners?: readonly Partner[] } {
+  const all = sets.map(({ inventory }) => inventory);
+  const volumes = sets.flatMap((each) => each.volumes);
+  if (sets.length === 1) return { inventory: all[0]!, volumes };
+  return {
+    volumes,
+    inventory: {
+      ...all[0]!,
+      complete: all.every(({ complete }) => complete),
+      saved: [...new Set(all.flatMap(({ saved }) => saved))],
+      notSaved: distinct(
+        all.flatMap(({ notSaved }) => notSaved),
+        ({ name, reason }) => `${name}: ${reason}`,
+      ),
+      claimUids: Object.assign({}, ...all.map(({ claimUids }) => claimUids)),
+    },
+    partners: sets
+      .slice(1)
+      .map(({ name, inventory, volumes }) => ({ name, inventory, claims: volumes.map(({ claim }) => claim) })),
+  };
+}
+
+/** The backup as each of its StatefulSets is restored from it. Every set can read all files of the driver. */
+export function splitSets<T extends { readonly backup: Backup; readonly manifests: readonly KubeObject[] }>(
+  whole: T,
+): readonly T[] {
+  const { backup, manifests } = whole;
+  const { spec, status } = backup;
+  const { partners = [], volumes = [] } = status;
+  if (partners.length === 0) return [whole];
+  const withSets = (isKept: (name: string | undefined) => boolean): readonly KubeObject[] =>
+    manifests.filter(({ kind, metadata }) => kind !== 'StatefulSet' || isKept(metadata.name));
+  const volumesOf = (partner: Partner | undefined): readonly SavedVolume[] =>
+    volumes.filter(({ claim }) => partners.find(({ claims }) => claims.includes(claim)) === partner);
+  return [
+    {
+      ...whole,
+      backup: { ...backup, status: { ...status, volumes: volumesOf(undefined) } },
+      manifests: withSets((name) => !partners.some((each) => each.name === name)),
+    },
+    ...partners.map((partner) => ({
+      ...whole,
+      backup: {
+        ...backup,
+        spec: { ...spec, statefulSet: partner.name },
+        status: { ...status, inventory: partner.inventory, volumes: volumesOf(partner) },
+      },
+      manifests: withSets((name) => name === partner.name),
+    })),
+  ];
+}
+
+/** Whether `splitSets` made this description for a set other than the first. The first set's restore runs the driver. */
+export const isPartner = ({ spec, status }: Backup): boolean =>
+  status.partners?.some(({ name }) => name === spec.statefulSet) === true;

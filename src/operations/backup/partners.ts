@@ -1,0 +1,45 @@
+// Finds the StatefulSets that form one cluster, such as Cassandra's racks, or Kafka's controllers and brokers.
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import type { Context } from '../base/context.ts';
+import { setsOf } from '../base/data-policy.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { type DataProfile, discoverPartners, PROFILES, profileFor } from '../members/index.ts';
+import { readPolicyOf } from '../policy/reader.ts';
+import { unlessForbidden } from './manifests.ts';
+import { isDeployment } from './workload.ts';
+
+export const nameOf = ({ metadata }: StatefulSet): string => metadata.name ?? '';
+export const hasMembers = ({ spec }: StatefulSet): boolean => spec.replicas !== 0;
+
+const areLinked = (one: StatefulSet, other: StatefulSet): boolean =>
+  (Boolean(one.spec.serviceName) && one.spec.serviceName === other.spec.serviceName) ||
+  discoverPartners(one, [other], PROFILES).length + discoverPartners(other, [one], PROFILES).length > 0;
+
+/** `declared` is the list in the set's DataPolicy, which takes precedence. The driver proves that the result is one whole cluster. */
+export function partnersAmong(
+  set: StatefulSet,
+  all: readonly StatefulSet[],
+  declared: readonly string[],
+): readonly StatefulSet[] {
+  const others = all.filter(
+    (other) => nameOf(other) !== nameOf(set) && profileFor(other, PROFILES) === profileFor(set, PROFILES),
+  );
+  if (declared.length > 1) return others.filter((other) => declared.includes(nameOf(other)));
+  const linked = new Set([set]);
+  for (const known of linked)
+    for (const other of others.filter(hasMembers)) if (areLinked(known, other)) linked.add(other);
+  return others.filter((other) => linked.has(other));
+}
+
+/** The cluster's other StatefulSets. Those that a DataPolicy lists may be scaled to zero. */
+export async function readPartners(
+  { client }: Context,
+  set: StatefulSet,
+  profile: DataProfile | undefined,
+): Promise<readonly StatefulSet[]> {
+  if (!profile?.clusterBackup?.spansSets || isDeployment(set)) return [];
+  const { namespace = '' } = set.metadata;
+  const policy = await readPolicyOf(client, namespace, nameOf(set)).catch(unlessForbidden);
+  const { items } = await client.list({ ...STATEFUL_SETS, namespace });
+  return partnersAmong(set, items as unknown as readonly StatefulSet[], policy === null ? [] : setsOf(policy));
+}
