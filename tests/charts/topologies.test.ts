@@ -1,4 +1,5 @@
 // A rollout, backup, restore and scale-down of clustered databases from public Helm charts, under write load. See README.md.
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,6 +7,7 @@ import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { type Cluster, imagesFile, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
 import { backUp, restore } from '../rig/databases/commands.ts';
+import { soon } from '../rig/soon.ts';
 import { steps } from '../rig/steps.ts';
 import { retry, until } from '../rig/waiting.ts';
 import { CHARTS, Release } from './release.ts';
@@ -44,7 +46,7 @@ describe.skipIf(!CHARTS).each(Object.entries(TOPOLOGIES))('topology %s', (name, 
   });
 
   step('loses no write in a rollout', async () => {
-    release.values['podAnnotations.rollout'] = 'second';
+    release.values['resources.requests.cpu'] = '11m';
     expect(await release.restartedBy(() => release.helm('upgrade'))).toEqual(await release.members());
     await atRest();
     await keepsWrites();
@@ -70,17 +72,19 @@ describe.skipIf(!CHARTS).each(Object.entries(TOPOLOGIES))('topology %s', (name, 
     await keepsWrites();
   });
 
-  step(topology.noScaleDown ? 'is kept from an unsafe scale-down' : 'loses no write in a scale-down', async () => {
+  const { hold } = topology;
+  const mayShrink = hold === undefined || hold.remedy !== undefined;
+  step(mayShrink ? 'loses no write in a scale-down' : 'is kept from an unsafe scale-down', async () => {
     await atRest();
     const before = await release.replicas();
     await release.scale(before - 1);
-    if (topology.noScaleDown) {
-      await retry('the scale-down is held', async () =>
-        expect((await release.status()).message).toMatch(topology.noScaleDown),
-      );
+    if (hold) {
+      await soon(release.status).toMatchObject({ phase: 'Held', message: expect.stringMatching(hold.reason) });
       expect(await release.members()).toHaveLength(before);
-    } else {
-      await until('a member has left', async () => (await release.members()).length === before - 1);
+    }
+    if (hold?.remedy) await release.exec(`${release.set}-${before - 1}`, ['sh', '-c', hold.remedy]);
+    if (mayShrink) {
+      await soon(release.members).toHaveLength(before - 1);
       await atRest();
     }
     await keepsWrites();

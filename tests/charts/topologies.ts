@@ -6,8 +6,8 @@ import { buildKafka, buildZookeeper } from './images/jvm.ts';
 import { SUBJECTS, type Subject } from './subjects.ts';
 
 export interface Topology extends Subject {
-  /** Why the chart's members cannot do with one fewer. */
-  readonly noScaleDown?: RegExp;
+  /** Why a scale-down is held, and a shell command for the last member that follows the advice. */
+  readonly hold?: { readonly reason: RegExp; readonly remedy?: string };
   /** Its online backup has no messages. */
   readonly restoresEmpty?: boolean;
 }
@@ -46,6 +46,10 @@ export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
     packages: ['amqplib@0.10.9'],
     env: (PASSWORD) => ({ HOST: 'db-rabbitmq', PASSWORD }),
     restoresEmpty: true,
+    hold: {
+      reason: /is declared with 3 replicas/,
+      remedy: 'rabbitmq-queues shrink $RABBITMQ_NODENAME && rabbitmq-streams delete_replica log $RABBITMQ_NODENAME',
+    },
   },
   kafka: {
     chart: 'kafka',
@@ -54,5 +58,7 @@ export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
     adapter: adapterOf('kafka'),
     packages: ['kafkajs@2.2.4'],
     env: (PASSWORD) => ({ BROKERS: hosts('kafka', ':9092'), PASSWORD, CREATES_TOPIC: 'true' }),
+    // Every member is a voter of a static quorum, and has a replica of each partition.
+    hold: { reason: /voter|replica/ },
   },
 };
