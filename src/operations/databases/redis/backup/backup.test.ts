@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nodeOf } from '../cluster/nodes.ts';
 import { judgeMaster } from './sentinels.ts';
-import { whyChanged, whyNotWhole } from './shards.ts';
+import { copyRounds, whyChanged, whyNotWhole } from './shards.ts';
 
 const peer = (n: number) => ({ name: `db-${n}`, pod: { spec: {}, status: { podIP: `10.0.0.${n}` } } });
 const id = (n: number) => `${n}`.repeat(40);
@@ -54,4 +54,8 @@ it.each([
       ),
     ),
   ).toEqual(expected);
+});
+
+it('copies three shards at a time, and never two from one node', () => {
+  expect(copyRounds(['a', 'a', 'b', 'c', 'd', 'a'])).toEqual([[0, 2, 3], [1, 4], [5]]);
 });

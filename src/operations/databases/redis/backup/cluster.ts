@@ -6,7 +6,7 @@ import { inServer, onFiles, redisBackup } from '../backup.ts';
 import { addressOf, run, survey } from '../cluster/client.ts';
 import { knows, type Node } from '../cluster/nodes.ts';
 import { whyUnhealthy } from '../cluster/verdicts.ts';
-import { type Index, inSlotOrder, nodesFile, shardOf, whyChanged, whyNotWhole } from './shards.ts';
+import { copyRounds, type Index, inSlotOrder, nodesFile, shardOf, whyChanged, whyNotWhole } from './shards.ts';
 
 type Driver = BackupDriver<Index>;
 
@@ -49,26 +49,34 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
 }
 
 const save: Driver['save'] = async (access) => {
-  const { nodes, silent } = await nodesOf(access);
+  const { session, nodes, silent } = await nodesOf(access);
   const refusal = whyNotWhole(nodes);
   if (refusal !== undefined) throw new Error(silent.length === 0 ? refusal : `${refusal} (${silent.join('; ')})`);
   if (silent.length > 0) access.warn(`cannot rule out that another member has newer data (${silent.join('; ')})`);
   const masters = inSlotOrder(nodes);
   const shards = masters.map(({ ranges }, shard) => ({ file: `shard-${shard}.rdb`, slots: ranges }));
-  const counts: CountRow[] = [];
-  // Copy one shard at a time. Each master forks to write its snapshot, and several masters may share a node's memory.
-  for (const [shard, { name }] of masters.entries()) {
+  const copy = async (name: string, shard: number): Promise<readonly CountRow[]> => {
     access.progress(`copying shard ${shard + 1} of ${masters.length} from ${name}`);
     const offset = (await access.text(name, BEFORE_COPY)).trim();
     await access.save(shards[shard]!.file, name, redisBackup.save);
-    if (access.wants.counts) counts.push(...(await countShard(access, shard, name, offset, access.wants.checksums)));
+    return access.wants.counts ? countShard(access, shard, name, offset, access.wants.checksums) : [];
+  };
+  const hosts = masters.map(({ name }) => session.members.find((each) => each.name === name)?.pod.spec.nodeName);
+  const counts: (readonly CountRow[])[] = [];
+  for (const round of copyRounds(hosts)) {
+    const copies = round.map(async (shard) => {
+      counts[shard] = await copy(masters[shard]!.name, shard);
+    });
+    // A failure is reported only after the other copies have ended, because the unfinished backup is then deleted.
+    await Promise.allSettled(copies);
+    await Promise.all(copies);
   }
   const change = whyChanged(nodes, (await nodesOf(access)).nodes);
   if (change !== undefined) throw new Error(change);
   return {
     ...{ index: { shards }, member: masters[0]!.name, isConsistent: true },
     guarantee: 'Each shard is a snapshot of one moment; different shards are from different moments.',
-    counts: access.wants.counts ? counts : undefined,
+    counts: access.wants.counts ? counts.flat() : undefined,
     missing: nodes
       .filter(({ masterId, slots, keys }) => masterId === null && slots === 0 && keys > 0)
       .map(({ name, keys }) => ({ name: `${counted(keys, 'key')} on ${name}`, reason: 'it serves no slot' })),

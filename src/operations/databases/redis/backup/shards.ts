@@ -60,3 +60,20 @@ export function nodesFile(id: string, position: number, { shards }: Index): stri
   const own = [id, ':0@0 myself,master - 0 0', position + 1, 'connected', ...(shards[position]?.slots ?? [])];
   return `${own.join(' ')}\nvars currentEpoch ${position + 1} lastVoteEpoch 0`;
 }
+
+/** Each copy has its own upload buffers, so this bounds the command's memory. */
+const COPIES_AT_ONCE = 3;
+
+/**
+ * Groups the shards that are copied at the same time. `hosts` has the Kubernetes node of each shard's master. A master forks to write
+ * its snapshot, which can double its memory, so masters on the same node take turns.
+ */
+export function copyRounds(hosts: readonly (string | undefined)[]): readonly (readonly number[])[] {
+  const rounds: number[][] = [];
+  for (const [shard, host] of hosts.entries()) {
+    const round = rounds.find((each) => each.length < COPIES_AT_ONCE && each.every((other) => hosts[other] !== host));
+    if (round === undefined) rounds.push([shard]);
+    else round.push(shard);
+  }
+  return rounds;
+}
