@@ -295,7 +295,7 @@ class JobController {
       this.#jobs.tracker.record(job.metadata.uid ?? '', this.#pods, answer);
     } catch (error) {
       // NotFound means that the pod is gone, and its finalizer with it.
-      // Any other refusal, a conflict too, leaves the finalizer where it is: the pod must not be counted yet.
+      // After any other error, including a conflict, the pod still has its finalizer and must not be counted yet.
       if (!isStatus(error, 'NotFound')) throw error;
     }
     this.#released.add(pod);

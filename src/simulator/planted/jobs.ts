@@ -36,7 +36,8 @@ export const JOB_BUGS: readonly PlantedBug[] = [
     id: 'job-pod-counted-early',
     title: 'a pod counts as released although the server refused to remove its finalizer',
     file: 'src/controllers/job/controller.ts',
-    search: '// Any other refusal, a conflict too, leaves the finalizer where it is: the pod must not be counted yet.',
+    search:
+      '// After any other error, including a conflict, the pod still has its finalizer and must not be counted yet.',
     replace: "if (isStatus(error, 'Conflict')) return this.#released.add(pod);",
     breaks: 'J1',
     note: 'needs a conflict, and another controller manager that takes over',
