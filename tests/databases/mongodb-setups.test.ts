@@ -8,6 +8,7 @@ import { backUp, restore } from '../rig/databases/commands.ts';
 import { mongoImage } from '../rig/databases/mongodb.ts';
 import { has } from '../rig/process.ts';
 import { soon } from '../rig/soon.ts';
+import { eventually } from '../rig/waiting.ts';
 
 const VERSION = '8.0.23';
 const image = mongoImage(VERSION);
@@ -85,6 +86,32 @@ describe.skipIf(!kubectl || !image || !has('openssl'))('MongoDB outside a replic
       notRestored: expect.arrayContaining([expect.objectContaining({ name: 'a single point in time' })]),
     });
     await kube.ok(['delete', 'sts/alone']);
+  });
+
+  it.for(['shardsvr', 'configsvr'])('keeps the majority of a %s set, and does not dump it', async (role) => {
+    const { kube } = cluster;
+    await start(role, `exec mongod --${role} --replSet ${role} --dbpath /data/db --bind_ip_all`);
+    await kube.ok(['scale', `sts/${role}`, '--replicas=3']);
+    await kube.ok(['rollout', 'status', `sts/${role}`]);
+    const port = role === 'shardsvr' ? 27018 : 27019;
+    const { items } = await kube.json(['get', 'pods', `--selector=app=${role}`]);
+    const members = items.map(({ status }, _id) => ({
+      _id,
+      host: `${status.podIP}:${port}`,
+      priority: _id < 2 ? 1 : 0,
+    }));
+    const script = `rs.initiate(${JSON.stringify({ _id: role, members })}); while (!db.hello().primary) sleep(500)`;
+    await eventually(() => kube.ok(['exec', `${role}-0`, '--', 'mongosh', `--port=${port}`, '--eval', script]));
+    await soon(() => member(role), 60_000).toMatchObject({
+      voters: 3,
+      healthy: { value: true },
+      mayStop: { value: true },
+    });
+    await expect(backUp(kube, `sts/${role}`, join(directory, 'store'))).rejects.toThrow('sharded cluster');
+    await kube.ok(['scale', `sts/${role}`, '--replicas=2']);
+    await kube.ok(['delete', `pod/${role}-2`, '--now', '--ignore-not-found']);
+    await soon(async () => (await member(role)).mayStop?.why?.reason, 60_000).toBe('MongoElectionMajority');
+    await kube.ok(['delete', `sts/${role}`]);
   });
 
   it('takes neither a mongos for a member nor a config server for a whole database', async () => {

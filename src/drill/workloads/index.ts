@@ -3,7 +3,7 @@ import { etcd } from './etcd.ts';
 import { kafka } from './kafka.ts';
 import { ledgerStore } from './ledger-store.ts';
 import { mongodb } from './mongodb.ts';
-import { mariadb, mysql } from './mysql.ts';
+import { galera, mariadb, mysql } from './mysql.ts';
 import { postgresql } from './postgresql.ts';
 import { rabbitmq } from './rabbitmq.ts';
 import { redis, redisCluster } from './redis.ts';
@@ -20,6 +20,7 @@ export const WORKLOADS: ReadonlyMap<string, Workload> = new Map([
   ['kafka', kafka],
   ['ledger-store', ledgerStore],
   ['mariadb', mariadb],
+  ['mariadb-galera', galera],
   ['mongodb', mongodb],
   ['mysql', mysql],
   ['mysql-group-replication', mysql],

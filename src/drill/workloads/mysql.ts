@@ -142,3 +142,9 @@ function workload(flavor: Flavor): Workload {
 
 export const mysql = workload('mysql');
 export const mariadb = workload('mariadb');
+/** Every member of a Galera cluster accepts writes, and none needs semisynchronous replication. */
+export const galera: Workload = {
+  ...mariadb,
+  singleLeader: () => false,
+  rules: rules.filter((rule) => !SEMISYNC.includes(rule)),
+};

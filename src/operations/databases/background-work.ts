@@ -62,5 +62,13 @@ const redis: Quiet = {
 
 /** Keyed by profile name. MongoDB and etcd are restored as new clusters, and schedule nothing. */
 export const QUIET: ReadonlyMap<string | undefined, Quiet> = new Map(
-  Object.entries({ postgresql, patroni: postgresql, mariadb, mysql, 'mysql-group-replication': mysql, redis }),
+  Object.entries({
+    postgresql,
+    patroni: postgresql,
+    mariadb,
+    'mariadb-galera': mariadb,
+    mysql,
+    'mysql-group-replication': mysql,
+    redis,
+  }),
 );

@@ -36,6 +36,7 @@ describe('the registry', () => {
       'etcd-secure',
       'etcd',
       'zookeeper',
+      'mariadb-galera',
       'mariadb',
       'mysql-group-replication',
       'mysql',

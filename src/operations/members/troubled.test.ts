@@ -37,6 +37,16 @@ const postgresql = (changes) => (n) => ({
   },
   ...changes[n],
 });
+const galera = (changes) => (n) =>
+  Object.entries({
+    ...{ version: '11.4.2', datadir: '/roomy/', read_only: 'OFF', wsrep_on: 'ON', wsrep_reject_queries: 'NONE' },
+    ...{ wsrep_cluster_status: 'Primary', wsrep_cluster_conf_id: 3, wsrep_cluster_size: 3, wsrep_last_committed: 9 },
+    ...{ wsrep_local_state_uuid: 'a', wsrep_local_state_comment: 'Synced', wsrep_local_index: n },
+    ...changes[n],
+    end: 'running',
+  })
+    .map((row) => `${row.join('\t')}\n`)
+    .join('');
 const patroni = (changes) => (n, request) => {
   if (request === 'config') return { synchronous_mode: true, synchronous_mode_strict: true };
   if (request !== 'patroni') return postgresql(changes)(n);
@@ -226,6 +236,13 @@ const DATABASES = {
   'etcd-secure': [etcd, ETCD],
   mysql: [mysql, MYSQL],
   mariadb: [mysql, MYSQL],
+  'mariadb-galera': [
+    galera,
+    {
+      GaleraMemberState: { 1: { wsrep_cluster_status: 'non-Primary' } },
+      MysqlReadOnly: Array(3).fill({ read_only: 'ON' }),
+    },
+  ],
   'mysql-group-replication': [group, { MysqlMemberState: { 1: 'UNREACHABLE' } }],
   mongodb: [mongodb, { MongoWritesLocked: { 0: { lock: 'db.fsyncLock()' } }, NoLeader: { 0: { state: 'SECONDARY' } } }],
   rabbitmq: [rabbitmq, { ResourceAlarm: { alarms: [{ node: 'rabbit@web-1', resource: 'disk' }] } }],

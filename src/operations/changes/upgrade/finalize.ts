@@ -22,6 +22,14 @@ interface Finalizer {
 const PATIENT = { timeoutMs: 3_600_000, maxBytes: 64 * 2 ** 20 };
 const MARIADB_UPGRADE = 'connect "$(command -v mariadb-upgrade || command -v mysql_upgrade)" --skip-write-binlog >&2';
 
+const mariadb: Finalizer = {
+  description: 'run mariadb-upgrade on each member',
+  async run(session) {
+    for (const member of session.members.toReversed())
+      await session.exec(member, shell([...loginTo('mariadb'), MARIADB_UPGRADE]), PATIENT);
+  },
+};
+
 /** Keyed by profile name. */
 export const FINALIZERS: Readonly<Record<string, Finalizer>> = {
   mongodb: {
@@ -55,13 +63,8 @@ export const FINALIZERS: Readonly<Record<string, Finalizer>> = {
         session.exec(member, shell(['rabbitmqctl enable_feature_flag all']), PATIENT),
       ),
   },
-  mariadb: {
-    description: 'run mariadb-upgrade on each member',
-    async run(session) {
-      for (const member of session.members.toReversed())
-        await session.exec(member, shell([...loginTo('mariadb'), MARIADB_UPGRADE]), PATIENT);
-    },
-  },
+  mariadb,
+  'mariadb-galera': mariadb,
 };
 
 /** Does nothing for a database without such a step. @throws OperationError */

@@ -1,4 +1,5 @@
 import type { Database } from '../database.ts';
+import { mariadbGalera } from '../galera/profile.ts';
 import { MYSQL } from '../mysql/index.ts';
 import { mariadb } from './profile.ts';
 
@@ -25,5 +26,5 @@ export const MARIADB: Database = {
   }),
   noAuthentication: /^(MYSQL|MARIADB)_ALLOW_EMPTY_(ROOT_)?PASSWORD=(yes|true|1)$/i,
   profile: mariadb,
-  variants: [],
+  variants: [mariadbGalera],
 };

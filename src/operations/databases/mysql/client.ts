@@ -27,7 +27,7 @@ export const execute = (session: Session, member: Peer, statement: string): Prom
 
 async function query(session: Session, flavor: Flavor, peer: Peer): Promise<Server> {
   const server = parseServer(await session.exec(peer, shell([...loginTo(flavor), status])));
-  if (server.galera) throw new Error(GALERA);
+  if (server.galera && flavor === 'mysql') throw new Error(GALERA);
   return server;
 }
 

@@ -130,12 +130,21 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
 const isLevel = (samples: readonly Sample[]): boolean =>
   Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);
 
+function otherProfile(samples: readonly Sample[]): string | undefined {
+  if (samples.some(({ now }) => now.galera)) return 'mariadb-galera';
+  return samples.some(({ now }) => now.group !== undefined) ? 'mysql-group-replication' : undefined;
+}
+
 export const replicationDriver = (flavor: Flavor): Driver => ({
   async observe(session) {
-    const inGroup = (samples: readonly Sample[]): boolean => samples.some(({ now }) => now.group !== undefined);
-    const { samples, silent } = await sampleAll(session, flavor, 2, (all) => inGroup(all) || isLevel(all));
-    if (inGroup(samples))
-      return Object.fromEntries(session.members.map(({ name }) => [name, { profile: 'mysql-group-replication' }]));
+    const { samples, silent } = await sampleAll(
+      session,
+      flavor,
+      2,
+      (all) => otherProfile(all) !== undefined || isLevel(all),
+    );
+    const profile = otherProfile(samples);
+    if (profile !== undefined) return Object.fromEntries(session.members.map(({ name }) => [name, { profile }]));
     const isComplete = session.absent.length === 0 && samples.length === session.members.length;
     return { ...silent, ...replicationReports(samples, isComplete) };
   },

@@ -3,7 +3,8 @@
 case $version in *MariaDB*) ;; *) set -- --set-gtid-purged=OFF ;; esac
 # These tables describe the source's replication. A replica of the restored server would stop if they were replaced.
 for name in gtid_executed gtid_slave_pos slave_master_info slave_relay_log_info slave_worker_info replication_group_member_actions \
-  replication_group_configuration_version replication_asynchronous_connection_failover replication_asynchronous_connection_failover_managed; do
+  replication_group_configuration_version replication_asynchronous_connection_failover replication_asynchronous_connection_failover_managed \
+  wsrep_cluster wsrep_cluster_members wsrep_streaming_log wsrep_allowlist; do
   set -- "$@" --ignore-table="mysql.$name"
 done
 dump=$(command -v "$flavor-dump" || command -v mysqldump) || { echo 'the image has no mariadb-dump or mysqldump' >&2; exit 1; }
@@ -54,6 +55,10 @@ rows() {
   return 1
 }
 
+# A Galera member may not have applied what another has acknowledged. This waits until it has.
+case $version in *MariaDB*) [ -z "$(sql -e "SHOW GLOBAL VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'")" ] ||
+  sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT' ;;
+esac
 ids_before=$(table_ids)
 schema_before=$(schema "$@")
 # The dump program copies rows only from the schema mysql, which holds the accounts. Triggers come last, so that no row fires one.
