@@ -1,7 +1,7 @@
 # Three MariaDB members in a Galera cluster, with a DataPolicy (docs/databases/mariadb-galera.md). There is no TLS. On another cluster,
 # install the operator first.
-# The first member bootstraps the cluster once. After all members were down, `perdure why` names the one to bootstrap: create the file
-# /tmp/bootstrap in its pod.
+# After a full stop, the member that Galera marked as safe bootstraps the cluster. If no member has that mark, `perdure why` names the
+# member to bootstrap: set safe_to_bootstrap to 1 in its /var/lib/mysql/data/grastate.dat, and the start script does the rest.
 apiVersion: v1
 kind: Secret
 metadata:
@@ -33,16 +33,30 @@ data:
       mv new data
     fi
     mkdir -p data
-    hasCluster() {
+    saved() { sed -n "s/^$1: *//p" data/grastate.dat 2>/dev/null | grep -v '^00000000-' || :; }
+    uuid=$(saved uuid)
+    # After a crash, only InnoDB knows the member's position.
+    if [ -n "$uuid" ] && [ "$(saved seqno)" = -1 ]; then
+      seqno=$(mariadbd "$@" --wsrep-recover --skip-networking 2>&1 | sed -n "s/.*Recovered position: $uuid:\([0-9]*\).*/\1/p")
+      sed -i "s/^seqno:.*/seqno: ${seqno:--1}/" data/grastate.dat
+    fi
+    # Prints the UUID and the position of each peer that is in a primary component.
+    clusters() {
       for peer in 0 1 2; do
-        mariadb --user=root --host="mariadb-galera-$peer.mariadb-galera" --connect-timeout=2 \
-          -e "SHOW STATUS LIKE 'wsrep_cluster_status'" 2>/dev/null | grep -q '[[:space:]]Primary' && return
+        mariadb --user=root --host="mariadb-galera-$peer.mariadb-galera" --connect-timeout=2 -e "SHOW STATUS LIKE 'wsrep%'" 2>/dev/null |
+          awk '{ s[$1] = $2 } END { if (s["wsrep_cluster_status"] == "Primary") print s["wsrep_cluster_state_uuid"], s["wsrep_last_committed"] }'
       done
     }
-    # The container keeps running while it waits, so that its saved state can be read.
+    # The container keeps running while the script waits, so that Perdure can read the saved state.
     trap exit TERM
-    until hasCluster; do
-      if rm /tmp/bootstrap 2>/dev/null || { [ "$ordinal" = 0 ] && [ ! -e data/grastate.dat ]; }; then
+    while :; do
+      found=$(clusters)
+      if [ -n "$found" ]; then
+        # Joining replaces the member's data, so the member does not join a cluster that has another history or is behind.
+        [ -n "$uuid" ] || break
+        echo "$found" | awk -v uuid="$uuid" -v seqno="$(saved seqno)" '$1 != uuid || $2 < seqno { exit 1 }' && break
+        echo 'Not joining: this member has data that the running cluster lacks.'
+      elif { [ -n "$uuid" ] && [ "$(saved safe_to_bootstrap)" = 1 ]; } || { [ "$ordinal" = 0 ] && [ ! -e data/grastate.dat ]; }; then
         set -- "$@" --wsrep-new-cluster
         break
       fi

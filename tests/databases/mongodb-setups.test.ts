@@ -108,6 +108,12 @@ describe.skipIf(!kubectl || !image || !has('openssl'))('MongoDB outside a replic
       mayStop: { value: true },
     });
     await expect(backUp(kube, `sts/${role}`, join(directory, 'store'))).rejects.toThrow('sharded cluster');
+    expect((await backUp(kube, `sts/${role}`, join(directory, 'store'), '--volumes=only')).status).toMatchObject({
+      inventory: {
+        complete: false,
+        notSaved: expect.arrayContaining([expect.objectContaining({ name: 'the rest of the sharded cluster' })]),
+      },
+    });
     await kube.ok(['scale', `sts/${role}`, '--replicas=2']);
     await kube.ok(['delete', `pod/${role}-2`, '--now', '--ignore-not-found']);
     await soon(async () => (await member(role)).mayStop?.why?.reason, 60_000).toBe('MongoElectionMajority');

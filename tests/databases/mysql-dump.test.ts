@@ -38,6 +38,12 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
     expect(source.survey().flat()).toContain('prepared XA transactions');
   });
 
+  it('says so if it cannot list prepared XA transactions', () => {
+    // MariaDB needs no privilege for the statement, so the test makes it invalid.
+    const survey = subject.commands.survey.map((word) => word.replace("'XA RECOVER'", "'XA INVALID'"));
+    expect(String(source.run(survey))).toMatch(/^missing\tany prepared XA transactions\t.*unknown/m);
+  });
+
   it('notices a MyISAM table that has fewer rows than it claims', () => {
     source.ask('INSERT INTO s.plain VALUES (1), (2), (3); FLUSH TABLES');
     const unread = () => source.count().filter((each) => each.unread);

@@ -1,5 +1,6 @@
 import { randomFor } from '../rig/bed/trials.ts';
 import { etcd } from './databases/etcd.ts';
+import { galera } from './databases/galera.ts';
 import { kafka } from './databases/kafka.ts';
 import { mongodb } from './databases/mongodb.ts';
 import { mariadb, mysql } from './databases/mysql.ts';
@@ -18,6 +19,7 @@ const SUBJECTS = [
   mongodb,
   rabbitmq,
   patroni,
+  galera,
   mysql,
   redisCluster,
   zookeeper,

@@ -2,6 +2,7 @@ const LINK = [
   'ReplicationDown',
   'KafkaMetadataBehind',
   'MysqlReceiverStopped',
+  'GaleraMemberState',
   'MasterLinkDown',
   'MonitoredMasterDown',
   'MongoUnreachable',
@@ -17,6 +18,7 @@ const LAG = [
   'ReplicaBehind',
   'MysqlLagging',
   'MysqlApplierStopped',
+  'GaleraMemberState',
   'MongoLagging',
   'EtcdLagging',
   'QueueReplicaBehind',
@@ -33,6 +35,7 @@ export const TROUBLES = {
   'hanging-member': [...SILENT, 'MongoUnreachable', 'MarkedAsFailing', 'KafkaOutOfSync', 'QueueReplicaDown'],
   'no-leader': [
     'NoLeader',
+    'GaleraBootstrap',
     'MongoNoPrimary',
     'KafkaNoController',
     'QueueWithoutLeader',
@@ -55,7 +58,7 @@ export const TROUBLES = {
   ],
   'empty-leader': ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData', 'AheadOfLeader', 'IdentityDiffers'],
   'full-disk': ['VolumeFull', 'DiskFull'],
-  'sole-copy': ['SoleCopies', 'OnlyCopy', 'HostsClassicQueue'],
+  'sole-copy': ['SoleCopies', 'OnlyCopy', 'HostsClassicQueue', 'GaleraLocalTables'],
 } satisfies Record<string, readonly string[]>;
 
 export type Trouble = keyof typeof TROUBLES;

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { over, pod, set } from '../base/testing/objects.ts';
+import { galeraAnswer } from '../databases/galera/testing/answer.ts';
 import { PROFILES } from '../databases/index.ts';
 import { answerOf } from '../databases/zookeeper/testing/answer.ts';
 import { assessData } from './assess.ts';
@@ -37,16 +38,7 @@ const postgresql = (changes) => (n) => ({
   },
   ...changes[n],
 });
-const galera = (changes) => (n) =>
-  Object.entries({
-    ...{ version: '11.4.2', datadir: '/roomy/', read_only: 'OFF', wsrep_on: 'ON', wsrep_reject_queries: 'NONE' },
-    ...{ wsrep_cluster_status: 'Primary', wsrep_cluster_conf_id: 3, wsrep_cluster_size: 3, wsrep_last_committed: 9 },
-    ...{ wsrep_local_state_uuid: 'a', wsrep_local_state_comment: 'Synced', wsrep_local_index: n },
-    ...changes[n],
-    end: 'running',
-  })
-    .map((row) => `${row.join('\t')}\n`)
-    .join('');
+const galera = (changes) => (n) => galeraAnswer(n, changes[n]);
 const patroni = (changes) => (n, request) => {
   if (request === 'config') return { synchronous_mode: true, synchronous_mode_strict: true };
   if (request !== 'patroni') return postgresql(changes)(n);

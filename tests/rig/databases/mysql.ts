@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -95,4 +95,19 @@ export function adaptToHost({ kind, spec }): void {
   if (kind !== 'StatefulSet') return;
   spec.template.spec.volumes.push({ name: 'no-settings', emptyDir: {} });
   spec.template.spec.containers[0].volumeMounts.push({ name: 'no-settings', mountPath: '/etc/mysql' });
+}
+
+export const galeraImage = () => (existsSync('/usr/lib/galera/libgalera_smm.so') ? mariadbImage() : null);
+export const GRASTATE = '/var/lib/mysql/data/grastate.dat';
+/** Makes the start script of the Galera example bootstrap the cluster. */
+export const MARK_SAFE = ['sed', '-i', 's/^safe_to_bootstrap:.*/safe_to_bootstrap: 1/', GRASTATE];
+
+/** Small files keep state transfers short. */
+export function adaptGalera(object): void {
+  adaptToHost(object);
+  if (object.kind === 'StatefulSet')
+    object.spec.template.spec.containers[0].args.push(
+      '--innodb-log-file-size=8M',
+      '--wsrep-provider-options=gcache.size=16M',
+    );
 }

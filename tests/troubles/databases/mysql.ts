@@ -4,7 +4,7 @@ import type { Stage } from '../stage.ts';
 import type { Subject } from '../subject.ts';
 import { fullDisk, hangingMember, hasSole, lines, PASSWORD, SOLE, swapVolume, theOneThat } from './common.ts';
 
-const sql = (s: Stage, pod: string, statements: string, password = PASSWORD) =>
+export const sql = (s: Stage, pod: string, statements: string, password = PASSWORD) =>
   s.exec(
     pod,
     ['env', `MYSQL_PWD=${password}`, 'mysql', '--no-defaults', '-uroot', '-S/tmp/mysql.sock', '-N'],
@@ -12,7 +12,7 @@ const sql = (s: Stage, pod: string, statements: string, password = PASSWORD) =>
   );
 
 /** Unlike root, it obeys read_only. */
-const CREATE_WRITER = `CREATE USER IF NOT EXISTS writer IDENTIFIED BY '${PASSWORD}'; GRANT ALL ON trial.* TO writer`;
+export const CREATE_WRITER = `CREATE USER IF NOT EXISTS writer IDENTIFIED BY '${PASSWORD}'; GRANT ALL ON trial.* TO writer`;
 
 /** Where the two servers differ. */
 interface Dialect {

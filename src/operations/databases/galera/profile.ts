@@ -6,10 +6,10 @@ import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 import { type Node, parseNode, STATUS } from './node.ts';
 import status from './status.sh?raw' with { type: 'text' };
-import { galeraReports, isOneCluster } from './verdicts.ts';
+import { disagree, galeraReports } from './verdicts.ts';
 
 async function query(session: Session, peer: Peer): Promise<Node> {
-  const [, directory = '/var/lib/mysql'] = /--datadir[= ](\S+)/.exec(commandLine(peer.container)) ?? [];
+  const [, directory = ''] = /--datadir[= ](\S+)/.exec(commandLine(peer.container)) ?? [];
   const command = shell(['query() {', ...loginTo('mariadb'), `sql -e "${STATUS}"`, '}', status], directory);
   return parseNode(peer.name, await session.exec(peer, command));
 }
@@ -24,8 +24,10 @@ async function observe(session: Session, retries = 2): Promise<Record<string, Re
     }),
   );
   const nodes = (await Promise.all(answers)).flat();
-  // The membership may have changed between two answers.
-  if (!isOneCluster(nodes) && retries > 0) return observe(session, retries - 1);
+  if (disagree(nodes) && retries > 0) {
+    await session.pause();
+    return observe(session, retries - 1);
+  }
   const leaving = members.flatMap((each) => (each.leaving ? each.name : []));
   return { ...silent, ...galeraReports(nodes, [...members.map(({ name }) => name), ...absent], leaving) };
 }
@@ -42,7 +44,8 @@ export const mariadbGalera: DataProfile = {
   reports: ['identity', 'writes'],
   observe: [],
   // If the settings are in a file, the `mariadb` profile detects Galera and redirects to this profile.
-  matches: (container) => /wsrep[-_]cluster[-_]address/.test(commandLine(container)),
+  matches: (container) =>
+    /wsrep[-_]cluster[-_]address/.test(commandLine(container)) && !/wsrep[-_]on=(off|0)/i.test(commandLine(container)),
   driver: { observe: (session) => observe(session) },
   backup,
 };

@@ -3,7 +3,7 @@ import { counted, listed } from '../../base/text.ts';
 
 type None = Record<string, never>;
 
-const DOWN = 'there is no primary component';
+const DOWN = 'no member reports a primary component';
 
 export const galera = reasons({
   GaleraMemberState: (p: { state: string }) => `its Galera state is ${p.state}`,
@@ -11,14 +11,16 @@ export const galera = reasons({
   GaleraMajority: (p: { remaining: number; members: number }) =>
     `without it ${p.remaining} of ${counted(p.members, 'member')} would be Synced, which is no majority`,
   GaleraLastCopy: (_: None) => 'no member that stays is Synced',
+  GaleraLocalTables: (p: { count: number }) =>
+    `it may have the only copy of rows in ${counted(p.count, 'table')}, because Galera replicates only InnoDB tables`,
   GaleraBootstrap: (p: { member: string; seqno: number; isRunning: boolean }) =>
-    `${DOWN}. Bootstrap only ${p.member}, which has the latest transaction (seqno ${p.seqno}): ${
+    `${DOWN}. Unless the cluster has members elsewhere, bootstrap only ${p.member}, which has the latest transaction (seqno ${p.seqno}): ${
       p.isRunning
         ? "run SET GLOBAL wsrep_provider_options = 'pc.bootstrap=YES' there"
         : 'set safe_to_bootstrap: 1 in its grastate.dat, and start it with --wsrep-new-cluster'
     }`,
   GaleraPositionsUnknown: (p: { members: readonly string[] }) =>
-    `no member reports a primary component, and the position of ${listed(p.members)} is unknown. Before you bootstrap any member, run mariadbd --wsrep-recover there, and compare the positions`,
+    `${DOWN}, and the position of ${listed(p.members)} is unknown. Before you bootstrap any member, run mariadbd --wsrep-recover there, and compare the positions`,
   GaleraHistoriesDiffer: (_: None) =>
-    `${DOWN}, and the members have different cluster UUIDs. Back up their volumes before you bootstrap one`,
+    `${DOWN}, and the members have run as separate clusters. Back up their volumes before you bootstrap any member`,
 });

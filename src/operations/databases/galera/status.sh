@@ -1,13 +1,17 @@
 # shellcheck shell=sh
-# Prints the wsrep status of a running server, or else the state that it saved when it stopped. $1 may be its data directory.
+# Prints the wsrep status of a running server, or else the state that the server saved when it stopped. $1 is the data directory, if
+# the command line names it.
 if answer=$(query 2>&1); then printf '%s\n' "$answer"; exit 0; fi
+directory=${1:-$(my_print_defaults --mysqld 2>/dev/null | sed -n 's/^--datadir=//p' | tail -n 1)}
+: "${directory:=/var/lib/mysql}"
 case $answer in *'ERROR 2002'*)
-  for directory in "$1" /var/lib/mysql /bitnami/mariadb/data; do
-    [ -r "$directory/grastate.dat" ] || continue
-    sed -nE 's/^(uuid|seqno|safe_to_bootstrap): */\1\t/p' "$directory/grastate.dat"
+  # A server that is starting or stopping refuses connections too, and its saved state may be outdated.
+  if grep -qsxE 'mariadbd|mysqld' /proc/[0-9]*/comm; then
+    [ ! -e "$directory/wsrep_sst.pid" ] || { printf 'end\tjoining\n'; exit 0; }
+  elif sed -nE 's/^(uuid|seqno|safe_to_bootstrap): */\1\t/p' "$directory/grastate.dat" 2>/dev/null; then
     printf 'end\tstopped\n'
     exit 0
-  done ;;
+  fi ;;
 esac
 printf '%s\n' "$answer" >&2
 exit 1

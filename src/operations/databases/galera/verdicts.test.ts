@@ -1,42 +1,69 @@
 import { expect, it } from 'vitest';
+import { parseNode } from './node.ts';
+import { galeraAnswer as up } from './testing/answer.ts';
 import { galeraReports } from './verdicts.ts';
 
 const PODS = ['a', 'b', 'c'];
-const reports = (nodes, leaving = []) =>
+const reports = (answers, leaving = []) =>
   galeraReports(
-    nodes.map((node, at) => ({ name: PODS[at], history: 'h', seqno: 5, safeToBootstrap: false, ...node })),
+    answers.map((text, at) => parseNode(PODS[at], text)),
     PODS,
     leaving,
   );
-const up = (index, more = {}) => ({
-  server: { version: '11.4.2', state: 'Synced', isPrimary: true, view: '3', size: 3, index, ...more },
+const down = (seqno, flag = 0, uuid = 'a') =>
+  `uuid\t${uuid}\nseqno\t${seqno}\nsafe_to_bootstrap\t${flag}\nend\tstopped\n`;
+const cutOff = (more = {}) => up(0, { wsrep_cluster_status: 'non-Primary', ...more });
+
+it.each([
+  ['the highest seqno', [down(9), down(10), cutOff()], { member: 'b', isRunning: false }],
+  ['the last to leave among equals', [down(9), down(9), down(9, 1)], { member: 'c' }],
+  ['a running server among equals', [down(9), cutOff(), down(9)], { member: 'b', isRunning: true }],
+])('names the member to bootstrap: %s', (_, answers, params) => {
+  expect(reports(answers).a.healthy.why).toMatchObject({ reason: 'GaleraBootstrap', params });
 });
 
 it.each([
-  [
-    'the highest seqno, whatever the flags say',
-    [{ safeToBootstrap: true }, { seqno: 7 }, {}],
-    'GaleraBootstrap',
-    { member: 'b' },
-  ],
-  ['the last to leave among equals', [{}, {}, { safeToBootstrap: true }], 'GaleraBootstrap', { member: 'c' }],
-  ['none after a crash', [{}, { seqno: -1 }, {}], 'GaleraPositionsUnknown', { members: ['b'] }],
-  ['none while one is silent', [{}, {}], 'GaleraPositionsUnknown', { members: ['c'] }],
-  ['none among different histories', [{}, {}, { history: 'other' }], 'GaleraHistoriesDiffer', {}],
-])('names the member to bootstrap: %s', (_, nodes, reason, params) => {
-  expect(reports(nodes).a.healthy.why).toMatchObject({ reason, params });
+  ['is silent', []],
+  ['has crashed', [down(-1)]],
+  ['has an empty seqno', [down('')]],
+  ['has no history', [down(0, 0, '00000000-0000-0000-0000-000000000000')]],
+  ['is still applying', [cutOff({ wsrep_local_recv_queue: 4 })]],
+  ['is disconnected', [cutOff({ wsrep_cluster_status: 'Disconnected' })]],
+])('names no member to bootstrap if a member %s', (_, third) => {
+  const { why } = reports([down(9), down(10), ...third]).a.healthy;
+  expect(why).toMatchObject({ reason: 'GaleraPositionsUnknown', params: { members: ['c'] } });
 });
 
-it('has no leader if two members were bootstrapped', () => {
-  const { a } = reports([up(0, { size: 1 }), up(0, { size: 1 })]);
-  expect([a.role, a.mayStop.why.reason]).toEqual([undefined, 'GaleraViewsDiffer']);
+it.each([
+  ['the UUIDs differ', [down(9), down(9), down(9, 0, 'other')]],
+  ['a member ran alone and is behind', [down(9, 1), down(10), down(10)]],
+  ['two members ran alone', [down(9, 1), down(9, 1), down(8)]],
+])('names no member to bootstrap if %s', (_, answers) => {
+  expect(reports(answers).a.healthy.why.reason).toBe('GaleraHistoriesDiffer');
+});
+
+it('has two leaders if two members were bootstrapped', () => {
+  const { a, b } = reports(Array(2).fill(up(0, { wsrep_cluster_size: 1 })));
+  expect([a.role, b.role, a.mayStop.why.reason]).toEqual(['leader', 'leader', 'GaleraViewsDiffer']);
+});
+
+it('shows the data that a bootstrap of the wrong member left behind', () => {
+  expect(reports([up(0, { wsrep_cluster_size: 1 }), down(12), down(3, 0, 'other')])).toMatchObject({
+    b: { role: 'follower', ahead: 3 },
+    c: { role: 'follower', identity: { id: 'other' } },
+  });
 });
 
 it('keeps a donor, a majority and the last copy', () => {
-  const { a, b } = reports([up(0, { state: 'Donor/Desynced' }), up(1), up(2)], ['b', 'c']);
+  const { a, b } = reports([up(0, { wsrep_local_state_comment: 'Donor/Desynced' }), up(1), up(2)], ['b', 'c']);
   expect([a.mayStop, b.mayStop, b.mayLeave].map(({ why }) => why.reason)).toEqual([
     'GaleraMemberState',
     'GaleraMajority',
     'GaleraLastCopy',
   ]);
+});
+
+it('keeps a member with tables that are not replicated, and a member that receives a state transfer', () => {
+  const { b, c } = reports([up(0), up(1, { local_tables: 1 }), 'end\tjoining\n']);
+  expect([b.mayLeave.why.reason, c.recovering.value]).toEqual(['GaleraLocalTables', true]);
 });

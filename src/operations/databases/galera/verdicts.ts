@@ -1,28 +1,91 @@
+import { unknown } from '../../base/fact.ts';
 import { unless } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
 import type { Report } from '../driver.ts';
 import { mysql } from '../mysql/reasons.ts';
+import { bootstrapAdvice } from './bootstrap.ts';
 import type { Node } from './node.ts';
 import { galera } from './reasons.ts';
 
-/** The others discard whatever the bootstrapped member lacks, so one is named only if every position is known. */
-function bootstrapAdvice(nodes: readonly Node[], pods: readonly string[]): Reason {
-  const members = pods.filter((pod) => !nodes.some(({ name, seqno }) => name === pod && seqno >= 0));
-  const [best] = nodes.toSorted((a, b) => b.seqno - a.seqno || Number(b.safeToBootstrap) - Number(a.safeToBootstrap));
-  if (members.length > 0 || best === undefined) return galera.GaleraPositionsUnknown({ members });
-  if (nodes.some(({ history }) => history !== best.history)) return galera.GaleraHistoriesDiffer({});
-  return galera.GaleraBootstrap({ member: best.name, seqno: best.seqno, isRunning: best.server !== undefined });
-}
+const isSynced = ({ state }: Node): boolean => state === 'Synced';
+const viewOf = ({ history, server }: Node): string => `${history} ${server?.view} ${server?.size}`;
 
 /** Two members that were both bootstrapped have the same UUID, and may have the same view ID, but then also the same index. */
-export function isOneCluster(nodes: readonly Node[]): boolean {
-  const primary = nodes.filter(({ server }) => server?.isPrimary);
-  const views = new Set(primary.map(({ history, server }) => `${history} ${server?.view} ${server?.size}`));
-  return views.size <= 1 && new Set(primary.map(({ server }) => server?.index)).size === primary.length;
+function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
+  const components: Node[][] = [];
+  for (const node of nodes.filter(({ server, history }) => server?.isPrimary && history !== undefined)) {
+    const isPeer = (other: Node): boolean =>
+      viewOf(other) === viewOf(node) && other.server?.index !== node.server?.index;
+    const component = components.find((members) => members.every(isPeer));
+    if (component === undefined) components.push([node]);
+    else component.push(node);
+  }
+  return components;
 }
 
-const stateOf = ({ server }: Node): string =>
-  server === undefined ? 'stopped' : server.isPrimary ? server.state : 'non-Primary';
+/** Every member accepts writes. Perdure calls one member the leader, so that backups and the leader Service have a single target. */
+const leaderIn = (component: readonly Node[]): Node | undefined =>
+  component.find((node) => isSynced(node) && node.server?.lockedBy === undefined) ?? component.find(isSynced);
+
+/** How many transactions a member outside the primary component has beyond it, as after a bootstrap of the wrong member. */
+function surplusOf(node: Node, component: readonly Node[]): number {
+  const positions = component.flatMap(({ history, seqno }) => (history === node.history ? (seqno ?? []) : []));
+  return positions.length === 0 ? 0 : Math.max(0, (node.seqno ?? 0) - Math.max(...positions));
+}
+
+/** Whether the answers contradict each other, which also happens if the membership changes between two answers. */
+export function disagree(nodes: readonly Node[]): boolean {
+  const [component = [], second] = primaryComponents(nodes);
+  return second !== undefined || nodes.some((node) => surplusOf(node, component) > 0);
+}
+
+function ownFacts({ server, history, seqno }: Node, isLeader: boolean): Report {
+  const setting = server?.lockedBy;
+  return {
+    role: isLeader ? 'leader' : server?.isPrimary ? 'follower' : null,
+    identity:
+      history === undefined
+        ? unknown('it has no cluster UUID')
+        : { id: history, ...(seqno !== undefined && { position: seqno }) },
+    writes: isLeader ? { refusal: setting === undefined ? null : mysql.MysqlReadOnly({ setting }) } : null,
+    ...(server && {
+      version: server.version,
+      format: server.version.replace(/\.\d+$/, ''),
+      directory: server.directory,
+    }),
+  };
+}
+
+const refusals = (why: Reason): Report => ({ healthy: unless(why), mayStop: unless(why), mayLeave: unless(why) });
+
+function verdictsOf(node: Node, component: readonly Node[], pods: number, leaving: readonly string[]): Report {
+  const { state, history, server } = node;
+  const synced = component.filter(isSynced);
+  const unsynced = synced.includes(node) ? null : galera.GaleraMemberState({ state });
+  const others = synced.filter((each) => each !== node);
+  const voters = component[0]?.server?.size ?? null;
+  const members = Math.max(pods, voters ?? 0);
+  const needed =
+    members === 1 || others.length > members / 2 ? null : galera.GaleraMajority({ remaining: others.length, members });
+  const lastCopy = others.some(({ name }) => !leaving.includes(name)) ? null : galera.GaleraLastCopy({});
+  const localTables = server?.localTables ? galera.GaleraLocalTables({ count: server.localTables }) : null;
+  const ahead = surplusOf(node, component);
+  const hasOtherData = ahead > 0 || (history !== undefined && history !== component[0]?.history);
+  return {
+    voters,
+    // Backups and restarts compare only followers with the leader, so a member with other data needs that role even while stopped.
+    ...(hasOtherData && { role: 'follower' }),
+    ...(ahead > 0 && { ahead }),
+    ...(localTables && { notices: [{ severity: 'risk', why: localTables }] }),
+    healthy: unless(unsynced),
+    recovering: unsynced !== null && state.startsWith('Join') ? { value: true, why: unsynced } : { value: false },
+    // Stopping a donor would abort the state transfer that it serves.
+    mayStop: state.startsWith('Donor')
+      ? unless(unsynced)
+      : { ...unless(needed), ...(needed && { downtimeOnly: synced.length === members }) },
+    mayLeave: unless(unsynced ?? lastCopy ?? localTables),
+  };
+}
 
 /** `pods` lists all pods that should exist, whether or not they answered. */
 export function galeraReports(
@@ -30,50 +93,15 @@ export function galeraReports(
   pods: readonly string[],
   leaving: readonly string[],
 ): Record<string, Report> {
-  const size = nodes.find(({ server }) => server?.isPrimary)?.server?.size;
-  const down = size === undefined ? bootstrapAdvice(nodes, pods) : null;
-  const trouble = down ?? (isOneCluster(nodes) ? null : galera.GaleraViewsDiffer({}));
-  const synced = nodes.filter((each) => stateOf(each) === 'Synced');
-  // Every member accepts writes. One is called the leader, so that backups and the leader Service have a single target.
-  const leader = synced.find(({ server }) => server?.lockedBy === undefined) ?? synced[0];
-  const reportOf = (node: Node): Report => {
-    const { server, history } = node;
-    const own = {
-      identity: server?.isPrimary ? { id: history } : null,
-      ...(server && {
-        version: server.version,
-        format: server.version.replace(/\.\d+$/, ''),
-        directory: server.directory,
-      }),
-    };
-    if (trouble !== null) {
-      const no = unless(trouble);
-      return { ...own, writes: down && { refusal: down }, healthy: no, mayStop: no, mayLeave: no };
-    }
-    const state = stateOf(node);
-    const unsynced = state === 'Synced' ? null : galera.GaleraMemberState({ state });
-    const others = synced.filter((each) => each !== node);
-    const members = Math.max(pods.length, size ?? 0);
-    const needed =
-      members === 1 || others.length > members / 2
-        ? null
-        : galera.GaleraMajority({ remaining: others.length, members });
-    const setting = server?.lockedBy;
-    return {
-      ...own,
-      role: node === leader ? 'leader' : server?.isPrimary ? 'follower' : null,
-      voters: size ?? null,
-      writes: node === leader ? { refusal: setting === undefined ? null : mysql.MysqlReadOnly({ setting }) } : null,
-      healthy: unless(unsynced),
-      recovering: unsynced !== null && state.startsWith('Join') ? { value: true, why: unsynced } : { value: false },
-      // Stopping a donor would abort the state transfer that it serves.
-      mayStop: state.startsWith('Donor')
-        ? unless(unsynced)
-        : { ...unless(needed), ...(needed && { downtimeOnly: synced.length === members }) },
-      mayLeave: unless(
-        unsynced ?? (others.some(({ name }) => !leaving.includes(name)) ? null : galera.GaleraLastCopy({})),
-      ),
-    };
+  const components = primaryComponents(nodes);
+  const leaders = components.map(leaderIn);
+  const judge = (node: Node): Report => {
+    if (components.length > 1) return refusals(galera.GaleraViewsDiffer({}));
+    if (components[0] !== undefined) return verdictsOf(node, components[0], pods.length, leaving);
+    const advice = bootstrapAdvice(nodes, pods);
+    return { ...refusals(advice), writes: { refusal: advice } };
   };
-  return Object.fromEntries(nodes.map((node) => [node.name, reportOf(node)]));
+  return Object.fromEntries(
+    nodes.map((node) => [node.name, { ...ownFacts(node, leaders.includes(node)), ...judge(node) }]),
+  );
 }

@@ -37,12 +37,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
     ],
     query: inServer(flavor, [QUERY], '{query}', '{database}'),
     log: binaryLog(flavor),
-    shares: [
-      {
-        match: String.raw`^[^#\n]*gcomm://(\S*,)?(\d+\.){3}\d`,
-        says: "it would join the source's Galera cluster by IP address",
-      },
-    ],
+    namesPeers: (line) => flavor === 'mariadb' && /gcomm:\/\/[^\s"']/.test(line),
   };
 }
 

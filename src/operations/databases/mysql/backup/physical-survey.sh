@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Refuses a server whose files a physical backup would not bring back.
 refuse() { echo "$1" >&2; exit 1; }
-[ -z "$(sql -e "SHOW GLOBAL VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'")" ] || refuse 'Galera has no physical backup. Omit --physical'
+if is_galera; then refuse 'Galera has no physical backup. Omit --physical'; fi
 home=$(sql --raw -e 'SELECT @@datadir')
 found=$(sql -e "SHOW GLOBAL VARIABLES WHERE Value NOT IN ('', '.', './', '$home', '${home%/}')
   AND Variable_name IN ('innodb_data_home_dir', 'innodb_log_group_home_dir', 'innodb_undo_directory', 'aria_log_dir_path')")

@@ -55,10 +55,8 @@ rows() {
   return 1
 }
 
-# A Galera member may not have applied what another has acknowledged. This waits until it has.
-case $version in *MariaDB*) [ -z "$(sql -e "SHOW GLOBAL VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'")" ] ||
-  sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT' ;;
-esac
+# A Galera member first has to apply the writes that other members have acknowledged.
+if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
 ids_before=$(table_ids)
 schema_before=$(schema "$@")
 # The dump program copies rows only from the schema mysql, which holds the accounts. Triggers come last, so that no row fires one.

@@ -2,7 +2,12 @@
 sql -e "SELECT 'inconsistent', CONCAT('a consistent copy of table ', $table),
   CONCAT('the dump has a snapshot only of InnoDB tables, and its engine is ', IFNULL(engine, 'unknown')) $tables AND NOT engine <=> 'InnoDB'"
 sql -e "SELECT 'missing', CONCAT('the history of table ', $table), 'the dump holds only its current rows' $tables AND table_type = 'SYSTEM VERSIONED'"
-[ -z "$(sql -e 'XA RECOVER' 2>/dev/null)" ] || row missing 'prepared XA transactions' 'a dump holds only what is committed'
+if ! prepared=$(sql -e 'XA RECOVER' 2>/dev/null); then
+  row missing 'any prepared XA transactions' 'whether there are any is unknown, because XA RECOVER failed. MySQL needs the XA_RECOVER_ADMIN privilege'
+elif [ -n "$prepared" ]; then row missing 'prepared XA transactions' 'a dump holds only what is committed'; fi
+if is_galera; then
+  sql -e "SELECT 'missing', CONCAT('the rows of table ', $table, ' on other members'), 'Galera replicates only InnoDB tables' $tables AND NOT engine <=> 'InnoDB'"
+fi
 sql -e "SELECT 'missing', CONCAT('the rows of table ', $table), IF(engine = 'MEMORY', 'a MEMORY table is empty when a server starts', 'they are stored elsewhere')
     $tables AND (engine = 'MEMORY' OR $external AND engine <> 'MRG_MyISAM');
   SELECT 'altered', CONCAT('the engine of table ', $table), CONCAT('a restore does not load ', engine, ', which could reach other servers')

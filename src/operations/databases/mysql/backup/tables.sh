@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2034,SC2016
-# Parts of queries about the user's tables, and `activity`.
+# Parts of queries about the user's tables, `is_galera` and `activity`.
 tables="FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')
   AND table_schema NOT IN ('mysql', 'information_schema', 'performance_schema') AND NOT (table_schema = 'sys' AND table_name = 'sys_config')"
 # These engines keep their rows in other tables or on other servers.
@@ -21,6 +21,12 @@ case $version in *MariaDB*) timeout=max_statement_time ;; *) timeout=max_executi
 session="SET NAMES utf8mb4; SET sql_mode = '', time_zone = '+00:00', group_concat_max_len = 1073741824, sql_select_limit = 18446744073709551615,
   sql_big_selects = 1, max_sort_length = 8192, net_write_timeout = 86400, wait_timeout = 86400, $timeout = 0;
   SET @typed_json = \"$typed_json\", @lossy_json = \"$lossy_json\";"
+# Succeeds on a member of a Galera cluster. The script ends if the server does not answer.
+is_galera() {
+  case $version in *MariaDB*) ;; *) return 1 ;; esac
+  wsrep=$(sql -e "$session SHOW GLOBAL VARIABLES LIKE 'wsrep_on'") || exit
+  [ "$wsrep" = "wsrep_on${tab}ON" ]
+}
 # Sets counters since the server's start: what may have added or removed a row, changed one, or replaced a table.
 activity() {
   case $version in
