@@ -67,3 +67,9 @@ it('keeps a member with tables that are not replicated, and a member that receiv
   const { b, c } = reports([up(0), up(1, { local_tables: 1 }), 'end\tjoining\n']);
   expect([b.mayLeave.why.reason, c.recovering.value]).toEqual(['GaleraLocalTables', true]);
 });
+
+it('does not take a paused member with an old view for a second cluster', () => {
+  const paused = up(0, { wsrep_local_state_comment: 'Donor/Desynced' });
+  const beside = (size) => reports([paused, up(0, { wsrep_cluster_conf_id: 4, wsrep_cluster_size: size })]).a;
+  expect([2, 1].map((size) => beside(size).healthy.why.reason)).toEqual(['GaleraMemberState', 'GaleraViewsDiffer']);
+});

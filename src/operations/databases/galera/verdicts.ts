@@ -10,13 +10,20 @@ import { galera } from './reasons.ts';
 const isSynced = ({ state }: Node): boolean => state === 'Synced';
 const viewOf = ({ history, server }: Node): string => `${history} ${server?.view} ${server?.size}`;
 
+/** A member whose applier is paused or busy still reports an earlier view, while the component counts it as a member. */
+function lagsBehind(node: Node, [first, ...others]: readonly Node[]): boolean {
+  if (first?.server === undefined || isSynced(node) || node.history !== first.history) return false;
+  return Number(node.server?.view) < Number(first.server.view) && others.length + 1 < first.server.size;
+}
+
 /** Two members that were both bootstrapped have the same UUID, and may have the same view ID, but then also the same index. */
 function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
   const components: Node[][] = [];
-  for (const node of nodes.filter(({ server, history }) => server?.isPrimary && history !== undefined)) {
+  const primary = nodes.filter(({ server, history }) => server?.isPrimary && history !== undefined);
+  for (const node of primary.toSorted((a, b) => Number(b.server?.view) - Number(a.server?.view))) {
     const isPeer = (other: Node): boolean =>
       viewOf(other) === viewOf(node) && other.server?.index !== node.server?.index;
-    const component = components.find((members) => members.every(isPeer));
+    const component = components.find((members) => members.every(isPeer) || lagsBehind(node, members));
     if (component === undefined) components.push([node]);
     else component.push(node);
   }
