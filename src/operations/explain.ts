@@ -84,7 +84,10 @@ function forUser<T>(run: () => T, more: () => string = () => ''): T {
   }
 }
 
-/** Continues "there is no …" with the objects that do exist, or with why they could not be listed. */
+/**
+ * Returns the rest of the error message "there is no …". It lists the objects that do exist, or says why they could not
+ * be listed.
+ */
 function hint(subject: Subject, observed: Observed): string {
   if (subject.kind === 'Namespace') return '. List the namespaces with "kubectl get ns".';
   const list = listOf(subject.kind);

@@ -48,9 +48,9 @@ export interface ActiveRun {
   readonly job: string;
   /** When the run was due. */
   readonly dueAt: string;
-  /** The Job has existed, so it is not created again. */
+  /** True once the run's Job has been created, so that the Job is never created a second time. */
   readonly created?: boolean;
-  /** A restore test follows. */
+  /** True if a restore test follows this run. */
   readonly thenTest?: boolean;
 }
 
@@ -79,7 +79,7 @@ export interface ScheduleStatus {
     readonly consistency?: string;
     readonly retentionWarning?: string;
   };
-  /** The time up to which the newest backup, or the log archived after it, holds all writes. */
+  /** All writes up to this time are in the newest backup, or in the log that was archived after that backup. */
   readonly holdsUntil?: string;
   readonly lastTest?: {
     readonly time: string;
@@ -106,7 +106,7 @@ export interface RunReport {
   readonly path?: string;
   readonly holdsUntil?: string;
   readonly consistency?: string;
-  /** Why backups stay beyond the retention rules. */
+  /** The reason why some backups are kept longer than the retention rules require. */
   readonly retentionWarning?: string;
   readonly verified?: boolean;
   readonly rtoSeconds?: number;

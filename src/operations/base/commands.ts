@@ -32,7 +32,7 @@ export const mergePatch = (namespace: string | undefined, kind: string, name: st
 export const isReadOnly = (command: string): boolean =>
   /^kubectl (-n \S+ )?(logs|describe|get|exec) (?!.*pg_drop_)|^perdure volumes -n /.test(command);
 
-/** How commands select the cluster that the user asked about. */
+/** The flags that point a suggested command at the cluster that the user asked about. */
 export interface ClusterFlags {
   /** How to invoke kubectl: `kubectl --context prod`. */
   readonly kubectl?: string;

@@ -93,7 +93,10 @@ export interface Permit {
   readonly member: string;
   /** The UID of the pod to be deleted, which distinguishes it from its replacement. */
   readonly uid: string;
-  /** A rollout, a scale-down, an eviction or deletion, or the user's override. */
+  /**
+   * The cause of the disruption: a rollout (`Update`), a scale-down (`Leave`), an eviction or deletion (`Stop`), or the
+   * user's override (`LetGo`).
+   */
   readonly reason: 'Update' | 'Leave' | 'Stop' | 'LetGo';
   readonly since: string;
   /** Members that were already down when the user overrode the gates. The permit lasts until they are back too. */
@@ -106,7 +109,9 @@ export interface Permit {
   readonly followedUp?: boolean;
 }
 
-/** A long action. It is stored before its first step, and while it exists no other member is disrupted. */
+/**
+ * A long-running action. The action is stored before its first step, and no other member is disrupted while it exists.
+ */
 export interface ActionStatus {
   readonly name: ActionName;
   /** The profile that runs the action. */
@@ -254,7 +259,10 @@ export const withOverrideHint = (message: string, override: string | undefined):
     ? message
     : `${message}. ${reason('OverrideHint', { override }, (p) => `To override once: ${p.override}`).message}`;
 
-/** The override command of a status. Without the field, as in a status of Perdure 0.1, it is the command that ends the message. */
+/**
+ * Returns the override command of a status. Perdure 0.1 wrote no `override` field, so the fallback is the command at
+ * the end of the message.
+ */
 export const overrideOf = ({ override, message = '' }: PolicyStatus): string | undefined =>
   override ?? /kubectl -n \S+ annotate --overwrite datapolicy \S+ perdure\.dev\/let-go=\S+$/.exec(message)?.[0];
 

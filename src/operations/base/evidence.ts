@@ -1,6 +1,6 @@
 import type { Subject } from './subject.ts';
 
-/** The end of the log of one run of a container, as read from the API, or why it could not be read. */
+/** The last log lines of one run of a container, or the reason why the log could not be read from the API. */
 export type ContainerLog = {
   readonly namespace: string;
   readonly pod: string;

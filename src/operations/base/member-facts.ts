@@ -151,7 +151,10 @@ export interface MemberFacts extends SafetyFacts {
   readonly memory?: { readonly used: number; readonly limit: number; readonly configured?: string };
   /** Where the member writes its data, as a path in its container. */
   readonly directory?: string;
-  /** How far the member is behind its leader in the profile's unit, if positions cannot tell. */
+  /**
+   * The member's lag behind its leader, in the profile's unit. It is used if the lag cannot be computed from log
+   * positions.
+   */
   readonly lag?: number;
   /** How far the member's log is ahead of its leader's, even though the leader was queried later. */
   readonly ahead?: number;

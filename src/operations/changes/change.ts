@@ -108,7 +108,7 @@ export interface ChangeState extends JournalState {
 /** Times are monotonic. */
 type Restart = ChangeResult['restarts'][number] & {
   readonly healthyAt: number;
-  /** The new pod, and how often it had crashed by `healthyAt`. */
+  /** The UID of the member's new pod. `crashes` counts that pod's crashes up to `healthyAt`. */
   readonly uid: string | undefined;
   readonly crashes: number;
   /** When a later crash was first seen. */

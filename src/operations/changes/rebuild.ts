@@ -30,7 +30,7 @@ export interface RebuildOptions extends ChangeOptions {
   readonly member: string;
   /** The volumeClaimTemplates that start empty. Required if there are several. */
   readonly claims?: readonly string[] | undefined;
-  /** Rebuilds a member that may have data that the leader lacks. */
+  /** If true, the member is rebuilt even if it may have data that the leader lacks. */
   readonly discard?: boolean | undefined;
 }
 

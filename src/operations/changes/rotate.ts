@@ -42,7 +42,10 @@ export interface RotateOptions extends ChangeOptions {
   readonly user?: string | undefined;
   /** The new password. Default: the password of an unfinished rotation, or else a generated password. */
   readonly password?: string | undefined;
-  /** Stops while both passwords are valid. A run without this option finishes the rotation. */
+  /**
+   * If true, the rotation pauses at the point where both passwords are valid. A run without this option finishes the
+   * rotation.
+   */
   readonly keepOld?: boolean | undefined;
   /** Also restarts the Deployments that use the Secret. */
   readonly restartClients?: boolean | undefined;

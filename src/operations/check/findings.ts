@@ -1,4 +1,4 @@
-// The one set of findings that `why`, `check` and `ui` judge a StatefulSet by.
+// `why`, `check` and `ui` all judge a StatefulSet by the findings that this file computes.
 import { autoscalerCaveat } from '../base/facts/autoscalers.ts';
 import { isForPod } from '../base/facts/budget-facts.ts';
 import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';

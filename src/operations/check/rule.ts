@@ -32,7 +32,8 @@ export type Check = Cause & Metadata;
 
 interface Declaration extends Metadata {
   /**
-   * The other things that may set the fields that the check reads. If one of them is present, the result gets a caveat.
+   * Mechanisms that may override the fields that the check reads. If such a mechanism is present, the result gets a
+   * caveat.
    */
   readonly overriddenBy?: readonly (keyof typeof OVERRIDES)[];
   /** The check predicts that pods do not start, so a Ready pod of the current template disproves it. */

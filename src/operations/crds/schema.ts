@@ -56,7 +56,7 @@ interface Column {
   readonly name: string;
   readonly type: 'string' | 'integer' | 'number' | 'boolean' | 'date';
   readonly jsonPath: string;
-  /** 1: shown only with `-o wide`. */
+  /** A column with priority 1 is shown only with `-o wide`. */
   readonly priority?: 1;
 }
 

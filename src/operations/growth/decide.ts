@@ -24,9 +24,9 @@ import {
 
 const STEP = 1.5;
 /**
- * The size range, as a share of a claim's capacity, in which a file system counts as the claim's own. The range is
- * narrower than one growth step. So a file system that does not grow with the claim, such as the node's disk, never
- * triggers a second expansion.
+ * A file system counts as dedicated to a claim if its size, as a share of the claim's capacity, is within this range.
+ * The range is narrower than one growth step. So a file system that does not grow with the claim, such as the node's
+ * disk, never triggers a second expansion.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;

@@ -1,4 +1,5 @@
-// What a database does not report about its files: that its disk is full, and that some of them are on no persistent volume.
+// Detects two problems that a database does not report itself: a full disk, and files that are not on a persistent
+// volume.
 
 import { isUnknown, unknown } from '../base/fact.ts';
 import { mountHolding } from '../base/facts/lasting.ts';

@@ -35,7 +35,7 @@ export function whyNotFollowing(report: MemberFacts, data: SetDataFacts): Reason
 export const isDisconnected = (report: MemberFacts | undefined): boolean =>
   report?.role === 'follower' && report.link?.known === true && !report.link.value.receiving;
 
-/** Why a member is not a working part of the database, however far it has caught up. */
+/** Returns the reason why a member is not a working part of the database. Lag is not considered. */
 export function whyBroken(report: MemberFacts, data: SetDataFacts): Reason | null {
   const objection = objectionToHealth(report);
   if (objection !== null) return objection;

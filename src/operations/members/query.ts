@@ -70,7 +70,7 @@ async function withAhead(reports: Reports, driver: Driver, session: Session): Pr
   return { ...reports, ...Object.fromEntries(aheadOf(again)) };
 }
 
-/** Stands for the end of the leader's log where a database reports only lags. */
+/** A placeholder for the leader's log position, for databases that report only lags. */
 const END_OF_LOG = 2 ** 40;
 
 /** Gives positions to members that report only a lag, for example in seconds. */

@@ -18,7 +18,7 @@ const FIRST: readonly ListName[] = ['statefulSets', 'pods'];
 
 interface CacheHandlers {
   onObject(list: ListName, object: KubeObject, previous?: KubeObject): void;
-  /** Any object of a list may have changed. */
+  /** Called when a whole list was replaced, so any of its objects may have changed. */
   onReplaced(): void;
 }
 

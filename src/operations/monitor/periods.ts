@@ -11,7 +11,7 @@ export function clip<T extends Period>(periods: readonly T[], windows: readonly 
   );
 }
 
-/** The parts of `whole` outside `periods`, which lie within it. */
+/** Returns the parts of `whole` that `periods` do not cover. All periods must lie within `whole`. */
 export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
   const starts = [whole.fromMs, ...periods.map(({ toMs }) => toMs)];
   return starts

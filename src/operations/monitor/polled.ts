@@ -14,7 +14,7 @@ interface Entry<T> {
 
 interface Poll<T> {
   readonly everyMs: number;
-  /** A new version is loaded without waiting for the interval. */
+  /** When `version` changes, the value is reloaded without waiting for the polling interval. */
   readonly version?: string;
   load(): Promise<T>;
 }

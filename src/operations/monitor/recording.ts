@@ -55,7 +55,9 @@ export class Recording {
     return [...this.#sets.keys()];
   }
 
-  /** The series of a set whose names begin with `prefix`, by the rest of their names. */
+  /**
+   * Returns those series of a StatefulSet whose names begin with `prefix`. The keys are the names without the prefix.
+   */
   series<T>(set: string, prefix: string): ReadonlyMap<string, readonly Sample<T>[]> {
     const found = new Map<string, readonly Sample<T>[]>();
     for (const [name, samples] of this.#sets.get(set) ?? [])

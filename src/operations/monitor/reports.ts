@@ -1,5 +1,5 @@
-// What the members of a database report. This process queries them while a view of their StatefulSet is open. Otherwise
-// the reports come from the DataPolicy's status.
+// What the members of a database report. This process queries them while the UI shows their StatefulSet. Otherwise the
+// reports come from the DataPolicy's status.
 import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus } from '../base/data-policy.ts';
 import { conditionOf, containersOf } from '../base/facts/pod-facts.ts';
@@ -48,7 +48,9 @@ function ofMembers(data: SetDataFacts, maxLag: number, quote: (text: string) => 
   return { source: 'members', profile: data.profile, unit: data.unit, members };
 }
 
-/** The members' own answers if any responds, else what the policy has recorded. */
+/**
+ * Returns the members' own answers if any member responds, and otherwise the reports that the DataPolicy has recorded.
+ */
 export function reportsOf(
   data: SetDataFacts | undefined,
   status: PolicyStatus | undefined,

@@ -27,7 +27,7 @@ import type { VolumeFill } from './volume-fill.ts';
 export interface Sources {
   readonly cache: ClusterCache;
   readonly fill: VolumeFill;
-  /** The members' answers for each set that is open in a view, keyed by set. */
+  /** The members' answers for each StatefulSet that the UI is showing, keyed by StatefulSet. */
   readonly answers: Polled<SetDataFacts | undefined>;
 }
 

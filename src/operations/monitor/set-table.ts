@@ -99,7 +99,7 @@ export class SetTable {
     return Array.from(this.#entries.values(), ({ row }) => row);
   }
 
-  /** A row that is on screen. */
+  /** Returns a row that the UI is showing, and gives its diagnosis priority if one is due. */
   shown(key: string): SetRow | undefined {
     const entry = this.#entries.get(key);
     if (entry !== undefined && entry.dueMs <= this.#clock.monotonic()) this.#onScreen.add(key);

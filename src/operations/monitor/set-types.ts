@@ -70,9 +70,12 @@ export interface Members {
   readonly more: number;
   /** Where the reports are from. Absent if there are none. */
   readonly source?: 'members' | 'policy' | undefined;
-  /** Whether this process runs commands in the pods while the set is open, or why not. */
+  /**
+   * `yes` if this process runs commands in the pods while the UI shows their StatefulSet. Any other value is the reason
+   * why no commands are run.
+   */
   readonly querying: 'yes' | 'disabled' | 'no-profile' | 'needs-secret';
-  /** Why the members did not answer this process, if the reports are taken from the DataPolicy instead. */
+  /** The error from querying the members directly. It is set when the reports come from the DataPolicy instead. */
   readonly queryError?: string | undefined;
   readonly profile?: string | undefined;
   readonly unit?: string | undefined;
@@ -146,7 +149,10 @@ export interface Impact extends SetName {
 }
 
 export interface Topology {
-  /** The zone of nodes without the label is ''. `waiting`: members without a node whose volumes are tied to the zone. */
+  /**
+   * Nodes that have no zone label are listed under the zone ''. A member is in a zone's `waiting` list if it has no
+   * node and its volumes are tied to that zone.
+   */
   readonly zones: readonly {
     readonly name: string;
     readonly nodes: readonly TopologyNode[];
@@ -162,7 +168,7 @@ export interface Topology {
 export interface Checks {
   readonly findings: readonly CheckFinding[];
   readonly checked: number;
-  /** Sets beyond the limit, which were not checked. */
+  /** The number of StatefulSets that were not checked because the limit was reached. */
   readonly unchecked: number;
   readonly ignored: number;
   readonly unreadable: readonly string[];

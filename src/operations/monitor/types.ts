@@ -8,7 +8,10 @@ export type * from './set-types.ts';
 
 export interface MonitorStatus {
   readonly connection: 'connecting' | 'live' | 'disconnected';
-  /** When the connection got this state. While it is `disconnected`, views show the cluster as it was then. */
+  /**
+   * The time at which the connection entered its current state. While the state is `disconnected`, views show the
+   * cluster as of that time.
+   */
   readonly sinceMs: number;
   readonly error?: string | undefined;
   /** Set if only this namespace is watched. */
@@ -38,7 +41,10 @@ export interface Fill {
 
 export interface BackupSummary {
   readonly count: number;
-  /** The end of the newest backup that has not failed a test, or of the log after it. */
+  /**
+   * The time up to which writes are backed up. It comes from the newest backup that has not failed a test, or from the
+   * log archived after that backup.
+   */
   readonly holdsUntilMs?: number | undefined;
   /** When a restore test last verified a backup. Backups that have failed a test since then do not count. */
   readonly verifiedMs?: number | undefined;
@@ -97,14 +103,14 @@ export interface Explanation extends Pick<Chain, 'subject' | 'headline' | 'evide
   readonly findings: readonly Finding[];
 }
 
-/** The last `lastMs`, unless both ends are given. */
+/** The range from `fromMs` to `toMs` if both are given, and otherwise the last `lastMs` milliseconds. */
 export interface TimeRange {
   readonly lastMs?: number | undefined;
   readonly fromMs?: number | undefined;
   readonly toMs?: number | undefined;
 }
 
-/** All sets, those of a namespace, or one. */
+/** Selects all StatefulSets, the StatefulSets of one namespace, or a single StatefulSet. */
 export interface Scope {
   readonly namespace?: string | undefined;
   readonly name?: string | undefined;
@@ -136,7 +142,7 @@ export interface Views {
   why: [SetName & { readonly kind: SubjectKind }, Explanation];
   checks: [Scope, Checks];
   backups: [Scope, Backups];
-  /** Only `ViewResult.set` and `ViewResult.namespaces`. */
+  /** This view has no data. Its result supplies only `ViewResult.set` and `ViewResult.namespaces`. */
   frame: [Scope, Record<string, never>];
 }
 
@@ -149,7 +155,7 @@ export interface ViewResult<Name extends ViewName = ViewName> {
   readonly namespaces: readonly string[];
   /** Present if the query names a StatefulSet. */
   readonly set?: SetRow | undefined;
-  /** Absent while it is loading, and if there is an error. */
+  /** Absent while the view is loading, and if there is an error. */
   readonly data?: Views[Name][1] | undefined;
   readonly error?: { readonly reason: 'NotFound' | 'Unreadable' | 'Failed'; readonly message: string } | undefined;
 }

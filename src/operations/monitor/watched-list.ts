@@ -72,7 +72,7 @@ export class WatchedList {
     return (this.#current?.byIndex(index, value) ?? []) as T[];
   }
 
-  /** Also cuts short the wait for a retry. */
+  /** Starts the watch. If a retry is pending, the watch starts now instead. */
   start(): void {
     if (this.#running !== undefined) return;
     this.#retry?.cancel();

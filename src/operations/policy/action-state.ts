@@ -34,7 +34,7 @@ export function newAction(name: ActionName, member: string | undefined, snapshot
   };
 }
 
-/** The pod of a member, and whether the StatefulSet wants it. */
+/** Returns a member's pod. `stays` is true if the member is within the StatefulSet's replica range. */
 function placeOf(name: string | undefined, { facts }: PolicySnapshot): { pod: Pod | null; stays: boolean } {
   const member = facts.members.find((each) => each.name === name);
   const pod = member?.pod ?? facts.condemned.find(({ metadata }) => metadata.name === name) ?? null;
@@ -59,7 +59,7 @@ function successor(
   return { name, profile, ...kept, ...(state !== undefined && { state }), since: rfc3339(now) };
 }
 
-/** The same action, its successor, or undefined when it has ended. */
+/** Returns the action unchanged, or the action that follows it, or undefined if the action has ended. */
 function advance(action: ActionStatus, permit: Permit | undefined, snapshot: PolicySnapshot): ActionStatus | undefined {
   const { pod, stays } = placeOf(action.member, snapshot);
   const then = (name: ActionName): ActionStatus => successor(name, action, snapshot);

@@ -179,7 +179,10 @@ export class DataPolicies {
     await storeStatus(client, policy, { ...status, ...observed(policy) }, false);
   }
 
-  /** Queries, decides, stores, acts. Returns the delay until the next reconciliation, if one is due. */
+  /**
+   * Queries the members, makes a decision, stores it, and carries it out. Returns the delay until the next
+   * reconciliation, if one is due.
+   */
   async #step(key: string, target: PolicyTarget): Promise<number | undefined> {
     const { client, clock } = this.#options;
     const { policy, snapshot: objects } = target;

@@ -43,7 +43,8 @@ export interface Switchover {
   /** The database's own ID for the candidate, if it reports one. */
   readonly id?: string;
   /**
-   * Some follower could not take over, so the request must not fall back to a request that lets the database choose.
+   * True if some follower is unfit to take over. The switchover must then not fall back to letting the database choose
+   * the new leader.
    */
   readonly exact?: true;
 }

@@ -136,7 +136,10 @@ export class Executor {
   }
 }
 
-/** Whether the annotations are missing or name another policy, or we are still the partition's field manager, as after an upgrade. */
+/**
+ * Whether the policy still has to adopt the StatefulSet. That is the case if the annotations are missing or name
+ * another policy, or if the controller is still the partition's field manager, as it is after an upgrade.
+ */
 function needsAdoption(facts: SetFacts, policy = facts.name): boolean {
   const set = objectOf(facts);
   const named = set.metadata.annotations?.[POLICY_ANNOTATION] ?? facts.name;

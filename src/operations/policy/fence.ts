@@ -7,8 +7,9 @@ export const outdatedOf = ({ members, updateRevision }: PolicySnapshot['facts'])
   members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
 
 /**
- * The index from which no pod runs the current revision, or -1. If such pods were below the partition, they would be
- * recreated at that older revision.
+ * Returns the index of the first pod above all pods that run the current revision, or -1 if there is no such pod. If
+ * the pods from that index up were below the partition, they would be recreated at the current revision, which is older
+ * than theirs.
  */
 export function firstAhead({ members, currentRevision }: PolicySnapshot['facts']): number {
   const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);

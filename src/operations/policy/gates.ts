@@ -58,7 +58,7 @@ export function roleGate(next: Member, snapshot: PolicySnapshot): GateResult {
   return leadersOf(snapshot).includes(next.name) ? leaderGate(next, snapshot) : possibleLeaderGate(next, snapshot);
 }
 
-/** A Ready member that does not respond may be the leader, if no other member is. */
+/** If no other member reports that it leads, a Ready member that does not respond may be the leader. */
 function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Reason | null {
   if (pod === null || snapshot.data?.verdicts === true) return null;
   const mayLead = isReady(pod) && reportOf(name, snapshot)?.role == null && leadersOf(snapshot).length === 0;

@@ -36,8 +36,8 @@ export interface GuardedWrite {
 /** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
 /**
- * The minimum interval between marking a member's `beforeStop` action as still wanted, so that not every client retry
- * causes a write.
+ * A member's `beforeStop` action is marked as still wanted at most once in this interval, so that not every client
+ * retry causes a write.
  */
 const RENEWAL_MS = 20_000;
 /** Kubelets' usernames. Their deletions are safe, because they come only after the pod's containers have exited. */

@@ -70,7 +70,7 @@ export class PolicyReader {
     return orNull(this.#options.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name));
   }
 
-  /** The policy's StatefulSets that exist, in its order. */
+  /** Reads the policy's StatefulSets in the order in which the policy lists them, omitting any that do not exist. */
   async sets(policy: DataPolicy): Promise<readonly KubeObject[]> {
     const sets = await Promise.all(setsOf(policy).map((name) => this.set(policy.metadata.namespace ?? '', name)));
     return sets.filter((set) => set !== null);

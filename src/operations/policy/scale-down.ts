@@ -69,8 +69,8 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
 }
 
 /**
- * Returns the number of voters that the remaining members report, and the number of other pods that can be those
- * voters. The second number counts all remaining pods, plus leaving pods that still respond. A leaving pod that does
+ * Returns the number of voters that the remaining members report, and the number of pods other than `name` that could
+ * be voters. The second number counts all remaining pods, plus leaving pods that still respond. A leaving pod that does
  * not respond may already be out of the membership.
  */
 function votersOf(name: string, snapshot: PolicySnapshot) {

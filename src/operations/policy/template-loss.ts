@@ -13,7 +13,7 @@ import { responds } from '../members/verdicts.ts';
 import { gate } from './reasons.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-/** The persistent volume that holds a path, followed by the path within it. */
+/** Returns where a container path is stored: the persistent volume, followed by the path within that volume. */
 function placeOf(path: string, container: Container, set: StatefulSet): string | undefined {
   const mount = mountHolding(path, container);
   if (mount === undefined || !outlivesPod(mount.name, set)) return undefined;

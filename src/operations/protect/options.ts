@@ -47,7 +47,7 @@ export interface ProtectPlan {
 }
 
 export interface FirstBackup {
-  /** `verified`: a restore test proved the contents of a backup that this call took. `unknown`: the time was up. */
+  /** `verified`: a restore test proved the contents of a backup that this call took. `unknown`: the wait timed out. */
   readonly state: 'verified' | 'unverified' | 'failed' | 'unknown';
   readonly path?: string | undefined;
   readonly rtoSeconds?: number | undefined;

@@ -13,7 +13,7 @@ import { isMarked } from './manifests.ts';
 import type { ProtectOptions, ProtectPlan } from './options.ts';
 import { gap } from './reasons.ts';
 
-/** The lists are those of the StatefulSet's namespace. */
+/** The facts that a plan is based on. The lists hold the objects in the StatefulSet's namespace. */
 export interface ProtectFacts {
   readonly set: StatefulSet;
   readonly profile: DataProfile | undefined;

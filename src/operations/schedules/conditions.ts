@@ -9,7 +9,7 @@ export interface Verdict {
   readonly status: 'True' | 'False' | 'Unknown';
   readonly reason: string;
   readonly message: string;
-  /** When the condition turns false, unless a run succeeds first. */
+  /** The time at which the condition will turn false, unless a run succeeds first. */
   readonly dueAt?: number;
 }
 

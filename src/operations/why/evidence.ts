@@ -78,8 +78,8 @@ function troubledPods(subject: Subject, world: World): readonly Subject[] {
 }
 
 /**
- * The objects to quote: those in the findings that are more than a risk or a note, and the troubled pods of `roots`, whether or
- * not a finding mentions them.
+ * Selects the objects to quote. An object is quoted if it appears in a finding that is more severe than a risk or a
+ * note. The troubled pods of `roots` are always quoted.
  */
 export function evidenceSubjects(roots: readonly Subject[], findings: readonly Finding[], world: World) {
   const named = subjectsIn(findings.filter((finding) => isUnsolved(finding) || finding.severity === 'warning'));

@@ -64,7 +64,7 @@ export function whyNeeded(set: StatefulSet, member: string, world: World): strin
 
 /**
  * What the other members could lose if the `emptied` members come back empty. Undefined only if there are no other
- * members, or if one of them is the leader and the database can spare the emptied members.
+ * members, or if one of the other members is the leader and the database can spare the emptied members.
  */
 export function threatToPeers(set: StatefulSet, emptied: readonly string[], world: World): string | undefined {
   const peers = [set, ...partnersOf(set, world)]

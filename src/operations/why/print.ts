@@ -7,7 +7,7 @@ import { counted } from '../base/text.ts';
 import { memberTable } from '../members/table.ts';
 import { printEvidence } from './print-evidence.ts';
 
-/** Colours, or none. */
+/** Functions that colour text, or leave it unchanged if colours are off. */
 export interface Paint {
   readonly bold: (text: string) => string;
   readonly dim: (text: string) => string;

@@ -10,7 +10,7 @@ import { claimsOfMember, type Member, type SetFacts } from './set-facts.ts';
 const createdAt = (object: { readonly metadata: { readonly creationTimestamp?: string } }): number =>
   parseTime(object.metadata.creationTimestamp);
 
-/** A claim and the pod it was created for are created within this time of each other. */
+/** The maximum time between the creation of a claim and the creation of the pod that the claim is for. */
 const TOGETHER_MS = 10_000;
 
 /**
@@ -121,7 +121,7 @@ interface RecreatedClaim {
   readonly earlier: PersistentVolume | undefined;
 }
 
-/** The volume an earlier claim of the same name left behind (reclaim policy Retain). */
+/** The volume that was left behind by an earlier claim with the same name (reclaim policy Retain). */
 function earlierVolume(claim: PersistentVolumeClaim, world: World): PersistentVolume | undefined {
   return world.observed.volumes.find(({ spec, metadata }) => {
     const ref = spec.claimRef;

@@ -14,7 +14,7 @@ export function outlivesPod(name: string, { spec }: StatefulSet): boolean {
 /** Absolute and without a trailing slash. In Linux images, /var/run is a link to /run. */
 const canonical = (path: string): string => posix.resolve('/', path).replace(/^\/var(?=\/run(\/|$))/, '');
 
-/** Whether a path is the directory or lies below it. */
+/** Whether `path` is `directory` itself or lies below it. */
 export const isWithin = (path: string, directory: string): boolean =>
   `${canonical(path)}/`.startsWith(`${canonical(directory)}/`.replace('//', '/'));
 

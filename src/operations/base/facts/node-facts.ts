@@ -28,7 +28,7 @@ export const isCordoned = (node: Node): boolean => node.spec.unschedulable === t
 export const isOutOfService = (node: Node): boolean =>
   (node.spec.taints ?? []).some(({ key }) => key === OUT_OF_SERVICE);
 
-/** Why no pod can be scheduled to the node; null if its own state allows scheduling. */
+/** Returns the reason why no pod can be scheduled to the node, or null if the node's state allows scheduling. */
 export function unusable(node: Node): 'unreachable' | 'not ready' | 'cordoned' | null {
   if (isUnreachable(node)) return 'unreachable';
   if (!isNodeReady(node)) return 'not ready';

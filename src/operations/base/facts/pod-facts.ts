@@ -13,7 +13,7 @@ export type PodCondition = NonNullable<Pod['status']['conditions']>[number];
 export const isReady = (pod: Pod): boolean =>
   pod.status.phase === 'Running' && conditionOf(pod, 'Ready')?.status === 'True';
 
-/** Milliseconds since the pod stopped being Ready, or since its creation if it never was. */
+/** Milliseconds since the pod stopped being Ready, or since its creation if it has never been Ready. */
 export function unreadyFor(pod: Pod, world: World): number {
   const since = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);
   return Number.isNaN(since) ? world.age(pod) : world.now - since;
@@ -63,7 +63,7 @@ export const claimOfVolume = (pod: Pod, { name, persistentVolumeClaim, ephemeral
 export const claimNames = (pod: Pod): readonly string[] =>
   (pod.spec.volumes ?? []).flatMap((volume) => claimOfVolume(pod, volume) ?? []);
 
-/** The claims of a pod that exist. */
+/** Returns a pod's claims, omitting any that do not exist. */
 export const claimsOf = (pod: Pod, world: World): readonly PersistentVolumeClaim[] =>
   claimNames(pod).flatMap((name) => world.claim(pod.metadata.namespace ?? '', name) ?? []);
 

@@ -19,7 +19,9 @@ export const isRemoval = ({ reason }: TimedEvent): boolean => reason === 'Evicte
 export const isRecentWarning = ({ event, at }: TimedEvent, world: World): boolean =>
   event.type === 'Warning' && world.now - at < RECENT_MS;
 
-/** Milliseconds since the container last exited and was restarted; undefined if not within the last day. */
+/**
+ * Milliseconds since the container last exited and was restarted; undefined if that did not happen within the last day.
+ */
 export function sinceRestart({ restartCount, lastState }: ContainerStatus, world: World): number | undefined {
   const age = world.now - parseTime(lastState?.terminated?.finishedAt);
   return restartCount > 0 && age < RESTART_MEMORY_MS ? age : undefined;
@@ -54,7 +56,10 @@ export function onePerPod(events: readonly TimedEvent[]): readonly TimedEvent[] 
   return [...byPod.values()];
 }
 
-/** One event for each pod of a workload, or each pod with the subject's name, that a kubelet recently evicted or rejected. Newest first. */
+/**
+ * Finds the pods that a kubelet recently evicted or rejected, and returns one event for each, newest first. The search
+ * covers the pods of a workload or, if the subject is a pod, all pods that have had its name.
+ */
 export function recentRemovals(workload: Subject, world: World): readonly TimedEvent[] {
   const createdAt = workload.kind === 'Pod' ? 0 : parseTime(world.find(workload)?.metadata.creationTimestamp);
   return podNamesInEvents(workload, world)

@@ -35,7 +35,10 @@ export function rolloutWaitsAt(facts: SetFacts, world: World): Member | null {
   return at?.pod != null && revisionLabel(at.pod) === facts.updateRevision ? at : null;
 }
 
-/** The names of the pods that the partition excludes from the rollout, by whether they are at the update revision. */
+/**
+ * The names of the pods that the partition excludes from the rollout, grouped by whether they are at the update
+ * revision.
+ */
 export function belowPartition({ members, boundary, updateRevision }: SetFacts) {
   const pods = members.flatMap(({ ordinal, pod }) => (ordinal < boundary && pod !== null ? [pod] : []));
   return {

@@ -35,7 +35,7 @@ export interface SetFacts {
   readonly ready: number;
   /** With OrderedReady: the member that the controller waits for. Null if all are available, and with Parallel. */
   readonly blocker: Member | null;
-  /** Members at or above the boundary that are not at the update revision, highest ordinal first. */
+  /** Members at or above the ordinal `boundary` that are not at the update revision, highest ordinal first. */
   readonly outdated: readonly Member[];
 }
 
@@ -125,7 +125,7 @@ export const memberSubject = (facts: SetFacts, name: string): Subject => ({
   name,
 });
 
-/** The claims of a member that exist. */
+/** Returns a member's claims, omitting any that do not exist. */
 export function claimsOfMember(
   { set, namespace }: SetFacts,
   name: string,

@@ -69,7 +69,7 @@ export function filesOf(set: StatefulSet, world: World): readonly (readonly [nam
 
 interface MountedFile {
   readonly path: string;
-  /** Undefined for a mount, file or directory, whose contents are not known. */
+  /** Undefined if the contents of the mounted file or directory are not known. */
   readonly text?: string;
 }
 

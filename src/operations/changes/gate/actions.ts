@@ -13,7 +13,7 @@ const ELECTION_MS = 60_000;
 /** How long to keep waiting for a switchover after its request failed, because it may still have taken effect. */
 const AFTER_ERROR_MS = 15_000;
 
-/** Waits until exactly one other member leads. */
+/** Waits until there is exactly one leader, and that leader is not `from`. */
 export const untilSucceeded = (run: Run, from: string, error?: string): Promise<void> =>
   waitUntil(
     run,

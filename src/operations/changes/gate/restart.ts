@@ -67,8 +67,8 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
 }
 
 /**
- * Watches the restarted members stay up, and checks the last member's health again. The other members were checked just
- * before that member restarted.
+ * Checks that the restarted members stay up, and checks the last member's health again. The other members were checked
+ * just before that member restarted.
  */
 export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
   if (!(await soak(run, soakMs))) return;

@@ -66,7 +66,7 @@ export const lacksClaims = (pod: Pod, set: KubeObject): boolean =>
 export const hasOtherService = (pod: Pod, { spec }: KubeObject): boolean =>
   ((pod as unknown as KubeObject).spec.subdomain ?? '') !== (spec.serviceName ?? '');
 
-/** The claim that holds a path, followed by the path within it. */
+/** Returns where a container path is stored: the claim's name, followed by the path within the claim. */
 function placeOf(path: string, container: Container, set: StatefulSet): string | undefined {
   const mount = mountHolding(path, container);
   const claim = volumesOf(set, 'MEMBER').find(({ name }) => name === mount?.name)?.persistentVolumeClaim?.claimName;

@@ -25,7 +25,7 @@ interface Rehearsal {
   /** The release series that the copy must report. */
   readonly series: string | undefined;
   upgraded(set: StatefulSet): StatefulSet;
-  /** Converts the loaded files, which gives the database another ID. */
+  /** Converts the loaded files. The conversion gives the database a new ID. */
   convert?(run: Restore): Promise<void>;
 }
 

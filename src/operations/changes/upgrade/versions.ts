@@ -11,7 +11,10 @@ export interface ReleaseRules {
   readonly defersFormat?: boolean;
   /** The previous upgrade must be finalized before the next can start. */
   readonly needsOwnFormat?: boolean;
-  /** The first series in which every member reports a format, and what an older member without a format needs first. */
+  /**
+   * `series` is the first release series in which every member reports a data format. `advice` tells the user what to
+   * do first about an older member that reports no format.
+   */
   readonly formatSince?: { readonly series: string; readonly advice: string };
   /** Whether even a patch upgrade is irreversible. */
   readonly isOneWay?: (version: string) => boolean;
@@ -79,7 +82,7 @@ export function versionIn(image: string): string {
 export const isFormatOf = (series: string | undefined, format: string | null): boolean =>
   format !== null && format.replace(/-IV\d+$/, '') === series;
 
-/** Why a member may not go to this version. */
+/** Returns the reason why a member may not be upgraded to this version. */
 export function whyNoPath(
   { name, version, format }: Pick<MemberFacts, 'name' | 'version' | 'format'>,
   to: string,

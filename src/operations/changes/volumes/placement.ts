@@ -50,7 +50,10 @@ export function confines(
   return possible.length > 0 && nodesWithin([selectorOf(to)], possible).length === possible.length;
 }
 
-/** Makes a mover schedulable only where the member will be: on no cordoned node, and apart from the other members. It prefers the member's `node`. */
+/**
+ * Restricts a mover pod to the nodes where the member could run: nodes that are not cordoned, and that keep it apart
+ * from the other members. The mover prefers `node`, the member's own node.
+ */
 export function placedLike(
   mover: KubeObject,
   { spec: { template } }: StatefulSet,
@@ -76,9 +79,9 @@ export function placedLike(
 }
 
 /**
- * The topology key of a hard spread constraint that keeps a member from the destination. Scheduling a mover would not
- * reveal the conflict, because the mover lacks the members' labels and so does not count towards the skew. `others` are
- * the namespace's other pods.
+ * The topology key of a hard spread constraint that prevents a member from running at the destination. Scheduling a
+ * mover would not reveal the conflict, because the mover lacks the members' labels and so does not count towards the
+ * skew. `others` are the namespace's other pods.
  */
 export function spreadAgainst(
   { spec: { template } }: StatefulSet,
@@ -115,8 +118,8 @@ export function spreadAgainst(
 }
 
 /**
- * Whether required pod anti-affinity keeps a member from every node of the destination. `others` are the namespace's other pods, so
- * terms that name namespaces or label keys are left to the scheduler.
+ * Whether required pod anti-affinity excludes a member from every node of the destination. `others` are the namespace's
+ * other pods, so terms that name namespaces or label keys are left to the scheduler.
  */
 export function isKeptApart(
   { spec: { template } }: StatefulSet,

@@ -56,7 +56,10 @@ export async function checkSwap(run: Run, { name, pod }: Member, claims: readonl
   await checkClaims(run, name, claims);
 }
 
-/** Puts these bindings into service, and returns the set that is kept. `id` identifies the set that the bindings come from. */
+/**
+ * Puts the volumes in `bindings` into service, and returns the replaced volumes as a kept volume set. `id` identifies
+ * the volume set that the bindings come from.
+ */
 export async function swapMember(
   run: Run,
   workload: KubeObject,

@@ -9,7 +9,7 @@ import { partnersOf } from '../../databases/roles.ts';
 import { check } from '../rule.ts';
 import { neighbors, type Target } from '../target.ts';
 
-/** The first or a later pod of a StatefulSet, with the labels that the controller adds. */
+/** Describes the StatefulSet's pod at `index`, including the labels that the controller adds. */
 function endpointOf({ metadata, spec }: StatefulSet, index: number): Endpoint {
   const ordinal = (spec.ordinals?.start ?? 0) + index;
   return {

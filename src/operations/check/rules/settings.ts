@@ -118,7 +118,7 @@ export const openToAll = check({
     source: 'spec.template.spec.containers[].env, NetworkPolicy',
   },
   find(target) {
-    // The names are specific enough to identify the database in any image.
+    // The variable names are specific enough to identify the database in any image.
     const patterns = [ALLOW_ANONYMOUS, ...DATABASES.flatMap(({ noAuthentication }) => noAuthentication ?? [])];
     const setting = target.main.env
       ?.map(({ name, value }) => `${name}=${value}`)

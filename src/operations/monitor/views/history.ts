@@ -114,7 +114,7 @@ export function historyView(range: TimeRange, state: SetState, context: ViewCont
       const recorded = periodsOf(pods.get(name), observed).map(({ fromMs, toMs, value }) => {
         return { fromMs, toMs, state: value.state, node: value.node, pod: value.uid, revision: value.revision };
       });
-      // While disconnected, the cached pod says nothing about the time since.
+      // A cached pod says nothing about the time since the connection to the cluster was lost.
       const knownUntilMs = cache.isLive ? world.now : cache.status().sinceMs;
       const ready = clip(readyBefore(pods.get(name) ?? []), gaps);
       const rest = clip(gapsIn(period, ready), gaps);

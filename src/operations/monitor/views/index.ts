@@ -10,7 +10,7 @@ import { setsView } from './sets.ts';
 import { topologyView } from './topology.ts';
 import { whyView } from './why.ts';
 
-/** Each returns undefined while it is loading. */
+/** The functions that compute the views. Each function returns undefined while its data is loading. */
 export const VIEWS: {
   readonly [Name in ViewName]: (query: Views[Name][0], context: ViewContext) => Views[Name][1] | undefined;
 } = {

@@ -15,7 +15,7 @@ const QUERY_EVERY_MS = 5000;
 const UNANSWERED_EVERY_MS = 60_000;
 const MAX_MEMBERS = 200;
 
-/** Keeps querying the members of a set for as long as a view of it calls this. */
+/** Keeps querying the members of a StatefulSet for as long as a view keeps calling this function. */
 export function keepQuerying(state: SetState, context: ViewContext): Members['querying'] {
   const { key, facts, policy, members } = state;
   const { answers, cache, clock, memberClient: client } = context;

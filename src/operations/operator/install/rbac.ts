@@ -2,7 +2,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 
 const GROUP = 'rbac.authorization.k8s.io';
 
-/** A ClusterRole, or in a namespace a Role. */
+/** Builds a Role if `namespace` is given, and otherwise a ClusterRole. */
 export const role = (name: string, rules: readonly object[], namespace?: string): KubeObject => ({
   ...{ apiVersion: `${GROUP}/v1`, kind: namespace === undefined ? 'ClusterRole' : 'Role' },
   metadata: { name, ...(namespace !== undefined && { namespace }) },

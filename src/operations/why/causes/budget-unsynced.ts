@@ -19,7 +19,7 @@ const RULE = {
 const UNSCALABLE: Readonly<Record<string, string>> = { Job: 'job-name', DaemonSet: 'pod-template-generation' };
 const SCALABLE: readonly string[] = ['StatefulSet', 'ReplicaSet', 'ReplicationController'];
 
-/** The selected pods whose controller has no scale. Finished pods count too. */
+/** The selected pods whose controller has no scale subresource. Finished pods count too. */
 function unscalablePods(budget: PodDisruptionBudget, message: string, world: World) {
   return world.observed.pods.flatMap((pod) => {
     const owner = controllerOf(pod);

@@ -10,7 +10,7 @@ import { describeFix, restartPerdure } from '../fixes.ts';
 
 /** A working provisioner creates the volume or reports an error within this time. */
 const STUCK_AFTER_MS = 60_000;
-/** Perdure's provisioner is faster than this, even when a StorageClass refers to it by an alias. */
+/** Perdure's provisioner needs less than this time, even when a StorageClass refers to it by an alias. */
 const PERDURE_STUCK_AFTER_MS = 3000;
 
 const RULE = {

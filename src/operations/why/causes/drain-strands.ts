@@ -9,7 +9,10 @@ import { listed, plural } from '../../base/text.ts';
 import { moveFix } from '../day-two.ts';
 import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
-/** Pods whose volumes no other node can use. After a drain these pods stay Pending until this node is back. */
+/**
+ * Finds pods whose volumes can be used only on this node. After a drain, these pods stay Pending until the node is
+ * back.
+ */
 export const drainStrands = cause({
   id: 'drain-strands',
   kind: 'Node',

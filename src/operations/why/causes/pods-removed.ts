@@ -16,7 +16,7 @@ import { ageText } from '../../base/text.ts';
 import { removalReason } from '../messages.ts';
 
 const WINDOW_MS = 180_000;
-/** With this many pods in the window, it is a loop and not a coincidence. */
+/** A member counts as being recreated in a loop once it has had this many pods within the time window. */
 const LOOP_PODS = 3;
 
 /** Kubelets have recently evicted or rejected a pod's predecessors, or pods of a workload other than a StatefulSet. */

@@ -11,7 +11,7 @@ import { describePod, readLog } from '../fixes.ts';
 
 const STUCK_AFTER_MS = 60_000;
 
-/** Current kubelets report only this, and keep the hook's output in their own log. */
+/** Current kubelets report only this message, and keep the hook's output in their own log. */
 const NO_DETAIL = 'PostStartHook failed';
 
 type Hook = { readonly container: string; readonly handler: string | undefined };

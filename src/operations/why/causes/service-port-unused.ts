@@ -33,7 +33,7 @@ function mayListenOn(port: number, pod: Pod, world: World): boolean {
   });
 }
 
-/** A Service's numeric targetPort is one that its pods show no sign of listening on. */
+/** A Service has a numeric targetPort, and nothing suggests that its pods listen on that port. */
 export const servicePortUnused = cause({
   id: 'service-port-unused',
   kind: 'Service',

@@ -16,7 +16,7 @@ export const unreadyPods = cause({
   kind: 'StatefulSet',
   applies(set, world) {
     const facts = setFacts(set, world);
-    // Other causes report these.
+    // Other causes already report the members in this list.
     const reported = [facts.blocker, rolloutWaitsAt(facts, world), ...crashingFollowers(facts)];
     const unavailable = facts.members
       .filter((member) => !reported.includes(member))

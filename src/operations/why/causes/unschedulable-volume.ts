@@ -7,7 +7,7 @@ import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { unschedulableText, VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
-/** The scheduler's wording since Kubernetes 1.34, and before. */
+/** Matches the scheduler's wording both before and since Kubernetes 1.34. */
 const REASON =
   /didn't match PersistentVolume's node affinity|volume node affinity conflict|no available volume zone|volume zone conflict/;
 

@@ -8,7 +8,7 @@ import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText, listed, namesOf, plural } from '../../base/text.ts';
 
-/** A running scheduler gets to a pod long before this. */
+/** A running scheduler handles a pod in much less than this time. */
 const STUCK_AFTER_MS = 15_000;
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 
