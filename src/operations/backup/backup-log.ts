@@ -60,7 +60,7 @@ interface Archive {
   readonly destination: Destination;
   readonly source: Source;
   readonly set: SetOfLog;
-  /** The name of the newest backup. `span` is its span. */
+  /** The name of the newest backup. `span` is the range of the log that this backup covers. */
   readonly base: string;
   readonly span: LogSpan;
   /** Newest first. */

@@ -10,13 +10,13 @@ const ANNOTATION = 'perdure.dev/claim-metadata';
 /** Keys that are not saved, because they describe one particular volume or its data. */
 const LOCAL = /^((pv|volume|kubectl)\.(alpha\.|beta\.)?kubernetes\.io|perdure\.dev)\//;
 
-/** By `TEMPLATE/ORDINAL`. */
+/** Keyed by `TEMPLATE/ORDINAL`. */
 export type ClaimMetadata = Readonly<Record<string, Marks>>;
 
 const added = (own: Labels = {}, given: Labels = {}): Labels =>
   Object.fromEntries(Object.entries(own).filter(([key, value]) => given[key] !== value && !LOCAL.test(key)));
 
-/** Records the metadata of its claims in a workload's manifest. */
+/** Records the metadata of a workload's claims in the workload's manifest. */
 export function withClaimMetadata(workload: KubeObject, claims: readonly KubeObject[]): KubeObject {
   const set = workload as unknown as StatefulSet;
   const entries = (set.spec.volumeClaimTemplates ?? []).flatMap(({ metadata: template }) =>

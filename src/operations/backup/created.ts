@@ -26,7 +26,7 @@ export function marked<T extends Named>({ journal }: Recorded, object: T): T {
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** Records objects before they are created, so that a rollback finds them whenever this process is killed. */
+/** Records objects before they are created, so that a rollback finds them no matter when this process is killed. */
 export function announce({ journal }: Recorded, objects: readonly { target: Target; object: Named }[]): Promise<void> {
   const more = objects.map(({ target, object }) => ({ target, name: object.metadata.name ?? '' }));
   return journal.save({ created: [...journal.state.created, ...more] });

@@ -106,7 +106,7 @@ export interface StoredFile extends Measured {
 
 export interface ResticSnapshot {
   readonly snapshot: string;
-  /** By how much the repository grew. */
+  /** The number of bytes that were added to the repository. */
   readonly addedBytes: number;
   readonly fileBytes: number;
 }
@@ -116,12 +116,12 @@ export interface SavedVolume {
   readonly claim: string;
   /** The name of the volume in the pod spec. */
   readonly volume: string;
-  /** Absent for a claim that the pod template names. */
+  /** Absent if the pod template refers to the claim by name, so that the claim belongs to no single member. */
   readonly ordinal?: number;
   readonly mounts: readonly { readonly path: string; readonly subPath?: string }[];
   readonly copiedFrom: 'snapshot' | 'unused-volume' | 'live-volume';
   readonly consistency: Consistency;
-  /** Files, directories and links. */
+  /** The number of files, directories and links. */
   readonly entries: number;
   /** The size of the files in `archive`, without its headers and padding. */
   readonly fileBytes?: number;
@@ -148,9 +148,9 @@ export interface Part {
 export interface TestStatus {
   /** When a restore test last verified the backup's contents. */
   readonly verifiedAt?: string;
-  /** The checks that passed in that test. */
+  /** The checks that passed in the restore test that set `verifiedAt`. */
   readonly verifiedBy?: readonly string[];
-  /** From the start of that test to the database's first answer. */
+  /** The time from the start of the verifying restore test to the database's first answer. */
   readonly restoreSeconds?: number;
   /** Set while the latest test has failed. */
   readonly testFailedAt?: string;
@@ -158,7 +158,7 @@ export interface TestStatus {
 
 /** Which parts of a workload a backup includes, and which it omits. */
 export interface Inventory {
-  /** Nothing is missing. */
+  /** True if the backup omits nothing. */
   readonly complete: boolean;
   readonly saved: readonly string[];
   readonly notSaved: readonly Omission[];
@@ -204,7 +204,7 @@ export interface Contents {
 
 export interface Counted {
   readonly name: string;
-  /** The number of rows or keys just after the copy. Null if all that is known is that the object exists. */
+  /** The number of rows or keys just after the copy. Null if the object exists but its count is unknown. */
   readonly count: number | null;
   /** The minimum count that the backup must hold, given the writes during the copy. Null if the backup may lack the object. */
   readonly atLeast: number | null;

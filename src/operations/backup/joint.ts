@@ -40,7 +40,10 @@ export function joinSets(
   };
 }
 
-/** The backup as each of its StatefulSets is restored from it. Every set can read all files of the driver. */
+/**
+ * Splits a joint backup into one backup for each StatefulSet to restore. Every StatefulSet can read all of the driver's
+ * files.
+ */
 export function splitSets<T extends { readonly backup: Backup; readonly manifests: readonly KubeObject[] }>(
   whole: T,
 ): readonly T[] {

@@ -24,7 +24,10 @@ export interface KeptVolumes {
   readonly workload: string;
   readonly keptAt: string;
   readonly reason: string;
-  /** `Swapping`: a swap is running, or was interrupted. `Incomplete`: a volume is gone. `Unknown`: volumes may not be read. */
+  /**
+   * `Swapping`: a swap is running, or was interrupted. `Incomplete`: a volume is gone. `Unknown`: the user has no
+   * permission to read volumes.
+   */
   readonly state: 'Kept' | 'Swapping' | 'Incomplete' | 'Unknown';
   readonly claims: readonly { readonly name: string; readonly volume: string; readonly size: string }[];
 }
@@ -116,7 +119,10 @@ export interface UsedVolumes {
   readonly warnings: readonly string[];
 }
 
-/** Stops the workload, and starts it on kept volumes, as it was when it last ran on them. It does not wait for the pods. */
+/**
+ * Stops the workload, and starts it on kept volumes with the configuration that it last had on those volumes. This
+ * function does not wait for the pods.
+ */
 export function useWorkloadVolumes(options: VolumesOptions, given: OperationContext): Promise<UsedVolumes> {
   return locked(contextOf(given), options, async (context, { set }) => {
     const workload = referenceTo(typed(set.workload));

@@ -10,7 +10,10 @@ export interface Placed {
   readonly object: KubeObject;
 }
 
-/** The objects in which members of such a StatefulSet record their leader. */
+/**
+ * Reads the API objects in which the StatefulSet's members record their leader. Empty if the profile has no
+ * `stateAnnotations`.
+ */
 export async function leaderRecords(
   { client }: Context,
   { namespace, set, profile }: Workload & { readonly namespace: string },

@@ -16,8 +16,8 @@ interface LogReach {
 }
 
 /**
- * How far a backup's archived log reaches. Only the descriptions and sizes of the latest pieces are checked, and
- * `newest` is their number.
+ * Finds how far a backup's archived log reaches. Only the descriptions and sizes of the latest pieces are checked.
+ * `newest` is the number of pieces to check.
  */
 export async function logReachOf(
   store: BackupStore,

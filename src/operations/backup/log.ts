@@ -105,8 +105,9 @@ export interface CursorPlace {
 }
 
 /**
- * The span of a log that has a driver. Its positions are times in milliseconds, and only order and link the spans. The driver proves
- * each link with the cursors when a piece is saved. The span ends after `after`, even if a new leader's clock is behind.
+ * Builds the span for a log that a driver archives. The span's positions are times in milliseconds, which serve only to
+ * order the spans and link them together. When a piece is saved, the driver uses the cursors to prove the link. The
+ * span always ends later than `after`, even if a new leader's clock is behind.
  */
 export function cursorSpan(
   from: CursorPlace,

@@ -13,7 +13,9 @@ export interface Permission extends Target {
 export const permissions = (on: Omit<Permission, 'verb'>, ...verbs: readonly string[]): readonly Permission[] =>
   verbs.map((verb) => ({ ...on, verb }));
 
-/** The first of these permissions that the user lacks, as a sentence. */
+/**
+ * Returns a message about the first permission in `needed` that the user lacks, or undefined if the user has them all.
+ */
 export async function deniedAmong({ client }: Context, needed: readonly Permission[]): Promise<string | undefined> {
   const answers = await Promise.all(
     needed.map((resourceAttributes) =>

@@ -31,7 +31,7 @@ export class Polled<T> {
   }
 
   /**
-   * The latest value, or undefined before the first. Starts a load if one is due.
+   * Returns the latest value, or undefined until a value has been loaded. Starts a load if one is due.
    * @throws the error of the latest load
    */
   demand(key: string, { everyMs, version = '', load }: Poll<T>): T | undefined {

@@ -6,7 +6,7 @@ import { CHUNK, macOf, nonceOf, payloadKey, TAG, unseal, wrappingKey } from './p
 const MOST_HEADER = 64 * 1024;
 const NONCE = 16;
 const INTRO = 'age-encryption.org/v1\n';
-/** Lines of 64 characters, then a shorter one. */
+/** A stanza's body consists of lines of 64 characters, followed by one shorter line. */
 const STANZA = /-> ([!-~]+(?: [!-~]+)*)\n((?:[\w+/]{64}\n)*[\w+/]{0,63})\n/y;
 
 const damagedHeader = (): Error => new Error('its header is damaged');

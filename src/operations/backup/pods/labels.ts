@@ -15,7 +15,7 @@ const INJECTS = /inject|^istio\.io\//;
 export const selectorOf = ({ kind, spec }: KubeObject): LabelMatcher =>
   kind === 'Service' ? labelSetMatcher(spec.selector) : labelSelectorMatcher(spec?.selector ?? spec?.podSelector);
 
-/** The pod selectors of a namespace; null if some may not be listed. */
+/** The pod selectors of a namespace; null if the user is not allowed to list some of them. */
 export async function selectorsIn(
   client: Client,
   namespace: string,

@@ -8,7 +8,10 @@ import { kindOf, sourceOf, type Volume, volumesOf } from './volumes.ts';
 
 interface Source {
   readonly set: StatefulSet;
-  /** The member that the database's own backup is from, and its container. Absent if only claims are copied. */
+  /**
+   * The pod from which the database-native backup was taken. `pod` and `container` are absent if only claims are
+   * copied.
+   */
   readonly pod?: Pod;
   readonly container?: Container;
   /** Null if the profile has no `survey` command. */
@@ -95,7 +98,7 @@ export function inventoryOf(source: Source): Inventory {
 
   if (survey === null && pod !== undefined) account('data outside the volumes', 'unknown: the profile has no survey');
   for (const { name, path, volume } of survey?.uses ?? []) {
-    // A file on a volume is accounted for with that volume.
+    // Skip a file that is on a volume, because the volume's own entry covers the file.
     if (volume === undefined && !survey?.data.some((each) => isWithin(path, each.path)))
       account(`${name} ${path}`, "it is in the container's file system, so changes that are not in the image are lost");
   }

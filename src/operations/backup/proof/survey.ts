@@ -22,14 +22,14 @@ export interface Survey {
   readonly missing: readonly Omission[];
   /** The entries of `missing` that make the restored data differ from the source's. */
   readonly altered: readonly string[];
-  /** False: `save` reads some data while it can change. */
+  /** False if `save` reads some data while that data can still change. */
   readonly isConsistent: boolean;
   /** The container's mounts without symbolic links, the innermost first. */
   readonly mounts: readonly { readonly name: string; readonly path: string; readonly subPath?: string | undefined }[];
   readonly identity: string | undefined;
   /** State that is passed to the profile's `count` command. */
   readonly state: string;
-  /** About how large the backup will be. */
+  /** The estimated size of the backup. */
   readonly bytes: number | undefined;
 }
 

@@ -124,8 +124,8 @@ export class Execution {
 
   async #abortSwap(): Promise<Run['undoes']> {
     const { context, journal } = this.#run;
-    // Do not swap back if an earlier run put the restored data into service, perhaps long ago, or if the last step has
-    // begun, by which time the data has passed its checks.
+    // Do not swap back if an earlier run put the restored data into service, perhaps long ago. Also do not swap back
+    // once the last step has begun, because the data has then passed its checks.
     const stays =
       this.#plan.state.rtoSeconds !== undefined ||
       this.#begun.has('finish') ||

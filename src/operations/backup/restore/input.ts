@@ -17,7 +17,8 @@ export async function inputFor(
 ): Promise<Streams> {
   const { source, bytes } = file;
   const method = compressionOf(stored.backup);
-  // The container's gzip is slower than zlib here, so use it only if it at least halves the transfer.
+  // The container's gzip is slower than this process's zlib. So the container decompresses the data only if that at
+  // least halves the transfer.
   const isFaster = source !== undefined && (method === 'zstd' || bytes < source.bytes / 2);
   return method !== undefined && isFaster && (await supports(member, method))
     ? { input: withProgress(context, stored.decrypted(file), bytes), source, filter: DECOMPRESS[method] }

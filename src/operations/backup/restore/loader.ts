@@ -57,7 +57,7 @@ function ownAlias(set: StatefulSet): object {
   return { ip: '127.0.0.1', hostnames: domains.map((domain) => name + domain) };
 }
 
-/** The database's container, idle. It can write only to volumes that are new. */
+/** Builds a copy of the database's container that runs no server. The copy can write only to new volumes. */
 function loaderContainer({ set, profile, storage }: Loading): object {
   const { image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeMounts, volumeDevices } =
     asMember(set, containerFor(set, profile)!);

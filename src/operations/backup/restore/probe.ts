@@ -16,7 +16,7 @@ const BLOCKED_IN_A_ROW = 2;
 
 export type Enforcement = { readonly is: 'enforced' | 'ignored' } | { readonly is: 'unknown'; readonly why: string };
 
-/** A connection between two pods that the policy forbids while the client is confined. */
+/** A connection between two pods. The NetworkPolicy forbids this connection while the client pod is confined. */
 export interface Link {
   /** @throws Error if the attempt itself failed */
   connects(): Promise<boolean>;

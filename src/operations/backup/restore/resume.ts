@@ -19,7 +19,7 @@ export interface Leftovers {
  */
 type Decision = 'resume' | 'roll-back' | 'ignore' | 'unfinished';
 
-/** After this long someone may have used the claims of an abandoned restore for real data. */
+/** Once a restore has been abandoned for this long, someone may have used its claims for real data. */
 export const TRUSTED_MS = 3_600_000;
 
 /** `id` identifies the data that the new restore is to load. */

@@ -24,7 +24,10 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly pieces: readonly StoredBackup[];
   readonly at: string | undefined;
   readonly target: Target;
-  /** All StatefulSets of the cluster, as they were saved, if it has several. Each has its own run. */
+  /**
+   * If the database cluster has several StatefulSets, this lists them all, as they were saved. Each StatefulSet is
+   * restored by a separate run.
+   */
   readonly cluster?: readonly StatefulSet[] | undefined;
   /** Whether this is a test that creates its own namespace. */
   readonly ownsNamespace: boolean;

@@ -35,7 +35,9 @@ export interface RestoreState extends JournalState {
   readonly swap?: SwapState | undefined;
 }
 
-/** The volume sets of a restore in place, by their IDs. Their records say how far the swap has come. */
+/**
+ * The IDs of the volume sets that an in-place restore swaps. The volume sets' records show the progress of the swap.
+ */
 interface SwapState {
   readonly staged: string;
   readonly kept: string;

@@ -18,7 +18,7 @@ export interface Storage {
   readonly newClaims: readonly KubeObject[];
   /** Other claims that the pod template names. They are created empty unless they exist. */
   readonly otherClaims: readonly KubeObject[];
-  /** Claims of the other members, where they differ from their template. */
+  /** The other members' claims that differ from their volumeClaimTemplate. */
   readonly laterClaims: readonly KubeObject[];
   /** Names of the volumes that start empty, and that the loader may write to. */
   readonly writable: readonly string[];

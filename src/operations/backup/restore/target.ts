@@ -32,7 +32,7 @@ import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
 
-/** Marks a namespace in which a test may overwrite and delete. */
+/** The label that allows a restore test to overwrite and delete objects in a namespace. */
 export const TEST_LABEL = 'perdure.dev/restore-test';
 
 export interface TargetOptions {
@@ -153,7 +153,10 @@ async function isAtSource(context: Context, { metadata, status }: Backup, namesp
   return uids.length === 0 || claims.flatMap(uidsOf).some((uid) => uids.includes(uid));
 }
 
-/** The workload as an isolated test runs it. `database`: the profile whose own backup is restored. */
+/**
+ * Adapts the workload to run in an isolated restore test. `database` is the profile, if a database-native backup is
+ * being restored.
+ */
 function confined(
   context: Context,
   saved: StatefulSet,

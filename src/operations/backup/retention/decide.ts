@@ -10,7 +10,10 @@ import { ACCEPTED, DESCRIPTION, isOwnFile, type Listing } from '../stores/store.
 import { type Change, changeBetween, type Described } from './change.ts';
 import { markersIn } from './markers.ts';
 
-/** Files that have no backup description after this long count as abandoned, because no backup runs that long. */
+/**
+ * Files that still have no backup description after this much time are treated as abandoned, because no backup runs
+ * that long.
+ */
 const ABANDONED_MS = 7 * 24 * 3_600_000;
 
 export interface Candidate extends Described {
@@ -34,7 +37,9 @@ export interface RetentionFacts {
 }
 
 export interface RetentionRules {
-  /** Deletes older backups of the same data, except this many good ones and the last verified one. */
+  /**
+   * The number of good backups to keep. Older backups of the same data are deleted, except the last verified backup.
+   */
   readonly keep?: number | undefined;
   /**
    * Like `keep`, but keeps the backups needed to restore to any time in this period. If both are set, either can keep a
@@ -96,8 +101,8 @@ const hasLog = ({ backup }: Candidate): boolean => backup.status.log !== undefin
 const isApplication = ({ backup }: Candidate): boolean => backup.spec.method === 'application';
 
 /**
- * A time that has passed according to two clocks. One is the new backup's timestamp. The other is the API server's time
- * or, if that is unknown, the previous backup's timestamp.
+ * Returns the earlier of two times, so that both clocks agree that it has passed. The first is the new backup's
+ * timestamp. The second is the API server's time or, if that is unknown, the previous backup's timestamp.
  */
 function agreedTime({ taken, others, clusterTime }: RetentionFacts): number {
   const second = clusterTime ?? Math.max(...others.map(timeOf).filter((time) => time < timeOf(taken)));

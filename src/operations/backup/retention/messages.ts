@@ -12,7 +12,7 @@ export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
   Suspended: 'it is outdated, but retention is suspended',
 };
 
-/** Why backups stay beyond the rules, and what the user can do. */
+/** Explains why backups are kept longer than the retention rules require, and what the user can do. */
 export const retentionWarnings = ({ suspended, backups }: RetentionPlan): readonly string[] => [
   ...(suspended === undefined ? [] : [`retention is suspended: ${suspended.message}`]),
   ...backups.flatMap(({ name, change }) =>

@@ -21,7 +21,7 @@ export interface Pruned {
   readonly retention: RetentionPlan;
 }
 
-/** Applies retention to the earlier backups of the workload or application that this backup is of. */
+/** Applies retention to the earlier backups of the same workload or application as this backup. */
 export async function prune(
   store: BackupStore,
   taken: Backup,

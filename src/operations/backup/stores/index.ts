@@ -35,8 +35,8 @@ async function resticStore(repository: string): Promise<BackupStore> {
 }
 
 /**
- * Rejects a `pvc:` address. `perdure protect` accepts such addresses, but here it would be mistaken for an empty
- * directory.
+ * Rejects a `pvc:` address. `perdure protect` accepts such addresses, but here the address would be mistaken for an
+ * empty directory.
  */
 function refuseClaim(address: string): void {
   if (address.startsWith('pvc:') && !existsSync(address.split('/')[0]!))

@@ -12,9 +12,9 @@ const STALL_MS = 60_000;
 const QUIET = 'AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED';
 
 export interface S3Timing {
-  /** Times the pauses between attempts. */
+  /** The clock that is used for the pauses between attempts. */
   readonly clock: Clock;
-  /** How long a connection may move no data. */
+  /** The idle timeout: the longest time that a connection may go without transferring data. */
   readonly stallMs?: number;
 }
 

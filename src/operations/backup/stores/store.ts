@@ -17,7 +17,7 @@ export class AccessDenied extends Error {}
 
 /** Where backups are kept. A failed read or write throws an Error that names the file. */
 export interface BackupStore {
-  /** What a backup is called on the command line. */
+  /** Returns the address by which a user refers to a backup on the command line. */
   address(name: string): string;
   /** The files under each name with this prefix, including incomplete backups. */
   list(prefix: string): Promise<Listing>;
@@ -51,7 +51,7 @@ export interface Repository {
   verify(snapshot: string): Promise<void>;
   /** Restores one path of a snapshot below a local directory. */
   extract(snapshot: string, path: string, directory: string): Promise<void>;
-  /** Frees the space of what was removed. */
+  /** Frees the space that removed snapshots occupied. */
   prune(): Promise<void>;
 }
 

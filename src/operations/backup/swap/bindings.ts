@@ -24,7 +24,7 @@ const annotationsOf = ({ metadata }: KubeObject, except: RegExp): Record<string,
 export const isWorkloadOwner = ({ kind }: { readonly kind: string }): boolean =>
   ['StatefulSet', 'Deployment', 'Pod'].includes(kind);
 
-/** A claim that can take the place of this one, with any volume. */
+/** Builds a replacement for a claim. The replacement is not tied to any volume. */
 export function successorOf(claim: KubeObject): KubeObject {
   const { metadata } = detached(claim);
   const { volumeName: _, ...spec } = claim.spec;
@@ -66,7 +66,9 @@ export function bindingOf(claim: KubeObject, volume: KubeObject | null): Binding
   };
 }
 
-/** A volume that replaces a retained one is retained too, whatever its class says. */
+/**
+ * If an outgoing volume has the reclaim policy Retain, its replacement gets Retain too, regardless of the StorageClass.
+ */
 export function inheritingRetain(incoming: readonly Binding[], outgoing: readonly Binding[]): readonly Binding[] {
   const retained = outgoing.flatMap(({ claim, volume }) => (volume?.reclaimPolicy === 'Retain' ? nameOf(claim) : []));
   return incoming.map((each) =>

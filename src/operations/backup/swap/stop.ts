@@ -1,4 +1,4 @@
-// Stops and deletes a workload, and none of its claims.
+// Stops and deletes a workload, but keeps all its claims.
 
 import { parseTime } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';

@@ -6,7 +6,10 @@ import { BOOTSTRAP, requestFor, type Secrets } from './transfer.ts';
 
 const STDERR_TAIL = 2000;
 
-/** A command in a container that prints a line at each stage, and waits for a line before it goes on. */
+/**
+ * A command that runs in a container in stages. At each stage, the command prints a line and then waits for a line of
+ * input.
+ */
 export class Dialog {
   readonly #input = new PassThrough();
   readonly #lines: AsyncIterator<string>;

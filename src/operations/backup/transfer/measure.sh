@@ -34,8 +34,9 @@ fi
 # A runtime may drop output that is unread when the process exits (kubernetes#124571), so wait until the client confirms
 # that it has all the output.
 if ! read -r _; then
-  # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever.
-  # The last `cat` may have exited, or not have been executed yet. So its PID is checked by its parent, not by its name.
+  # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever. The
+  # last `cat` may have exited, or not have been executed yet. So the process is identified by its parent's PID, not by
+  # its name.
   read -r perdure_self _ </proc/self/stat
   read -r _ _ _ perdure_parent _ 2>/dev/null <"/proc/$!/stat" && [ "$perdure_parent" = "$perdure_self" ] && kill -KILL $!
 fi

@@ -1,7 +1,7 @@
 import { noteStreamed } from '../../../base/streamed-bytes.ts';
 import type { Context } from '../../base/context.ts';
 
-/** Passes a stream on, reports how far it is, and stops when the operation is cancelled. */
+/** Passes a stream through, reports its progress, and stops when the operation is cancelled. */
 export async function* withProgress(
   { signal, report }: Pick<Context, 'signal' | 'report'>,
   content: AsyncIterable<Buffer>,

@@ -66,7 +66,7 @@ interface SnapshotOrder {
   /** Each path starts with the name of a volume. */
   readonly paths: readonly string[];
   readonly excludedPaths: readonly string[];
-  /** Patterns for a name at any depth. */
+  /** Patterns for file or directory names that are excluded at any depth. */
   readonly excludedNames?: readonly string[];
 }
 

@@ -58,7 +58,10 @@ export const claimsFor = (set: StatefulSet, volume: Volume, claims: readonly Kub
       : name === volume.persistentVolumeClaim?.claimName,
   );
 
-/** Every claim of every member, also of those that were scaled away, and the claims that the pod template names. */
+/**
+ * Selects the claims of all members, including members that were scaled away, and the claims that the pod template
+ * refers to by name.
+ */
 export function selectClaims({ set, claims, pods, isCovered }: Found): Selection {
   const excluded = (set.spec.template.metadata?.annotations?.[EXCLUDES] ?? '').split(',').map((name) => name.trim());
   const omitted: Omission[] = [];
