@@ -15,12 +15,12 @@ interface Quiet {
 const onFiles = (...scripts: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1', ROWS, ...scripts], '{locations}');
 
-/** A literal, or a reference to a variable. */
+/** Matches a literal value or a reference to a variable. */
 const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
 
 /**
- * Every restore turns off archiving and standby mode. Setting these parameters to 0 also stops subscriptions, pg_cron
- * and TimescaleDB's jobs.
+ * Setting the parameters in `WORKERS` to 0 stops subscriptions, pg_cron and TimescaleDB's jobs. Archiving and standby
+ * mode are not listed, because every restore turns them off.
  */
 const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
 const postgresql: Quiet = {

@@ -53,7 +53,7 @@ export interface BackupProfile {
    * are costly.
    */
   readonly count?: Command;
-  /** Puts what `save` printed on new volumes, at the survey's `{locations}`. */
+  /** Loads the output of `save` onto new volumes, at the `{locations}` that the survey reported. */
   readonly load: Command;
   /**
    * True if members cannot copy the data from the first member. `load` then runs for each member, and all start
@@ -86,7 +86,10 @@ export interface BackupProfile {
   readonly rewrite?: readonly { readonly match: string; readonly to: string }[];
   /** If one of these patterns matches a restored set's settings, the set would connect to its source. */
   readonly shares?: readonly { readonly match: string; readonly says: string }[];
-  /** Built-in profiles only: whether members find their peers by this line of a script, file or variable (`NAME=VALUE`). */
+  /**
+   * Built-in profiles only: whether this line tells members where their peers are. The line comes from a script, a file
+   * or a variable (`NAME=VALUE`).
+   */
   readonly namesPeers?: (line: string) => boolean;
   /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;

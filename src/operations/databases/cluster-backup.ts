@@ -21,7 +21,10 @@ export interface ClusterAccess {
   facts(): Promise<SetDataFacts>;
   /** Runs a command in a member, and returns its output of up to 64 MiB. */
   text(member: string, command: Command, values?: Values): Promise<string>;
-  /** Calls `isDone` until it returns true, also after an error. Rejects after `withinMs`, or when the operation is cancelled. */
+  /**
+   * Calls `isDone` until it returns true, and retries after errors. Rejects after `withinMs`, or when the operation is
+   * cancelled.
+   */
   until(what: string, isDone: () => Promise<boolean>, withinMs: number): Promise<void>;
   progress(text: string): void;
   warn(text: string): void;
@@ -92,7 +95,7 @@ export interface BackupDriver<Index = unknown> {
    * before anything is created.
    */
   whyUnfit?(index: Index, set: StatefulSet, members: readonly string[]): string | null;
-  /** Runs for each member before any starts. */
+  /** Runs once for each member, before any member starts. */
   load?(access: LoadAccess<Index>): Promise<void>;
   /** True if members may become Ready only after `restore`. `restore` then starts as soon as their containers run. */
   readonly restoresUnready?: boolean;

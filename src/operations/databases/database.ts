@@ -41,7 +41,7 @@ export interface Database {
   readonly unsafeSettings?: RegExp;
   /** `NAME=value` variables that turn authentication off. */
   readonly noAuthentication?: RegExp;
-  /** How many numbers a release has, as in 17.2. Default: 3. */
+  /** The number of components in a full version number, for example 2 for 17.2. Default: 3. */
   readonly versionParts?: 2;
   readonly removedOptions?: { readonly since: number; readonly options: readonly string[] };
   readonly removedClient?: { readonly since: number; readonly name: string; readonly replacement: string };

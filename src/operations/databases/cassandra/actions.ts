@@ -8,7 +8,7 @@ import { entryOf, whyIrreplaceable, whyItOwnsTokens, whyOthersNeed } from './ver
 const DONE: Step = { done: true };
 const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
 
-/** The state once a decommission may have been requested. */
+/** The task state that records that a decommission may have been requested. */
 const REQUESTED = 'requested';
 
 async function subjectOf(session: Session, task: Task) {
@@ -54,7 +54,8 @@ export const cancelDrain: Action = async (session, task) => {
   if (entryOf(member, member) === undefined) return left;
   const why = whyOthersNeed(member, cluster);
   if (why !== null) return blocked(why);
-  // Between the last stream and the announcement, a restart could leave it neither in the ring nor decommissioned.
+  // Do not restart a node that has sent all its data but has not yet announced that it has left. The node could end up
+  // neither in the ring nor decommissioned.
   const { mode, unsent } = parseActivity(await nodetool(session, peer, 'netstats'));
   if (mode === 'LEAVING' && unsent === 0) return waiting;
   await stopServer(session, peer);
@@ -62,8 +63,8 @@ export const cancelDrain: Action = async (session, task) => {
 };
 
 /**
- * The state names the last member that is done. Otherwise a stray SSTable, which the server never upgrades, would block
- * the action forever.
+ * Upgrades the SSTables of one member at a time. The task state names the last member that has finished. Without that
+ * record, a stray SSTable that the server never upgrades would block the action forever.
  */
 export const afterRollout: Action = async (session, { state = '' }) => {
   const pending = session.members.filter(({ name }) => name > state).toSorted((a, b) => (a.name < b.name ? -1 : 1));

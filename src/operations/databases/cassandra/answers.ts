@@ -1,11 +1,11 @@
 // Parses what nodetool and our scripts print.
 
-/** One server, from its own configuration and process. */
+/** The facts about one server that are read from its configuration and its process. */
 export interface Node {
-  /** Its address in the ring. */
+  /** The node's address in the ring. */
   readonly address: string;
   readonly version: string | null;
-  /** It accepts CQL connections. */
+  /** True if the node accepts CQL connections. */
   readonly listening: boolean;
   /** The free bytes in the fullest data directory. */
   readonly free: number | null;
@@ -30,11 +30,13 @@ export function parseNode(text: string, podAddress: string): Node {
 export interface Endpoint {
   readonly address: string;
   readonly id: string | null;
-  /** Up or Down, then Normal, Leaving, Joining or Moving: `UN`. */
+  /**
+   * Two letters, such as `UN`. The first stands for Up or Down, and the second for Normal, Leaving, Joining or Moving.
+   */
   readonly state: string;
   readonly datacenter: string;
   readonly rack: string;
-  /** In bytes. */
+  /** The size of the node's data, in bytes. */
   readonly load: number | null;
 }
 
@@ -62,7 +64,7 @@ export function parseStatus(text: string): readonly Endpoint[] {
 
 interface Keyspace {
   readonly name: string;
-  /** Null for SimpleStrategy, which counts the whole ring. */
+  /** Null for SimpleStrategy, whose replication factor applies to the whole ring. */
   readonly datacenter: string | null;
   readonly replicas: number;
 }
@@ -98,7 +100,7 @@ export function parseDescription(text: string): Description {
 interface Activity {
   /** Such as NORMAL, JOINING, LEAVING, DECOMMISSION_FAILED or DECOMMISSIONED. */
   readonly mode: string;
-  /** Bytes that it has yet to send; null if it is sending nothing. */
+  /** The number of bytes that the node has yet to stream, or null if the node is not streaming data out. */
   readonly unsent: number | null;
 }
 

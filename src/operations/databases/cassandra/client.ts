@@ -22,15 +22,18 @@ export async function nodetool(session: Session, peer: Peer, command: string): P
   return output;
 }
 
-/** Starts an operation that the server continues by itself. True if it was complete within 20 s. */
+/** Starts an operation that the server continues by itself. Returns true if the operation finished within 20 s. */
 export const begin = async (session: Session, peer: Peer, command: string): Promise<boolean> =>
   (await run(session, peer, 20, [command])).trim() !== 'running';
 
-/** Starts an orderly shutdown. `nodetool stopdaemon` reports success also when it could not even load the configuration. */
+/**
+ * Starts an orderly shutdown. `nodetool stopdaemon` is unsuitable, because it reports success even when it fails to
+ * load the configuration.
+ */
 export const stopServer = (session: Session, peer: Peer): Promise<string> =>
   session.exec(peer, shell([JAVA, server, 'kill -TERM "$(basename "$server")"']));
 
-/** The format versions of its SSTables, the current one first. */
+/** Returns the format versions of a member's SSTables, starting with the current version. */
 export const sstableVersions = async (session: Session, peer: Peer): Promise<readonly string[]> => [
   ...new Set((await session.exec(peer, shell([JAVA, server, sstables]))).match(/\w+/g)),
 ];
@@ -45,7 +48,7 @@ async function memberOf(session: Session, peer: Peer): Promise<Member> {
   if (ring.some(({ address, state }) => address === own.address && state === 'UN'))
     return { ...own, ring, mode: 'NORMAL' };
   if (!(status instanceof Error)) return { ...own, ring, ...parseActivity(await nodetool(session, peer, 'netstats')) };
-  // JMX is up before the commit log is replayed, and has nothing to report until then.
+  // JMX accepts connections early, but has nothing to report until the commit log has been replayed.
   if (/not (yet )?initialized|finished starting|InstanceNotFound/i.test(status.message))
     return { ...own, ring, mode: 'STARTING' };
   throw status;
@@ -53,7 +56,7 @@ async function memberOf(session: Session, peer: Peer): Promise<Member> {
 
 export interface Survey {
   readonly members: readonly Member[];
-  /** Why a member did not respond, by pod name. */
+  /** The error of each member that did not respond, keyed by pod name. */
   readonly silent: ReadonlyMap<string, string>;
   readonly description: Description | Error;
 }

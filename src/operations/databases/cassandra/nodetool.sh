@@ -22,13 +22,13 @@ if [ -z "$secret" ] && [ "$(property 'com\.sun\.management\.jmxremote\.authentic
 fi
 [ -z "$secret" ] || set -- -u "$user" -pwf /dev/stdin "$@"
 
-# The server's options would reserve its heap and open its agents' ports again.
+# Do not pass the server's JVM options to nodetool, which would reserve a second heap and open the agents' ports again.
 unset JVM_EXTRA_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS JAVA_AGENT
 export MAX_HEAP_SIZE=128m HEAP_NEWSIZE=32m JVM_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
 output=$(printf '%s %s\n' "$user" "$secret" | timeout "$patience" nodetool "$@" 2>&1)
 case $? in
 0) printf '%s\n' "$output" ;;
 124 | 143) echo running ;;
-# It reports some errors on standard output, followed by a stack trace.
+# nodetool reports some errors on standard output, followed by a stack trace.
 *) printf '%s\n' "$output" | sed '/^-- StackTrace/,$d' >&2 && exit 1 ;;
 esac

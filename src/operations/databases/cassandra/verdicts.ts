@@ -7,9 +7,9 @@ import { CASSANDRA_REASONS as WHY } from './reasons.ts';
 /** A member whose server runs. */
 export interface Member extends Node {
   readonly name: string;
-  /** Its own view of the ring. Empty before it has joined. */
+  /** The ring as this member sees it. Empty until the member has joined. */
   readonly ring: readonly Endpoint[];
-  /** Queried only if it does not see itself as UN. */
+  /** The node's operating mode. The mode is queried only if the node does not see itself as UN (Up and Normal). */
   readonly mode: string;
   readonly unsent?: number | null;
 }
@@ -30,7 +30,10 @@ const nameAt = (address: string, { members }: Cluster): string =>
 
 const releaseOf = ({ version }: Node): string | null => /^\d+\.\d+/.exec(version ?? '')?.[0] ?? null;
 
-/** Nodes of different releases compute different versions of one schema, so only those of one release are compared. */
+/**
+ * Different Cassandra releases compute different versions for the same schema, so schema versions are compared only
+ * between nodes of the same release.
+ */
 function hasOddSchema(member: Member, cluster: Cluster): boolean {
   const versions = cluster.members
     .filter((each) => releaseOf(each) === releaseOf(member))
@@ -39,7 +42,10 @@ function hasOddSchema(member: Member, cluster: Cluster): boolean {
   return own !== undefined && versions.filter((version) => version === own).length * 2 <= versions.length;
 }
 
-/** A single node that is cut off sees all others as down, so it takes half of the members to call one unhealthy. */
+/**
+ * A partitioned node sees all other nodes as down. So a member counts as down only if it reports that itself, or if at
+ * least half of the members do.
+ */
 function whyUnhealthy(member: Member, cluster: Cluster): Reason | null {
   const { name, address } = member;
   if (entryOf(member, member) === undefined) return WHY.CassandraNotInRing({ address });
@@ -84,7 +90,7 @@ export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id
   return nodes.length === 0 ? null : WHY.CassandraOwnsTokens({ nodes });
 }
 
-/** Why the others cannot take over its tokens with the same redundancy. */
+/** Returns a reason if the other nodes cannot take over a member's tokens with the same redundancy. */
 export function whyIrreplaceable(member: Member, cluster: Cluster): Reason | null {
   const own = entryOf(member, member);
   if (own === undefined) return WHY.CassandraNotInRing({ address: member.address });
@@ -99,7 +105,8 @@ export function whyIrreplaceable(member: Member, cluster: Cluster): Reason | nul
       return WHY.CassandraTooFewRacks({ keyspace, rack: own.rack });
   }
   if (own.load === null) return WHY.CassandraSpaceUnknown({ node: member.name });
-  // With few tokens or one other node in its rack, a single node receives everything.
+  // Each of these nodes needs room for all of the leaving member's data. A single node receives everything if the
+  // member has few tokens, or if its rack has only one other node.
   for (const { name: node, address, free } of peersOf(member, cluster)) {
     if (!local.some((each) => each.address === address)) continue;
     if (free === null) return WHY.CassandraSpaceUnknown({ node });
@@ -108,7 +115,10 @@ export function whyIrreplaceable(member: Member, cluster: Cluster): Reason | nul
   return null;
 }
 
-/** What a member knows without the others. A release changes the system tables, so the release is the format. */
+/**
+ * Builds the part of a member's report that does not depend on other members. The release serves as the data format,
+ * because each release changes the system tables.
+ */
 export function ownReport(member: Member): Report {
   const { mode, version } = member;
   const isStarting = mode === 'STARTING' || mode === 'JOINING';

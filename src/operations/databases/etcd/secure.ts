@@ -84,7 +84,7 @@ async function moveLeader(session: Session, member: string, cluster: Cluster): P
 const beforeStop: Action = async (session, { member }) =>
   (await moveLeader(session, member, await clusterOf(session))) ?? DONE;
 
-/** The state once the member may have been removed. */
+/** The task state that records that the member may have been removed. */
 const REMOVING = 'removing';
 
 const drain: Action = async (session, { member, id, state }) => {

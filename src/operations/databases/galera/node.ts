@@ -1,11 +1,11 @@
 /** A member's answer. The answer for a stopped server comes from grastate.dat. */
 export interface Node {
   readonly name: string;
-  /** In a primary component, this is Galera's own name for the state, such as Synced. */
+  /** If the member is in a primary component, this is Galera's name for the member's state, such as Synced. */
   readonly state: string;
   /** The UUID of the cluster's history, if the member knows it. */
   readonly history?: string | undefined;
-  /** The number of the member's last transaction. A crash leaves it unknown. */
+  /** The sequence number of the member's last transaction. The number is unknown after a crash. */
   readonly seqno?: number | undefined;
   /** Galera sets this flag on a member that was alone in a primary component. */
   readonly safeToBootstrap?: boolean;
@@ -54,7 +54,8 @@ export function parseNode(name: string, text: string): Node {
   if (value('wsrep_on') !== 'ON') throw new Error('wsrep_on is off, so its writes are not replicated');
   const status = value('wsrep_cluster_status');
   const isPrimary = status === 'Primary';
-  // A disconnected member may have been voted out as inconsistent. A member with a queue has more than it has committed.
+  // Outside a primary component, the position is not always reliable. A disconnected member may have been voted out as
+  // inconsistent. A member with a non-empty receive queue holds more transactions than it has committed.
   const hasPosition = isPrimary || (status === 'non-Primary' && number('wsrep_local_recv_queue') === 0);
   return {
     name,

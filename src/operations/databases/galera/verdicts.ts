@@ -10,13 +10,19 @@ import { galera } from './reasons.ts';
 const isSynced = ({ state }: Node): boolean => state === 'Synced';
 const viewOf = ({ history, server }: Node): string => `${history} ${server?.view} ${server?.size}`;
 
-/** A member whose applier is paused or busy still reports an earlier view, while the component counts it as a member. */
+/**
+ * Whether a member belongs to this component but reports an outdated membership view. That happens while the member's
+ * applier is paused or busy.
+ */
 function lagsBehind(node: Node, [first, ...others]: readonly Node[]): boolean {
   if (first?.server === undefined || isSynced(node) || node.history !== first.history) return false;
   return Number(node.server?.view) < Number(first.server.view) && others.length + 1 < first.server.size;
 }
 
-/** Two members that were both bootstrapped have the same UUID, and may have the same view ID, but then also the same index. */
+/**
+ * Groups the members by primary component. Two members that were bootstrapped separately have the same UUID, and may
+ * have the same view ID. In that case they also have the same index, which shows that they are in different components.
+ */
 function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
   const components: Node[][] = [];
   const primary = nodes.filter(({ server, history }) => server?.isPrimary && history !== undefined);
@@ -34,7 +40,10 @@ function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[]
 const leaderIn = (component: readonly Node[]): Node | undefined =>
   component.find((node) => isSynced(node) && node.server?.lockedBy === undefined) ?? component.find(isSynced);
 
-/** How many transactions a member outside the primary component has beyond it, as after a bootstrap of the wrong member. */
+/**
+ * Returns the number of transactions by which a member outside the primary component is ahead of that component. A
+ * member can be ahead if the wrong member was bootstrapped.
+ */
 function surplusOf(node: Node, component: readonly Node[]): number {
   const positions = component.flatMap(({ history, seqno }) => (history === node.history ? (seqno ?? []) : []));
   return positions.length === 0 ? 0 : Math.max(0, (node.seqno ?? 0) - Math.max(...positions));
@@ -80,7 +89,8 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const hasOtherData = ahead > 0 || (history !== undefined && history !== component[0]?.history);
   return {
     voters,
-    // Backups and restarts compare only followers with the leader, so a member with other data needs that role even while stopped.
+    // Report a member with different data as a follower even while it is stopped, because backups and restarts compare
+    // only followers with the leader.
     ...(hasOtherData && { role: 'follower' }),
     ...(ahead > 0 && { ahead }),
     ...(localTables && { notices: [{ severity: 'risk', why: localTables }] }),

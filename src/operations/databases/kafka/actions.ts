@@ -24,14 +24,17 @@ const DONE: Step = { done: true };
 const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
 const moving = (count: number): Step => ({ done: false, why: WHY.KafkaMovingPartitions({ count }), remaining: count });
 
-/** One step's view of the cluster, and the node that it is about. */
+/** The cluster state that one step of an action has read, and the ID of the node that the step acts on. */
 interface Subject {
   readonly client: Client;
   readonly cluster: Cluster;
   readonly id: number;
 }
 
-/** Runs an action on the node of a task. Without a node ID there is nothing to act on, and `unknown` decides. */
+/**
+ * Wraps `act` so that it runs on the task's Kafka node. If the node's ID is not known, the `unknown` callback decides
+ * whether the action is done or blocked.
+ */
 const onNode =
   (act: (subject: Subject, task: Task) => Promise<Step>, unknown: (cluster: Cluster) => Reason | null): Action =>
   async (session, task) => {
@@ -48,7 +51,10 @@ async function reassign(client: Client, mode: readonly string[], moves: readonly
   await client.run('reassign-partitions', [...mode, '--reassignment-json-file', INPUT_FILE], reassignment(moves));
 }
 
-/** Starts as many of the waiting moves as may run beside those in progress, if all of them fit on their brokers. */
+/**
+ * Starts waiting moves until `IN_FLIGHT` moves are in progress. No move starts unless the target brokers have space for
+ * all running and waiting moves.
+ */
 async function advance({ client }: Subject, waiting: readonly Move[], running: readonly Move[]): Promise<Step> {
   const next = waiting.slice(0, Math.max(0, IN_FLIGHT - running.length));
   const why = next.length === 0 ? null : whyNoSpace([...running, ...waiting], await client.space());
@@ -57,7 +63,10 @@ async function advance({ client }: Subject, waiting: readonly Move[], running: r
   return moving(waiting.length + running.length);
 }
 
-/** Null once the broker has no replica. Each move is recorded in the state before it starts. */
+/**
+ * Takes the next step in moving all replicas off a broker, or returns null once the broker has none. Each move is
+ * recorded in the task state before the move starts.
+ */
 async function evacuate(subject: Subject, state: string | undefined): Promise<Step | null> {
   const { client, cluster, id } = subject;
   const held = cluster.partitions.filter(({ replicas }) => replicas.includes(id)).length;
@@ -86,7 +95,10 @@ function whyVoterStays({ client, cluster, id }: Subject): Reason | null {
   return whyQuorumNeeds(id, cluster, voters - 1);
 }
 
-/** A prefix of the task's state that marks a former voter, so that an undo does not make any other controller a voter. */
+/**
+ * This prefix in the task state records that the node was a voter. Without it, an undo could promote a controller that
+ * never voted.
+ */
 const VOTER = 'voter;';
 const ledgerOf = ({ state }: Task): string | undefined => state?.replace(VOTER, '');
 
@@ -104,7 +116,7 @@ export const drain: Action = onNode(async (subject, task) => {
   if (!replica?.votes) return DONE;
   const changing = { done: false, why: WHY.KafkaChangingQuorum({ id }) };
   if (!task.state?.startsWith(VOTER)) return { ...changing, state: VOTER + (task.state ?? '') };
-  // A directory ID may start with a dash.
+  // Use the `--option=value` form, because a directory ID may start with a dash.
   const identity = [`--controller-id=${id}`, `--controller-directory-id=${replica.directory}`];
   await client.run('metadata-quorum', ['remove-controller', ...identity]);
   return changing;
@@ -143,14 +155,17 @@ export const cancelDrain: Action = onNode(
   () => null,
 );
 
-/** Kafka places new replicas on a registered broker even while it is down, so a topic created since the drain is moved too. */
+/**
+ * Kafka places new replicas on a registered broker even while the broker is down. So the replicas of topics that were
+ * created since the drain must be moved too.
+ */
 export const afterLeave: Action = onNode(
   async (subject, task) => {
     const { client, id } = subject;
     if (client.members((node) => node.isBroker).length === 0) return DONE;
     const step = await evacuate(subject, ledgerOf(task));
     if (step !== null) return step;
-    // A registration in ZooKeeper ends with the broker's session.
+    // With ZooKeeper, a broker is unregistered automatically when its session ends.
     if (client.usesZooKeeper) return DONE;
     await client.run('cluster', ['unregister', '--id', String(id)]).catch((error: Error) => {
       if (!/BrokerIdNotRegistered|not (currently )?registered/.test(error.message)) throw error;

@@ -1,21 +1,24 @@
 // Parses what Kafka's tools and our scripts print.
 
-/** One server, from its own configuration and process. */
+/** The facts about one server that are read from its configuration and its process. */
 export interface Node {
   readonly id: number;
-  /** The cluster ID that its storage was formatted with. */
+  /** The cluster ID that the node's storage was formatted with. */
   readonly cluster: string | null;
   readonly isBroker: boolean;
   readonly isController: boolean;
   readonly usesZooKeeper: boolean;
   readonly rack: string;
-  /** Its static `min.insync.replicas`. */
+  /** The value of `min.insync.replicas` in the node's static configuration. */
   readonly minInSync: number;
   readonly fetchTimeoutMs: number;
-  /** It adds itself to the quorum whenever it is not a voter. */
+  /** True if the node adds itself to the quorum whenever it is not a voter. */
   readonly joinsQuorum: boolean;
   readonly epoch: number | null;
-  /** For how long its metadata log has not grown, if that is longer than an active controller allows. */
+  /**
+   * The seconds since the node's metadata log last grew. An active controller appends records at a fixed interval, so
+   * this field is null unless a record is overdue.
+   */
   readonly stalledSeconds: number | null;
   readonly version: string | null;
   readonly recovering: boolean;
@@ -46,7 +49,7 @@ export function parseNode(text: string): Node {
   };
 }
 
-/** A copy of the metadata log. Brokers are observers. */
+/** One node's replica of the metadata log. Brokers replicate the log as observers, without a vote. */
 export interface Replica {
   readonly id: number;
   /** Null in a static quorum. */
@@ -54,7 +57,10 @@ export interface Replica {
   readonly votes: boolean;
   readonly leads: boolean;
   readonly lag: number;
-  /** How long before the leader's answer this replica was last caught up. Null if it never was under this leader. */
+  /**
+   * The time since this replica was last caught up, measured when the leader answered. Null if the replica has never
+   * caught up with the current leader.
+   */
   readonly behindMs: number | null;
 }
 
@@ -101,7 +107,7 @@ export interface Partition {
   readonly inSync: readonly number[];
   readonly adding: readonly number[];
   readonly removing: readonly number[];
-  /** Null if neither the topic nor the cluster nor the broker that answered sets it. */
+  /** Null if `min.insync.replicas` is not set on the topic, on the cluster, or on the broker that answered. */
   readonly minInSync: number | null;
 }
 
@@ -147,7 +153,7 @@ export function parsePartitions(text: string): readonly Partition[] {
 export const parseFormat = (text: string): string | null =>
   /^Feature: metadata\.version\s.*FinalizedVersionLevel: (\d\S*)/m.exec(text)?.[1] ?? null;
 
-/** In bytes. */
+/** A broker's disk space. All sizes are in bytes. */
 export interface Space {
   /** The free space of the fullest log directory, because Kafka may choose any directory. */
   readonly free: number;

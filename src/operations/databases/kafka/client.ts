@@ -29,16 +29,16 @@ const CONFIG_OPTIONS = {
 } as const;
 type Tool = keyof typeof CONFIG_OPTIONS;
 
-/** Enough for the description of 500,000 partitions. */
+/** This limit is large enough for the description of 500,000 partitions. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** Where a tool finds the `input` of its command. */
+/** The path from which a Kafka tool reads the `input` that was sent with the command. */
 export const INPUT_FILE = '/dev/fd/3';
 
-/** Kafka's own tools, run in the members that have a server process. */
+/** Runs Kafka's command-line tools in the members that have a server process. */
 export class Client {
   readonly nodes = new Map<string, Node>();
-  /** Why a member did not respond, by pod name. */
+  /** The error of each member that did not respond, keyed by pod name. */
   readonly silent = new Map<string, string>();
   readonly #session: Session;
 
@@ -69,12 +69,12 @@ export class Client {
     return this.#session.exec(member, command, { input: `${input}\n`, maxBytes: MAX_BYTES });
   }
 
-  /** Runs a tool on a broker. Only the tools for the quorum and the features work on a node that is just a controller. */
+  /** Runs a tool on a broker. On a controller-only node, only the quorum and features tools work. */
   run(name: Tool, args: readonly string[], input?: string): Promise<string> {
     const isForControllers = name === 'metadata-quorum' || name === 'features';
     const able = this.members((each) => each.listening && (each.isBroker || isForControllers));
     if (able.length === 0) return Promise.reject(new Error('no node accepts connections'));
-    // Tools that run at once start in different pods, so that no pod needs the memory of several JVMs.
+    // Concurrent tools are started in different pods, so that no pod needs the memory of several JVMs.
     const first = Object.keys(CONFIG_OPTIONS).indexOf(name) % able.length;
     const order = [...able.slice(first), ...able.slice(0, first)];
     return askAny(order.slice(0, 3), (member) => this.runOn(member, name, args, input));
@@ -84,7 +84,10 @@ export class Client {
     return this.members((each) => each.usesZooKeeper).length > 0;
   }
 
-  /** Describing topics needs both the controller and ZooKeeper, so the query fails while no leader could be elected. */
+  /**
+   * Reads the state of a cluster that uses ZooKeeper. Describing topics needs both the controller and ZooKeeper, so
+   * this query fails whenever the cluster is unable to elect partition leaders.
+   */
   async #clusterOnZooKeeper(): Promise<Cluster> {
     if (this.members((each) => !each.usesZooKeeper).length > 0) throw new Error('a migration to KRaft is in progress');
     const [registered, partitions] = await Promise.all([
@@ -96,7 +99,7 @@ export class Client {
 
   async cluster(): Promise<Cluster> {
     if (this.usesZooKeeper) return this.#clusterOnZooKeeper();
-    // A database that is only controllers has no partitions to protect.
+    // A cluster that consists only of controllers has no partitions to protect.
     const hasBrokers = this.members((each) => each.isBroker).length > 0;
     const [quorum, partitions] = await Promise.all([
       this.run('metadata-quorum', ['describe', '--replication']).then(parseQuorum),
@@ -109,7 +112,7 @@ export class Client {
     return this.usesZooKeeper ? null : parseFormat(await this.run('features', ['describe']));
   }
 
-  /** By broker ID. */
+  /** Returns each broker's disk space, keyed by broker ID. */
   async space(): Promise<ReadonlyMap<number, Space>> {
     const ask = async (member: Peer): Promise<[number, Space]> => [
       this.nodes.get(member.name)!.id,

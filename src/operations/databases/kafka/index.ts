@@ -30,7 +30,7 @@ export const KAFKA: Database = {
       ? { repository: 'confluentinc/cp-kafka', data: '/var/lib/kafka/data', volumes: ['/var/lib/kafka/data'] }
       : {
           repository: 'apache/kafka',
-          // Any setting replaces the image's default configuration file.
+          // The image discards its default configuration file as soon as the user supplies any setting.
           data: /process[._]roles/i.test(settings) ? '/tmp/kafka-logs' : '/tmp/kraft-combined-logs',
           user: 'non-root',
         },

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2034,SC2154,SC2086
 # Derives a client's connection from the server's configuration. Sets $bootstrap and $target, and defines `properties`.
 
-# The policy's port and login are those of the brokers.
+# The DataPolicy's port and login apply to brokers, so ignore them on a controller-only node.
 case $roles in *broker*) ;; *) unset PERDURE_PORT PERDURE_PASSWORD PERDURE_PASSWORD_FILE PERDURE_PASSWORD_VARIABLE ;; esac
 for each in $listeners; do
   [ "${each##*:}" != "${PERDURE_PORT:-}" ] || listener=${each%%:*} found=1

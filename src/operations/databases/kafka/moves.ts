@@ -1,9 +1,9 @@
-// Plans the partition reassignments that empty a broker, and those that undo them.
+// Plans the partition reassignments that empty a broker, and the reassignments that move the replicas back.
 import type { Reason } from '../../base/reason.ts';
 import { type Node, nameOf, type Partition, type Space } from './answers.ts';
 import { KAFKA_REASONS as WHY } from './reasons.ts';
 
-/** One replica goes to another broker, and keeps its place in the preference order. */
+/** The move of one replica to another broker. The replica keeps its place in the leader preference order. */
 export interface Move {
   readonly partition: Partition;
   readonly from: number;
@@ -23,7 +23,7 @@ export const reassignment = (moves: readonly Move[]): string =>
     })),
   });
 
-/** The broker that takes over each partition, by `keyOf`. */
+/** The broker that takes over each partition, keyed by `keyOf`. */
 export type Ledger = ReadonlyMap<string, number>;
 
 const ID_LENGTH = 6;
@@ -33,8 +33,9 @@ const MAX_STATE = 4000;
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
 /**
- * The brokers, then for each topic the start of its ID and one character per partition: `1,2 Xq3fZb:0.1`.
- * Topics that do not fit in an action's state are left out, and an undo leaves them where they were moved.
+ * Encodes the ledger compactly, as in `1,2 Xq3fZb:0.1`. The list of broker IDs comes first. Each topic follows as a
+ * prefix of its ID and one character per partition. The character is an index into the broker list, or a dot if no move
+ * is recorded. Topics that do not fit in an action's state are left out, so an undo does not move them back.
  */
 export function encodeLedger(ledger: Ledger): string {
   const brokers = [...new Set(ledger.values())].toSorted((a, b) => a - b);
@@ -74,7 +75,10 @@ export interface Brokers {
   readonly rackOf: (id: number) => string;
 }
 
-/** A move for every replica on `from` that is not being reassigned, or why one of them cannot move. */
+/**
+ * Plans a move for every replica on the broker `from` that is not already being reassigned. If a replica cannot move,
+ * the result is the reason instead.
+ */
 export function planDrain(
   from: number,
   partitions: readonly Partition[],
@@ -136,7 +140,10 @@ export const reversed = ({ partition, from, to }: Move): Move => ({
   to: from,
 });
 
-/** The moves that return the recorded replicas. A partition that was reassigned again since then is left alone. */
+/**
+ * Plans the moves that return the recorded replicas to their original broker. A partition that has been reassigned
+ * again since the drain is left alone.
+ */
 export const planReturn = (to: number, partitions: readonly Partition[], ledger: Ledger): readonly Move[] =>
   partitions.flatMap((partition) => {
     const from = ledger.get(keyOf(partition));

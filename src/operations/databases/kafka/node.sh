@@ -14,7 +14,7 @@ echo "cluster=$(sed -n 's/^cluster\.id=//p' "$metadata/meta.properties")"
 echo "version=$(jar_version kafka-clients)"
 set +f
 echo "recovering=$(cat "$server"/task/*/comm 2>/dev/null | grep -c '^log-recovery')"
-# The active controller appends a record at a fixed interval, also when nothing changes.
+# The active controller appends a record at a fixed interval, even when nothing changes.
 for segment in "$metadata"/__cluster_metadata-0/*.log; do appended=$(date -r "$segment" +%s 2>/dev/null) || :; done
 [ -z "$appended" ] || echo "metadataAge=$(($(date +%s) - appended))"
 echo "idleInterval=$(setting metadata.max.idle.interval.ms)"

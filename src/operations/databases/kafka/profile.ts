@@ -26,7 +26,7 @@ const observe: Driver['observe'] = async (session) => {
   return reports;
 };
 
-/** Brokers, KRaft controllers, and nodes that are both. */
+/** The profile for brokers, KRaft controllers, and nodes that have both roles. */
 export const kafka: DataProfile = {
   name: 'kafka',
   images: ['kafka', 'cp-kafka', 'cp-server'],

@@ -14,7 +14,7 @@ config=$(
   echo
   argument '/^--override$/{n;p;}; s/^--override=//p'
 )
-# setting KEY...: the value of the first of these keys that is set.
+# setting KEY...: prints the value of the first of these keys that is set.
 setting() {
   for key; do
     value=$(printf '%s\n' "$config" | sed -n "s/^$key=//p" | sed -n '$ {s/\\\([:=]\)/\1/g; s/[[:space:]]*$//; p;}')
@@ -41,5 +41,5 @@ listener=${listener%%,*}
 listener=${listener:-PLAINTEXT}
 listeners=$(split listeners)
 listeners=${listeners:-PLAINTEXT://:9092}
-# address ENDPOINT...: HOST:PORT of $listener.
+# address ENDPOINT...: prints the HOST:PORT of $listener.
 address() { printf '%s\n' "$@" | grep -i "^$listener://" | sed -n '1s|.*//||p'; }

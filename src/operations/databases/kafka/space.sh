@@ -3,6 +3,6 @@
 set +f
 for directory in $directories; do
   df -Pk "$directory" | { read -r _ && read -r _ _ _ free _ && echo "free $free"; }
-  # Retention may delete a segment meanwhile.
+  # Ignore errors, because retention may delete a segment while du runs.
   du -sk "$directory"/*-[0-9]* 2>/dev/null || :
 done

@@ -9,7 +9,7 @@ export interface Cluster {
   /** The members that responded, by pod name. */
   readonly nodes: ReadonlyMap<string, Node>;
   readonly quorum: readonly Replica[];
-  /** With ZooKeeper, there is no quorum, and these are the registered brokers that respond. */
+  /** The IDs of the registered brokers that respond. Set only with ZooKeeper, where there is no KRaft quorum. */
   readonly registered?: readonly number[];
   readonly partitions: readonly Partition[];
 }
@@ -17,7 +17,10 @@ export interface Cluster {
 export const replicaOf = ({ quorum }: Cluster, id: number): Replica | undefined =>
   quorum.find((each) => each.id === id);
 
-/** A node that has just stopped stays in the ISR until its session expires, but it stops fetching metadata at once. */
+/**
+ * A node that has just stopped stays in the in-sync replica set (ISR) until its session expires, but it stops fetching
+ * metadata at once.
+ */
 export function isCaughtUp(cluster: Cluster, id: number): boolean {
   if (cluster.registered) return cluster.registered.includes(id);
   const nodes = [...cluster.nodes.values()];
@@ -64,8 +67,8 @@ function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
     }));
   const last = held.filter(({ replicas, others, own }) => replicas > 1 && own === 1 && others === 0);
   if (last[0]) return WHY.KafkaLastInSync({ partition: last[0].partition, count: last.length });
-  // A partition with no more replicas than its minimum is left to `whyNoSpare`. A replica that is out of sync counts too,
-  // because it may be the first to catch up.
+  // Skip partitions that have no more replicas than `min.insync.replicas`, because `whyNoSpare` handles them. Check a
+  // partition even if this broker's replica is out of sync, because that replica may be the first to catch up.
   const short = held.filter(({ replicas, minimum, others }) => replicas > minimum && others < minimum);
   if (short[0] === undefined) return null;
   const { partition, minimum, others, own } = short[0];
@@ -83,10 +86,13 @@ function whyNoSpare(id: number, cluster: Cluster): Reason | null {
   return WHY.KafkaNoSpareReplica({ partition: nameOf(first), ...sizes });
 }
 
-/** For the partitions that this broker leads. Those without a leader are reported by the first member that responded. */
+/**
+ * Reports whether the partitions that this broker leads accept writes. Partitions without a leader are attributed to
+ * the first member that responded.
+ */
 function writesOf(id: number, cluster: Cluster): Writes {
   const [speaker] = cluster.nodes.values();
-  // Since 3.7, a broker caps the minimum at the replication factor.
+  // Since 3.7, a broker caps `min.insync.replicas` at the replication factor.
   const required = (each: Partition): number => Math.min(minimumOf(each, cluster), settled(each).length);
   const refused = cluster.partitions.filter((each) =>
     each.leader === null ? id === speaker?.id : each.leader === id && each.inSync.length < required(each),
@@ -101,10 +107,13 @@ function writesOf(id: number, cluster: Cluster): Writes {
   return { refusal: WHY.KafkaUnwritable({ partition: nameOf(first), ...sizes }) };
 }
 
-/** With `voters` in the quorum, whether a majority has caught up without this node. */
+/**
+ * Returns a reason if too few other voters have caught up to form a majority without this node. `voters` is the size of
+ * the quorum.
+ */
 export function whyQuorumNeeds(id: number, cluster: Cluster, voters: number): Reason | null {
   const caughtUp = cluster.quorum.filter((each) => each.votes && each.id !== id && isCaughtUp(cluster, each.id)).length;
-  // One or two voters lose their majority with any restart, so waiting helps only until the other one has caught up.
+  // A quorum of one or two voters loses its majority in any restart. So never wait for more voters than would remain.
   const others = cluster.quorum.filter((each) => each.votes).length - 1;
   const needed = Math.floor(voters / 2) + 1;
   return caughtUp >= Math.min(needed, others) ? null : WHY.KafkaQuorumAtRisk({ voters, caughtUp, needed });
@@ -118,7 +127,10 @@ function whyItStays(id: number, cluster: Cluster): Reason | null {
   return replica?.votes ? WHY.KafkaStillVoter({ id }) : null;
 }
 
-/** A member whose node ID is unknown holds nothing if every voter and replica belongs to a member that responded. */
+/**
+ * Returns a reason if a member with an unknown node ID may still be needed. The member is not needed if every voter and
+ * replica belongs to a member that responded.
+ */
 export function whyUnknownStays({ nodes, quorum, partitions }: Cluster): Reason | null {
   if (![...nodes.values()].some((node) => node.isBroker))
     return WHY.KafkaQueryFailed({ error: 'no broker is running' });
@@ -138,7 +150,7 @@ function mayStop(id: number, cluster: Cluster, voters: number): DatabaseVerdict 
   return { ...unless(downtime), ...(downtime && { downtimeOnly: true }) };
 }
 
-/** What a node knows without the cluster. */
+/** Builds the part of a node's report that needs no query to the cluster. */
 export const ownReport = ({ id, cluster, version, recovering }: Node): Report => ({
   identity: cluster === null ? unknown('meta.properties in its metadata directory has no cluster.id') : { id: cluster },
   id: String(id),
@@ -165,7 +177,10 @@ export function reportOf(node: Node, cluster: Cluster): Report {
   };
 }
 
-/** Without an active controller, Kafka's tools only time out, so the nodes' own files have to show the cause. */
+/**
+ * Explains a failed query. Without an active controller, Kafka's tools just time out, so that cause is detected from
+ * the age of the nodes' metadata logs.
+ */
 export function whyQueryFailed(nodes: readonly Node[], error: string): Reason {
   const stalls = nodes.flatMap(({ stalledSeconds }) => stalledSeconds ?? []);
   return nodes.length > 0 && stalls.length === nodes.length

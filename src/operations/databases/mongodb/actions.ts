@@ -16,14 +16,14 @@ export interface Plan extends Step {
   readonly commands?: readonly Command[];
 }
 
-/** How long a member that is about to stop stays out of elections. A restart ends this early. */
+/** How long a member that is about to stop stays out of elections. A restart ends the freeze early. */
 const STAND_ASIDE_SECONDS = 120;
 /**
  * How long the other electable members are frozen: longer than a step-down takes, but short enough that they can still
  * replace a successor that fails.
  */
 const FREEZE_SECONDS = 15;
-/** The primary learns from heartbeats, every 2 s, which members are frozen. */
+/** The time to wait for a heartbeat. Heartbeats are sent every 2 s, and tell the primary which members are frozen. */
 const HEARTBEAT_MS = 2500;
 
 const DONE: Plan = { done: true };
@@ -31,7 +31,10 @@ const waiting = (why: Reason): Plan => ({ done: false, why });
 const blocked = (why: Reason): Plan => ({ done: false, blocked: true, why });
 const freeze = (host: string, seconds: number): Command => ({ host, command: { replSetFreeze: seconds } });
 
-/** replSetStepDown cannot name a successor, so the other electable members are frozen first. It is never forced. */
+/**
+ * replSetStepDown cannot name a successor, so the other electable members are frozen first. The step-down is never
+ * forced.
+ */
 function stepDown(set: ReplicaSet): Plan {
   const [successor] = successors(set);
   if (successor === undefined) return blocked(mongo.MongoNoSuccessor({}));
@@ -48,7 +51,7 @@ function stepDown(set: ReplicaSet): Plan {
   return { ...waiting(mongo.MongoSteppingDown({ successor: successor.peer?.name ?? successor.host })), commands };
 }
 
-/** The server rejects this if the configuration has changed since it was read. */
+/** The server rejects this reconfiguration if the configuration has changed since Perdure read it. */
 const reconfigure = ({ primary, config }: ReplicaSet, members: readonly MemberConfig[]): Plan => ({
   ...waiting(mongo.MongoReconfiguring({})),
   commands: [
@@ -69,9 +72,10 @@ export function beforeStop(observed: Observed, task: Task): Plan {
   if ('reason' in set) return waiting(set);
   const member = memberFor(task.member, set, answers, task.id);
   if (member == null || set.members.length === 1) return DONE;
-  // `afterStart` unfreezes the member only if this pod is still there.
+  // Record the pod's UID, because `afterStart` unfreezes the member only if the pod has not been replaced.
   const state = member.peer?.pod.metadata.uid ?? '';
-  // Without a successor, `mayStop` objects unless downtime is allowed.
+  // A primary without a successor is not stepped down. In that case, `mayStop` blocks the restart unless downtime is
+  // allowed.
   if (member === set.primary) return successors(set).length === 0 ? DONE : { ...stepDown(set), state };
   const wouldTakeOver = member.current && member.config.priority > set.primary.config.priority;
   return wouldTakeOver ? { done: true, state, commands: [freeze(member.host, STAND_ASIDE_SECONDS)] } : DONE;
@@ -83,7 +87,7 @@ export function unfreeze(observed: Observed, task: Task): Plan {
   return state === 'SECONDARY' && host !== undefined ? { done: true, commands: [freeze(host, 0)] } : DONE;
 }
 
-/** Saves the member's entry, steps it down if it is the primary, and removes it from the configuration. */
+/** Saves the member's configuration entry, steps the member down if it is the primary, and then removes the entry. */
 export function drain(observed: Observed, task: Task): Plan {
   const { answers, peers, maxLag } = observed;
   if (answerOf(observed, task)?.state === 'STANDALONE') return blocked(mongo.MongoStandalone({}));
@@ -103,7 +107,10 @@ export function drain(observed: Observed, task: Task): Plan {
   );
 }
 
-/** Adds the saved entry back: first with priority 0, as MongoDB requires of a set with an arbiter. */
+/**
+ * Adds the saved entry back to the configuration. The entry first gets priority 0, which MongoDB requires in a replica
+ * set with an arbiter.
+ */
 export function cancelDrain(observed: Observed, task: Task): Plan {
   if (task.state === undefined) return DONE;
   const saved: MemberConfig = JSON.parse(task.state);

@@ -19,7 +19,10 @@ export interface Progress {
   readonly host: string;
   readonly state: string;
   readonly reachable: boolean;
-  /** In seconds. 0 only if it has every write that the primary had when the query began. */
+  /**
+   * The member's lag in seconds. The lag is 0 only if the member has every write that the primary had when the query
+   * began.
+   */
   readonly behind: number;
 }
 
@@ -31,7 +34,7 @@ export interface Answer {
   readonly unauthorized?: boolean;
   /** A replica set state, `STANDALONE` or `MONGOS`. `REMOVED` includes a server that was never added. */
   readonly state?: string;
-  /** Its name in the configuration. */
+  /** The server's name in the replica set configuration. */
   readonly host?: string;
   readonly setName?: string;
   readonly version?: string;
@@ -41,7 +44,7 @@ export interface Answer {
     readonly previousVersion?: string;
   };
   readonly directory?: string;
-  /** The command that has stopped the writes of a primary or standalone server; null if none has. */
+  /** The command that has stopped the writes of a primary or standalone server; null if writes are not locked. */
   readonly lock?: string | null;
   readonly lockError?: string;
   readonly term?: number;

@@ -9,7 +9,7 @@ import observe from './observe.js?raw' with { type: 'text' };
 /** Defines `mongo_shell`, `$port` and the credentials. */
 export const LOGIN: readonly string[] = [CREDENTIALS, login];
 
-/** A mongosh script after connect.js, without comments. */
+/** Prepends connect.js to a mongosh script, and strips the comments. */
 export const withConnect = (script: string): string => `${connect}${script}`.replace(/^\s*\/\/ .*\n/gm, '');
 
 /** Shell code that runs connect.js and then `script` in mongosh. */
@@ -18,7 +18,7 @@ export const mongosh = (script: string): string => `${assign('script', withConne
 const withRequest = (script: string, request: unknown): readonly string[] =>
   shell([...LOGIN, 'export PERDURE_REQUEST="$1"', mongosh(script)], JSON.stringify(request));
 
-/** An admin command for the member with this name in the configuration. */
+/** An admin command for one member. `host` is the member's name in the replica set configuration. */
 export interface Command {
   readonly host: string;
   readonly command: object;
@@ -42,7 +42,10 @@ async function askFrom(session: Session, from: Peer, others: readonly Peer[]): P
   return JSON.parse(await session.exec(from, withRequest(observe, [{ pod: from.name }, ...remote])));
 }
 
-/** Starting mongosh is costly, so one member queries all. Any member that it cannot query is then asked in its own pod. */
+/**
+ * Starting mongosh is costly, so a single mongosh in one pod queries all members. Any member that cannot be queried
+ * from there is then queried in its own pod.
+ */
 export async function askAll(session: Session): Promise<readonly Answer[]> {
   const failed = new Map<string, string>();
   const [asked, first] = await askAny(session.members, async (from) => {

@@ -1,4 +1,4 @@
-// Runs the Commands (client.ts) of the request in order, and stops at the first that fails.
+// Runs the request's commands in order, and stops at the first failure. See `Command` in client.ts.
 for (const { host, command, thenWaitMs = 0 } of EJSON.parse(env.PERDURE_REQUEST)) {
   open(host).admin.runCommand(command);
   sleep(thenWaitMs);

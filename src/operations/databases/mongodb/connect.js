@@ -3,7 +3,8 @@ const env = process.env;
 const LOCAL = `127.0.0.1:${env.PERDURE_PORT}`;
 const emit = (text) => print(`perdure:${text}`);
 
-// Returns the admin database, the answer to hello, and the error of a failed login. A server may not need a login.
+// Returns the admin database, the answer to hello, and the error of a failed login. A failed login is not fatal,
+// because the server may not require a login.
 function open(address) {
   const options = {
     directConnection: true,

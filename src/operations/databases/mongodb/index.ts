@@ -11,7 +11,8 @@ export const MONGODB: Database = {
   votes: true,
   role(container, settings, setName) {
     if (/(^|[\s/])mongos(\s|$)/.test(commandLine(container))) return { votes: false, storesData: false };
-    // An arbiter starts like any other member and gets its role from rs.addArb(), so only names show it.
+    // An arbiter starts like any other member and gets its role from rs.addArb(), so an arbiter can be recognized only
+    // by the word "arbiter" in a name or variable.
     return { storesData: !/arbiter/.test(`${setName} ${container.name}`) && !/^\w+=arbiter$/im.test(settings) };
   },
   storage: {

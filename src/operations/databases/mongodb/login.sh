@@ -10,7 +10,8 @@ configuration=$(argument '--config|-f')
 [ ! -r "$configuration" ] || configured=$(sed -E 's/[[:space:]]+#.*//' "$configuration" | tr -d "\"'")
 # Other sections have keys with the same names, such as operationProfiling.mode and security.kmip.port.
 network=$(printf '%s\n' "$configured" | tr -d '\r' | sed -n '/^[A-Za-z]/h; G; /\nnet[.:]/P')
-# setting OPTIONS KEYS: from the server's command line, or else from the net section of its configuration file.
+# setting OPTIONS KEYS: reads a setting from the server's command line, or else from the net section of its
+# configuration file.
 setting() {
   value=$(argument "$1")
   [ -n "$value" ] || value=$(printf '%s\n' "${network:-$configured}" | sed -nE "s/^ *([a-z.]+\.)?($2): *([^ ]+) *\$/\3/p" | tail -n 1)

@@ -8,7 +8,8 @@ const CATCH_UP_MS = 1500;
 
 const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
 
-// Under write load a secondary is never level with the primary. It has caught up once it has what the primary had at first.
+// Under write load, a secondary always trails the primary. So a secondary counts as caught up once it reaches the
+// position that the primary had at the first query.
 function progress(admin, first, config) {
   const own = first.members.find((member) => member.self);
   const isBehind = (member) => member.optime !== undefined && isBefore(member.optime.ts, own.optime.ts);
@@ -37,7 +38,8 @@ function writeLock(admin) {
   }
 }
 
-// A shard does not report the cluster's default. Its own migrations and transactions need a majority.
+// Returns the default write concern. A shard does not report the cluster's default, so "majority" is assumed, which the
+// shard's migrations and transactions need.
 function defaultW(admin) {
   try {
     return admin.runCommand({ getDefaultRWConcern: 1 }).defaultWriteConcern?.w;

@@ -6,11 +6,11 @@ import { mongo } from './reasons.ts';
 /** A configured member, which may run outside the queried StatefulSets. */
 export interface Member extends Progress {
   readonly config: MemberConfig;
-  /** Its pod, if it answered. */
+  /** The member's pod. Undefined if the pod did not answer. */
   readonly peer: Peer | undefined;
-  /** In seconds, beyond its configured delay. */
+  /** The member's lag in seconds, not counting its configured delay. */
   readonly lag: number;
-  /** It is the primary, or a secondary without delay that has caught up. */
+  /** True if the member is the primary, or is a secondary that has caught up and has no configured delay. */
   readonly current: boolean;
 }
 
@@ -23,15 +23,18 @@ export interface ReplicaSet {
   readonly defaultW: string | number | undefined;
 }
 
-/** An idle primary writes a no-op every 10 s, so a delayed member trails by up to twice that beyond its delay. */
+/**
+ * An idle primary writes a no-op every 10 s, so a delayed member can trail by up to 20 s more than its configured
+ * delay.
+ */
 const DELAY_SLACK_SECONDS = 20;
 
 export const newestTerm = (answers: readonly Answer[]): number => Math.max(0, ...answers.map(({ term = 0 }) => term));
 
 /**
- * The answers from the database that a pod belongs to. Several StatefulSets may be the replica sets of a sharded
- * cluster, so each counts as part of the replica set that its members name. If the answers name only one replica set,
- * all StatefulSets count as part of it.
+ * Selects the answers that come from the same replica set as a pod. In a sharded cluster, the StatefulSets may be
+ * different replica sets, so each StatefulSet is assigned to the replica set that its members report. If the answers
+ * name only one replica set, all StatefulSets count as part of it.
  */
 export function answersAbout(pod: string, answers: readonly Answer[]): readonly Answer[] {
   if (new Set(answers.flatMap(({ setName }) => setName ?? [])).size < 2) return answers;
@@ -87,7 +90,10 @@ export function memberFor(
   return usesPodNames || unclaimed.length === 0 || answer?.state === 'REMOVED' ? null : undefined;
 }
 
-/** The members that could take over from the primary, best first. A higher priority would take over later anyway. */
+/**
+ * The members that could take over from the primary, best first. Members with a higher priority come first, because
+ * they would take over later anyway.
+ */
 export function successors({ members, primary }: ReplicaSet): readonly Member[] {
   const rank = ({ peer }: Member): number => (peer === undefined ? 2 : Number(peer.outdated));
   const byName = (a: Member, b: Member): number =>
@@ -97,7 +103,10 @@ export function successors({ members, primary }: ReplicaSet): readonly Member[] 
     .toSorted((a, b) => b.config.priority - a.config.priority || rank(a) - rank(b) || byName(a, b));
 }
 
-/** Why the others could not keep a primary and acknowledge writes while a member is down, or after it was `removed`. */
+/**
+ * Returns a reason if the other members could not keep a primary and acknowledge writes without this member. With
+ * `removed`, the member has left the configuration. Otherwise the member is only down.
+ */
 export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Reason | null {
   const configured = set.members.filter((each) => !removed || each !== member);
   if (!removed && configured.length === 1) return null;
@@ -115,7 +124,8 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
   const others = writers.filter((each) => each !== member);
   const needed = byCount ?? Math.min(majority, writers.length);
-  // A set with an arbiter may be unable to spare any member for majority writes. MongoDB then defaults to w: 1.
+  // In a replica set with an arbiter, majority writes may need every data-bearing member. MongoDB then defaults to w:
+  // 1.
   const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
   const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
   const current = others.length - unavailable.length;
@@ -125,7 +135,10 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
 /** A member that is this far behind does not acknowledge a write within a client's usual timeout. */
 const STALLED_SECONDS = 30;
 
-/** Why writes with the default write concern are not acknowledged. An arbiter can keep a primary that has too few secondaries. */
+/**
+ * Returns a reason if writes with the default write concern are not acknowledged. An arbiter's vote can keep a primary
+ * elected even though too few secondaries are left to acknowledge writes.
+ */
 export function whyUnacknowledged({ members, defaultW = 1 }: ReplicaSet): Reason | null {
   const counted = members.filter(({ config }) => typeof defaultW === 'number' || config.votes > 0);
   const writers = counted.filter(({ config }) => !config.arbiterOnly);

@@ -19,7 +19,10 @@ const MONGOS =
   'it is a mongos router, which stores no data; give each shard and the config servers their own DataPolicy';
 const LOGIN_HINT = 'set spec.connection.secret in the DataPolicy to a user with the role clusterAdmin or root';
 
-/** An upgrade or downgrade of the feature compatibility version that is under way is a format of its own. */
+/**
+ * Returns the feature compatibility version as the data format. An unfinished upgrade or downgrade of that version
+ * counts as a separate format.
+ */
 function formatOf({ compatibility }: Answer): string | null {
   if (compatibility === undefined) return null;
   const { version, targetVersion, previousVersion } = compatibility;
@@ -41,7 +44,8 @@ function whyUnhealthy(
 
 function mayStop(member: Member, set: ReplicaSet): DatabaseVerdict {
   const why = whyNeeded(member, set);
-  // With all members up, only the layout of the set is in the way, and writes resume when this one returns.
+  // If all members are up, the objection comes only from the replica set's topology. Writes then resume as soon as the
+  // stopped member returns.
   return why === null ? YES : { value: false, why, downtimeOnly: set.members.every(({ reachable }) => reachable) };
 }
 
@@ -63,7 +67,7 @@ function ownFacts(answer: Answer): Report {
   };
 }
 
-/** An arbiter has no data, and a standalone server has no ID for it. */
+/** The identity is null for an arbiter, which has no data, and for a standalone server, which has no replica set ID. */
 function safetyFacts({ state, config, lock, lockError = 'no answer' }: Answer, set: ReplicaSet | Reason): Report {
   if (state === undefined || state === 'MONGOS') return {};
   if (state === 'REMOVED') return outside('it is not in the replica set');
@@ -113,7 +117,8 @@ export function reportsOf(all: readonly Answer[], peers: readonly Peer[], maxLag
         : own;
     const member = memberFor(pod, set, answers);
     const mayLeave = unless(whyStaying(member, set));
-    // A member has no users to log in as before its initial sync, but the primary knows its state.
+    // Before its initial sync, a member has no user accounts, so logins fail. The primary still knows that member's
+    // state.
     const syncing = member?.state === 'STARTUP2' && {
       value: true,
       why: mongo.MongoMemberState({ state: member.state }),

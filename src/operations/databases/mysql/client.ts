@@ -4,7 +4,7 @@ import login from './login.sh?raw' with { type: 'text' };
 import { parseServer, type Server } from './server.ts';
 import status from './status.sh?raw' with { type: 'text' };
 
-/** The name of the client. */
+/** The name of the client program. */
 export type Flavor = 'mysql' | 'mariadb';
 
 /** Defines `connect`, `sql`, `$version` and `$log_bin`. */
@@ -31,7 +31,10 @@ async function query(session: Session, flavor: Flavor, peer: Peer): Promise<Serv
   return server;
 }
 
-/** Queries all members again until `isLevel` holds, at most `retries` times, to tell a difference from writes in flight. */
+/**
+ * Queries all members, and repeats the query up to `retries` times until `isLevel` holds. The retries distinguish a
+ * real difference between members from writes that are still being replicated.
+ */
 export async function sampleAll(
   session: Session,
   flavor: Flavor,

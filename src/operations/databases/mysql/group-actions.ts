@@ -22,7 +22,10 @@ const sampleOf = (samples: readonly Sample[], { member }: Task): Sample | undefi
   samples.find(({ peer }) => peer.name === member);
 const byNumbers = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
-/** Null if there is nothing to switch. The group accepts only a primary of its lowest version; it elects another when the last such member leaves. */
+/**
+ * Plans a switchover away from a member, or returns null if there is no switchover to make. The primary must run the
+ * lowest version in the group. When the last member with that version leaves, the group elects a new primary by itself.
+ */
 function switchOver(from: Sample, { view, online, singlePrimary }: Group): Plan | null {
   if (!singlePrimary || entryOf(from, view)?.role !== 'PRIMARY' || view.length === 1) return null;
   const [lowest] = view.map(({ version }) => version).toSorted(byNumbers);
@@ -64,7 +67,7 @@ export function drain(samples: readonly Sample[], task: Task): Plan {
   );
 }
 
-/** Joins the group that exists. It never bootstraps one. */
+/** Makes the member join the existing group. This action never bootstraps a new group. */
 export function cancelDrain(samples: readonly Sample[], task: Task): Plan {
   if (task.state !== WAS_MEMBER) return DONE;
   const sample = sampleOf(samples, task);

@@ -13,7 +13,7 @@ import type { GroupMember } from './server.ts';
 export interface Group {
   /** The membership as seen by a member of the majority, preferably the primary. */
   readonly view: readonly GroupMember[];
-  /** The members that answered, and are ONLINE both in that view and in their own. */
+  /** The members that answered, and that are ONLINE both in `view` and according to themselves. */
   readonly online: readonly Sample[];
   readonly singlePrimary: boolean;
 }
@@ -41,7 +41,7 @@ export function groupOf(samples: readonly Sample[]): Group | Reason {
 export const lagOf = ({ now }: Sample, { online }: Group): number =>
   sizeOf(subtract(union(...online.map(({ before }) => before.applied)), now.applied));
 
-/** Why the others would be no majority while a member is down, or after it has left. */
+/** Returns a reason if the other members would not form a majority while this member is down, or after it has left. */
 export function whyNeeded(sample: Sample, { view }: Group, left = false): Reason | null {
   if (entryOf(sample, view) === undefined) return null;
   const remaining = view.filter(({ id, state }) => state === 'ONLINE' && id !== sample.now.id).length;
@@ -50,7 +50,7 @@ export function whyNeeded(sample: Sample, { view }: Group, left = false): Reason
   return remaining >= majority ? null : mysql.MysqlGroupMajority({ remaining, members, majority });
 }
 
-/** Why a pod may not be deleted for good. `sample` is absent if it does not respond. */
+/** Returns a reason if a pod must not be removed permanently. `sample` is absent if the pod does not respond. */
 export function whyStaying(
   pod: string,
   sample: Sample | undefined,

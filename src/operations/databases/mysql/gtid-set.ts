@@ -18,7 +18,7 @@ function setOf(entries: readonly (readonly [string, Interval])[]): GtidSet {
 const entriesOf = (set: GtidSet) => [...set].flatMap(([source, all]) => all.map((each) => [source, each] as const));
 const itemsOf = (text: string): readonly string[] => text.toLowerCase().match(/[^,\s]+/g) ?? [];
 
-/** MySQL's `uuid:1-5:8,uuid:tag:1-3`. */
+/** Parses a MySQL GTID set, such as `uuid:1-5:8,uuid:tag:1-3`. */
 export function parseGtidSet(text: string): GtidSet {
   const entries: [string, Interval][] = [];
   for (const item of itemsOf(text)) {
@@ -33,7 +33,9 @@ export function parseGtidSet(text: string): GtidSet {
   return setOf(entries);
 }
 
-/** MariaDB's `domain-server-sequence,…`. A position stands for all earlier transactions of its domain. */
+/**
+ * Parses a MariaDB position, `domain-server-sequence,…`. A position stands for all earlier transactions of its domain.
+ */
 export const parseGtidPosition = (text: string): GtidSet =>
   setOf(
     itemsOf(text).map((item) => {

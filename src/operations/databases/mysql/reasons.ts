@@ -7,7 +7,7 @@ const KEEP = 'The primary may have lost data, so back this member up before you 
 
 const withError = (errno: number): string => (errno === 0 ? '' : ` with error ${errno}`);
 
-/** MariaDB uses these too. */
+/** MariaDB uses these reasons too. */
 export const mysql = reasons({
   MysqlReceiverStopped: (p: { source: string; errno: number }) =>
     `it is disconnected from its source ${p.source}${withError(p.errno)}; see SHOW REPLICA STATUS`,

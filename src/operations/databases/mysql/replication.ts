@@ -1,4 +1,5 @@
-// Asynchronous replication, for MySQL and MariaDB. The policy's gates compare the positions; the verdicts here only object.
+// Asynchronous replication, for MySQL and MariaDB. The policy's gates compare the positions; the verdicts here can
+// block a disruption, but never allow one.
 
 import { unless } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -13,12 +14,15 @@ import type { Coordinates, Server } from './server.ts';
 interface Progress {
   readonly received?: number | null;
   readonly applied?: number | null;
-  /** It holds writes that the primary does not. */
+  /** Set if the replica holds writes that the primary lacks. */
   readonly diverged?: Reason | null;
   readonly misdirected?: Reason;
 }
 
-/** A read-only server without a source leads only if there is no other candidate, and any replicas follow it. */
+/**
+ * A read-only server without a replication source counts as the leader only if there is no other candidate and all
+ * replicas follow that server.
+ */
 function roleIn(
   samples: readonly Sample[],
   { id, channels, readOnly }: Server,
@@ -40,7 +44,10 @@ export function errantIn(own: GtidSet, theirs: GtidSet, source: string): Reason 
   return count === 0 ? null : mysql.MysqlErrantTransactions({ count, gtids: shortened(formatGtidSet(errant)), source });
 }
 
-/** A replica's position counts only transactions of the primary, so errant ones cannot hide missing ones. */
+/**
+ * A replica's position counts only the transactions that the primary also has. Otherwise errant transactions could make
+ * up for missing transactions.
+ */
 function byGtids({ before, now }: Sample, primary: Sample): Progress {
   const wanted = primary.before.logged;
   const share = (set: GtidSet): number => sizeOf(wanted) - sizeOf(subtract(wanted, set));
@@ -51,7 +58,10 @@ function byGtids({ before, now }: Sample, primary: Sample): Progress {
   };
 }
 
-/** Bytes from the start of the oldest binary log. Null for a place that is not in the logs. */
+/**
+ * Converts log coordinates to a byte offset from the start of the oldest binary log. Returns null if the coordinates
+ * are not in the server's logs.
+ */
 function bytesTo(place: Coordinates | undefined, { logs }: Server): number | null {
   const index = logs.findIndex(({ file }) => file === place?.file);
   if (place === undefined || index === -1) return null;

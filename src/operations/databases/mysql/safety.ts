@@ -14,7 +14,10 @@ import { sizeOf, union } from './gtid-set.ts';
 import { mysql } from './reasons.ts';
 import type { Channel, Server } from './server.ts';
 
-/** The drivers compare the members' GTID sets. The size of the set shows a primary that has lost writes. */
+/**
+ * The position is the size of the GTID set, which shrinks if a primary loses writes. The GTID sets themselves are
+ * compared by the drivers.
+ */
 export const identityOf = ({ id, hasGtids, logged, applied }: Server): Identity => ({
   ...{ id, of: 'server' },
   ...(hasGtids && { position: sizeOf(union(logged, applied)) }),
@@ -50,7 +53,7 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
 export function commitOf(primary: Sample, samples: readonly Sample[], isComplete: boolean): Commit {
   const { needed = 0, clients = 0, fallsBack = false } = primary.now.semiSync ?? {};
   const members = samples.filter((each) => each.now.acknowledges && channelTo(primary, each)?.receiver === 'Yes');
-  // The primary goes on counting a replica for a while after it has stopped.
+  // The primary goes on counting a replica for a while after the replica has stopped.
   const others = isComplete ? Array.from({ length: clients - samples.length + 1 }, () => 'another replica') : [];
   return {
     needed,
@@ -60,7 +63,7 @@ export function commitOf(primary: Sample, samples: readonly Sample[], isComplete
   };
 }
 
-/** MariaDB's position leaves out what was written on the replica itself. MySQL's GTID set includes it. */
+/** MariaDB's position omits writes that were made directly on the replica. MySQL's GTID set includes those writes. */
 export function localWritesOf({ before }: Sample, primary: Sample | undefined): SoleCopies {
   const parts = (gtid: string) => ({ origin: gtid.replace(/-\d+$/, ''), sequence: Number(gtid.split('-')[2]) });
   const known = (primary?.now.origins ?? []).map(parts);

@@ -41,25 +41,28 @@ export interface Server {
   readonly format: string;
   readonly directory: string;
   readonly readOnly: boolean;
-  /** What else stops its writes. A global read lock shows only once a statement has waited for it. */
+  /**
+   * The cause of blocked writes, other than the `read_only` setting. A global read lock is detected only once a
+   * statement has waited for the lock.
+   */
   readonly frozenBy: string | undefined;
   readonly galera: boolean;
   /** Whether each transaction gets a GTID. */
   readonly hasGtids: boolean;
-  /** What its replicas should have, if it is a source. */
+  /** The transactions that the server has logged. If the server is a source, its replicas should have all of them. */
   readonly logged: GtidSet;
-  /** What it has applied, if it is a replica. */
+  /** The transactions that the server has applied as a replica. */
   readonly applied: GtidSet;
-  /** Its binary logs, each with the offset of its end. */
+  /** The server's binary logs, each with its end offset. */
   readonly logs: readonly Coordinates[];
   readonly channels: readonly Channel[];
-  /** MariaDB: the last GTID that it has of each domain and originating server. */
+  /** MariaDB only: the server's last GTID for each combination of domain and originating server. */
   readonly origins: readonly string[];
-  /** MariaDB: how many replicas are connected to it. */
+  /** MariaDB only: the number of replicas that are connected to this server. */
   readonly replicas: number | undefined;
-  /** Present if its commits wait for semisynchronous replicas. */
+  /** Present if the server's commits wait for semisynchronous replicas. */
   readonly semiSync?: { readonly needed: number; readonly clients: number; readonly fallsBack: boolean };
-  /** It is a semisynchronous replica. */
+  /** True if the server is a semisynchronous replica. */
   readonly acknowledges: boolean;
   /** Present if Group Replication is configured, even if it is stopped. */
   readonly group?: { readonly singlePrimary: boolean; readonly view: readonly GroupMember[] };
@@ -68,10 +71,13 @@ export interface Server {
 type Row = Readonly<Record<string, string>>;
 
 const ENTITIES: Row = { lt: '<', gt: '>', amp: '&', quot: '"' };
-/** Counted in the size of an encrypted binary log, but not in its offsets. */
+/** The header of an encrypted binary log counts towards the file's size, but not towards offsets within the log. */
 const ENCRYPTION_HEADER_BYTES = 512;
 
-/** A write that waits longer than this counts as blocked. It is the default timeout for a semisynchronous replica. */
+/**
+ * A write that waits longer than this counts as blocked. The value is the default timeout for a semisynchronous
+ * replica.
+ */
 const MAX_STALL_MS = 10_000;
 
 const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
@@ -102,7 +108,10 @@ const channelOf = (row: Row): Channel => ({
   executed: { file: row.relay_source_log_file ?? '', offset: Number(row.exec_source_log_pos) },
 });
 
-/** A release series shares a format. Before 8.0.34, each MySQL 8.0 release could change it. */
+/**
+ * All releases in a series share one data format. The exception is MySQL 8.0 before 8.0.34, where any release could
+ * change the format.
+ */
 function formatOf(version: string): string {
   const [major, minor, patch] = version.split('.');
   return major === '8' && minor === '0' && Number(patch) < 34 ? version : `${major}.${minor}`;

@@ -10,7 +10,7 @@ import unpacking from './unpack.sh?raw' with { type: 'text' };
 export const SURVEY: Command = shell([ROWS, JAVA, server, survey]);
 export const LAYOUT: Command = shell([JAVA, server, layout]);
 
-/** Has no time limit. */
+/** Builds a nodetool command that has no time limit. */
 export const nodetool = (...args: readonly string[]): Command => shell([CREDENTIALS, JAVA, server, tool], '0', ...args);
 
 export const snapshot = (

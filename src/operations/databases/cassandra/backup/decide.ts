@@ -1,4 +1,4 @@
-// The decisions of a backup and of a restore.
+// The decision logic for backing up and restoring Cassandra.
 import type { StatefulSet } from '../../../base/observed.ts';
 import { counted, listed } from '../../../base/text.ts';
 import type { CountRow } from '../../cluster-backup.ts';
@@ -13,14 +13,20 @@ export interface SavedNode {
   readonly tables: readonly string[];
 }
 
-/** A stored format. The nodes are in the order of their StatefulSets and ordinals. */
+/**
+ * This index is stored in backups, so later releases must be able to read it. The nodes are ordered by StatefulSet, and
+ * then by ordinal.
+ */
 export interface Index {
   readonly namespace: string;
   readonly set: string;
   readonly nodes: readonly SavedNode[];
 }
 
-/** Why the members are not one whole ring at rest. A write with consistency ONE may be on any single node. */
+/**
+ * Returns a reason unless the members form one complete ring in which every node is up and normal. A backup needs every
+ * node, because a write with consistency ONE may exist on only one of them.
+ */
 export function whyNotWhole({ members, silent, description }: Survey, absent: readonly string[]): string | null {
   if (absent.length > 0) return `every node is needed, and no pod is running for ${listed(absent)}`;
   for (const [name, error] of silent) return `every node is needed, and ${name} does not respond: ${error}`;
@@ -44,8 +50,9 @@ export const valuesOf = (layout: string, key: string): readonly string[] =>
   [...layout.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].map(([, value]) => value!);
 
 /**
- * A copy has its source's host IDs, so it would replace the source's nodes if it reached one. A restore redirects only the names
- * of the StatefulSets' own Services. The images default to the node's own address.
+ * Returns a reason if the seeds could lead a restored copy to the source cluster. The copy has the source's host IDs,
+ * so its nodes would replace the source's nodes on contact. A restore rewrites only the names of the StatefulSets' own
+ * Services. The node's own address is also accepted, because the images use that as the default seed.
  */
 export function whySeedsUnsafe(layout: string, address: string, sets: readonly StatefulSet[]): string | null {
   const seeds = valuesOf(layout, 'seeds').flatMap((each) => each.match(/[^\s,]+/g) ?? []);
@@ -77,7 +84,7 @@ export function whyUnfit(
     : null;
 }
 
-/** The tables that have SSTables among the paths of a snapshot. */
+/** Given the file paths of a snapshot, returns the tables that have SSTables. */
 export const tablesIn = (listing: string): readonly string[] => [
   ...new Set(
     [...listing.matchAll(/^(\w+)\/(\w+)[^/]*\/snapshots\/[^/]+\/[^/\n]+-Data\.db$/gm)].map(
@@ -101,13 +108,19 @@ export function identityIn(text: string): Pick<SavedNode, 'id' | 'tokens'> {
   return { id, tokens };
 }
 
-/** The tables whose data a restored node must serve. The server rewrites or expires the others. */
+/**
+ * The tables whose data a restored node must serve. The server rewrites or expires the system tables that are excluded
+ * here.
+ */
 export const comparedTables = ({ tables }: SavedNode): readonly string[] =>
   tables.filter((name) => !/^system(_schema|_traces|_distributed)?\./.test(name));
 
 export const objectName = (table: string, position: number): string => `${table} on node ${position}`;
 
-/** What a restored node serves, according to `nodetool tablestats`. A table without SSTables may have expired, or not be loaded. */
+/**
+ * Lists the tables that a restored node serves, according to `nodetool tablestats`. A table without SSTables is marked
+ * as unread, because its data may either have expired or not have been loaded.
+ */
 export function servedBy(node: SavedNode, position: number, stats: string): readonly CountRow[] {
   const sstables = new Map<string, number>();
   for (const section of stats.split(/^Keyspace ?: /m).slice(1))

@@ -11,7 +11,10 @@ export async function load({ index, members, member, feed }: LoadAccess<Index>):
     await feed(file, unpack(directory));
 }
 
-/** The nodes start on their data, so this only proves that they have formed the saved ring, and no other. */
+/**
+ * Checks that the nodes have formed exactly the saved ring. Nothing is loaded here, because the nodes start with their
+ * data already in place.
+ */
 export async function restore(access: RestoreAccess<Index>): Promise<void> {
   const { index, members } = access;
   const isWhole = async (): Promise<boolean> => (await wholeRing(access)).members.every(({ listening }) => listening);
@@ -26,7 +29,10 @@ export async function restore(access: RestoreAccess<Index>): Promise<void> {
     access.warn('the replicas are from slightly different moments. Run nodetool repair --full -pr on every node');
 }
 
-/** Compares each SSTable with the checksum that the source wrote with it. Cassandra 4.0 has no `--force`, and 4.1 needs it. */
+/**
+ * Verifies each SSTable against the checksum that the source node wrote. Cassandra 4.1 requires `--force`, but 4.0 does
+ * not have that option.
+ */
 const verify = (access: RestoreAccess<Index>, member: string): Promise<string> =>
   access.text(member, nodetool('verify', '--force')).catch((error: Error) => {
     if (!error.message.includes('--force')) throw error;

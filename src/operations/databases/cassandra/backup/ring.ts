@@ -7,7 +7,10 @@ import { whyNotWhole } from './decide.ts';
 /** A node that has just flushed or started is busy, and a backup can wait longer than a rollout gate. */
 const QUERY_SECONDS = 120;
 
-/** The members, and a text that changes with the ring or the schema. @throws OperationError unless they are one whole ring */
+/**
+ * Returns the members, and a `version` string that changes whenever the ring or the schema changes.
+ * @throws OperationError unless the members form one complete ring
+ */
 export async function wholeRing(access: ClusterAccess): Promise<{ members: readonly Member[]; version: string }> {
   const session = await access.session();
   if (session.members.some(({ leaving }) => leaving)) throw new OperationError('a scale-down is in progress');

@@ -33,7 +33,10 @@ async function prepare(access: SaveAccess, { name, address }: Member, tag: strin
   return { name, directories };
 }
 
-/** Waits for all, so that no snapshot appears after the clean-up. */
+/**
+ * Runs `work` on every node. Even if one call fails, this function waits for all the others, so that no snapshot is
+ * created after the clean-up.
+ */
 async function onEach<T>(
   sources: readonly Source[],
   work: (source: Source, position: number) => Promise<T>,

@@ -7,19 +7,21 @@ list() { for each in */*/snapshots/"$tag"; do [ ! -d "$each" ] || find "$each" -
 for directory; do
   cd "$directory"
   case $action in
-  # A concurrent backup removes this marker before the snapshot, so a snapshot that still has its marker is whole.
+  # Create a marker file. A concurrent backup deletes the marker before it deletes the snapshot, so a snapshot that
+  # still has its marker is complete.
   begin) : >"$tag" ;;
   list)
     list
     [ -e "$tag" ] || { echo 'another backup has removed the snapshot' >&2; exit 1; }
     ;;
   pack)
-    # Status 1 means that a file changed, and compaction changes the link counts. A missing file gives status 2.
+    # tar exits with 1 if a file changed, which is expected because compaction changes the link counts. A missing file
+    # gives status 2.
     status=0
     list | tar -cf - --hard-dereference --warning=no-file-changed -T - || status=$?
     [ $status -le 1 ]
     ;;
-  # Unlike `nodetool clearsnapshot`, this takes a pattern, and works while the server hangs.
+  # Unlike `nodetool clearsnapshot`, this action takes a pattern, and works while the server hangs.
   remove)
     # shellcheck disable=SC2086
     rm -rf ./$tag ./*/*/snapshots/$tag

@@ -4,7 +4,8 @@ for directory in $directories; do
   row data "data-$number" "$directory"
   number=$((number + 1))
 done
-# A snapshot makes these redundant, and a restore must start without them. Off a volume, they start empty anyway.
+# A snapshot makes the directories below redundant, and a restored node must start without their contents. A directory
+# that is not on a volume is skipped, because it starts empty anyway.
 for role in commitlog hints saved_caches; do
   directory=$(setting "${role}_directory")
   directory=${directory:-$(property 'cassandra\.storagedir')/$role}

@@ -19,7 +19,10 @@ export interface Index {
   readonly snapshot: { readonly name: string; readonly uuid: string };
   /** The creation times of the user's indices, by name. */
   readonly indices: Readonly<Record<string, string>>;
-  /** The format of the stored repository, or the repository that has the snapshot. */
+  /**
+   * `archive` is the archive format if the repository is stored in the backup. Otherwise `external` is the repository
+   * that holds the snapshot.
+   */
   readonly location: { readonly archive: string } | { readonly external: Repository };
 }
 

@@ -62,7 +62,10 @@ interface Explanation {
   readonly node_allocation_decisions?: readonly { readonly deciders?: readonly { readonly explanation: string }[] }[];
 }
 
-/** Null once all primaries have started, the reason if one never will, and otherwise undefined. */
+/**
+ * Returns null once all primary shards have started, a reason if a primary shard can never start, and undefined while
+ * the restore is in progress.
+ */
 async function outcome({ warn }: Access, api: Api): Promise<string | null | undefined> {
   const state = stateOf(await api.getAll(STATE_PATHS));
   const { level, value } = settingIn(state, ALLOCATION);

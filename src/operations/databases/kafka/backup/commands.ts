@@ -12,11 +12,11 @@ export const RECORDS = 'records';
 
 export const SURVEY: Command = shell([ROWS, JAVA, server, survey]);
 
-/** The first line of `compiled` is the hash of its sources. */
+/** The first line of `compiled` is the hash of the Java sources. */
 export const program = (action: 'describe' | 'save' | 'load' | 'load-test' | 'count', report = ''): Command =>
   shell([CREDENTIALS, JAVA, server, login, scratch, run], compiled.split('\n')[1]!, action, report);
 
 export const readReport = (name: string): Command => shell([scratch, 'cat "$scratch.$1.report"'], name);
 
-/** Also removes what a killed backup has left. */
+/** Removes the temporary files, including any that a killed backup left behind. */
 export const CLEAN: Command = shell([scratch, 'rm -rf "$scratch".*']);

@@ -1,20 +1,23 @@
-// The decisions of a backup and of a restore, from the reports of java/Main.java.
+// The decision logic for backing up and restoring Kafka. Its inputs are the reports that java/Main.java prints.
 import type { MemberFacts } from '../../../base/member-facts.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { listed } from '../../../base/text.ts';
 import type { CountRow } from '../../cluster-backup.ts';
 import type { Node } from '../answers.ts';
 
-/** A stored format. */
+/** This index is stored in backups, so later releases must be able to read it. */
 export interface Index {
-  /** A copy has the cluster ID of its manifests, so only these identify the source. */
+  /**
+   * Only the topic IDs identify the source cluster. The cluster ID does not, because a restored copy gets the same
+   * cluster ID from the manifests.
+   */
   readonly topicIds: readonly string[];
   readonly replicationFactor: number;
   /** The partitions whose offsets change in a restore. */
   readonly renumbered: readonly string[];
 }
 
-/** The fields of a report's rows of one kind. */
+/** Selects the rows of one kind from a report, and returns the fields of each row. */
 export const rows = (report: string, kind: string): readonly (readonly string[])[] =>
   report
     .split('\n')
@@ -32,7 +35,10 @@ export interface Membership {
 
 const LIST_ALL = 'List all its StatefulSets in one DataPolicy';
 
-/** A restored broker would join any controller or ZooKeeper that is not restored with it. */
+/**
+ * Returns a reason if the members' roles rule out a backup. If a controller or ZooKeeper is not part of the backup,
+ * restored brokers would join that original instance.
+ */
 export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | null {
   if (nodes.some(({ usesZooKeeper }) => usesZooKeeper))
     return 'an online backup needs KRaft mode. Scale the brokers to zero and back them up with their ZooKeeper, or use MirrorMaker';
@@ -48,7 +54,10 @@ export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | 
     : `the cluster has controllers outside this backup. ${LIST_ALL}`;
 }
 
-/** A member that is down does not report its ID, so it accounts for any one broker. */
+/**
+ * Returns a reason if the backup would not cover the whole cluster. A member that is down cannot report its ID, so one
+ * unidentified broker is tolerated for each such member.
+ */
 export function whyNotWhole(description: string, { nodes, replicas }: Membership): string | null {
   const brokers = new Set([...names(description, 'broker'), ...names(description, 'holder')]);
   const others = [...brokers].filter((broker) => !nodes.some(({ id }) => `${id}` === broker));
@@ -58,7 +67,10 @@ export function whyNotWhole(description: string, { nodes, replicas }: Membership
   return offline.length === 0 ? null : `the backup would be partial: there is no leader for ${listed(offline)}`;
 }
 
-/** The topics that have a partition's directory, but are not described. An authorizer hides topics without an error. */
+/**
+ * Returns the topics that have a partition directory on disk but are missing from the cluster's description. An
+ * authorizer hides topics without reporting an error.
+ */
 export function hiddenTopics(description: string, directories: readonly string[]): readonly string[] {
   const known = new Set(['__cluster_metadata', ...names(description, 'topic')]);
   return [...new Set(directories.flatMap((name) => /^(.+)-\d+$/.exec(name)?.[1] ?? []))].filter(
@@ -66,7 +78,10 @@ export function hiddenTopics(description: string, directories: readonly string[]
   );
 }
 
-/** The advertised hosts that are not known to lead to the pods with these addresses. */
+/**
+ * Returns the brokers' advertised hosts that may point outside this cluster. `addresses` are the IP addresses of the
+ * cluster's pods.
+ */
 export function foreignHosts(description: string, addresses: readonly string[], namespace: string): readonly string[] {
   const local = new RegExp(String.raw`^([a-z][\w-]*|.*\.${namespace}(\.svc(\..*)?)?)$`);
   return rows(description, 'broker').flatMap(([, host = '', address = '']) =>
@@ -83,7 +98,10 @@ export const indexOf = (report: string): Index => ({
 export const whyUnfit = ({ replicationFactor }: Index, _: StatefulSet, members: readonly string[]): string | null =>
   replicationFactor > members.length ? `the backup's topics need at least ${replicationFactor} brokers` : null;
 
-/** `isCleaned`: retention and compaction are on. A partition that they have shortened counts with the records that it accepted. */
+/**
+ * Returns the record count of each partition. `isCleaned` means that retention and compaction are on. If they have
+ * removed records from a partition, the count is the total number of records that the partition accepted.
+ */
 export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [
   ...rows(report, 'partition').map(([name = '', count = '', checksum = '', end = '']) =>
     isCleaned && count !== end ? [name, end] : [name, count, count, 'exact', checksum],

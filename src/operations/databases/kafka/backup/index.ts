@@ -1,4 +1,4 @@
-// Backs up Kafka as a consumer, and restores it as a producer.
+// Backs up Kafka by consuming its records, and restores it by producing them.
 import type { BackupDriver, ClusterBackup } from '../../cluster-backup.ts';
 import { SURVEY } from './commands.ts';
 import { type Index, whyUnfit } from './decide.ts';

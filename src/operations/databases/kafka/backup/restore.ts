@@ -16,7 +16,10 @@ const brokersOf = async (access: RestoreAccess<Index>) => {
     .map((peer) => ({ ...peer, id: `${client.nodes.get(peer.name)!.id}` }));
 };
 
-/** Waits until the members are one cluster, proves that it is theirs alone, and returns a broker. */
+/**
+ * Waits until the members have formed one cluster, verifies that the cluster has no other nodes, and returns the name
+ * of a broker.
+ */
 async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
   let brokers: Awaited<ReturnType<typeof brokersOf>> = [];
   let description = '';

@@ -7,7 +7,7 @@ work=$(mktemp -d "$scratch.XXXXXX") || exit 1
 trap 'rm -rf "$work"' EXIT
 printf %s "$1" | base64 -d >"$work/program.jar" || exit 1
 libraries=$(argument '/^-cp$/{n;p;}')
-# The class path may be relative.
+# Change to the server's working directory, because the class path may be relative.
 cd -P "$server/cwd" 2>/dev/null || :
 unset JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 {

@@ -55,7 +55,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
       `the brokers advertise ${listed(foreign)}, which would lead a restore to this cluster. Select a listener that advertises the pods, with spec.connection.port in the DataPolicy`,
     );
   const suspects = hiddenTopics(description, directories);
-  // A topic may have been deleted in between.
+  // List the directories again, because a topic that seems hidden may just have been deleted since the first listing.
   const hidden =
     suspects.length === 0
       ? []

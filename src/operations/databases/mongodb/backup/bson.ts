@@ -1,4 +1,5 @@
-// Takes BSON documents apart and puts them together, without decoding their values: JavaScript would reorder numeric keys.
+// Splits and assembles BSON documents without decoding their values. Decoding is avoided because JavaScript objects
+// would reorder numeric keys.
 
 export interface Value {
   readonly type: number;
@@ -39,7 +40,10 @@ function sizeOf(type: number, rest: Buffer): number {
   }
 }
 
-/** For the server's own documents. It knows only the types that they use. */
+/**
+ * Splits a document into its fields. Use this function only for documents that the server generates, because it
+ * supports only the BSON types that occur in those.
+ */
 export function fieldsOf(bytes: Buffer): Fields {
   const fields = new Map<string, Value>();
   for (let at = 4; at < bytes.length - 1; ) {

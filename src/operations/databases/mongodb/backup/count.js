@@ -1,7 +1,7 @@
 // Runs after the copy. A document that exists now, and was not inserted since the survey, existed during the whole copy.
 const before = env.PERDURE_REQUEST ? EJSON.parse(env.PERDURE_REQUEST) : undefined;
-// Sums a hash of each document's BSON, so their order does not matter. The code is a string because mongosh rewrites
-// ordinary code, which makes it slow.
+// Sums a hash of each document's BSON, so the order of the documents does not matter. The code is a string because
+// mongosh rewrites ordinary code, which makes it slow.
 const newChecksum = new Function(
   'createHash',
   `let count = 0, sum = 0;

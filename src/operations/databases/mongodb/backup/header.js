@@ -1,4 +1,5 @@
-// Prints whether the dump must log in and a hash of the schema, and then the first line of the backup, which load.sh reads.
+// Prints a hash of the schema, together with a flag that says whether mongodump must log in. Then prints the first line
+// of the backup, which load.sh reads.
 const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
 const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
 const settings = {
@@ -19,7 +20,8 @@ if (hello.setName) {
     try {
       admin.runCommand({ appendOplogNote: 1, data: { msg: 'perdure backup' }, writeConcern: { w: 1, j: true } });
     } catch {
-      // A locked server refuses the entry. mongodump then reports the change itself, if it matters.
+      // A locked server refuses the no-op entry. Ignore that error: if the last oplog entry is a problem, mongodump
+      // reports it.
     }
 }
 const layout = [storage?.directoryPerDB, storage?.wiredTiger?.engineConfig?.directoryForIndexes].map(

@@ -1,4 +1,4 @@
-// Follows connect.js in the scripts of a backup.
+// Helpers for the backup scripts. This file is appended to connect.js.
 const { admin, hello, loginError } = open(LOCAL);
 const row = (...fields) => emit(fields.map((field) => String(field).replace(/[\t\n]/g, ' ')).join('\t'));
 const local = admin.getSiblingDB('local');
@@ -23,7 +23,8 @@ function collections() {
   return all;
 }
 
-// For a standalone server: counters of what may have added documents, and of what may have changed, moved or removed them.
+// Reads the activity counters of a standalone server. Operations that may have added documents are counted separately
+// from operations that may have changed, moved or removed documents.
 function counters() {
   const { metrics, opcounters, pid, uptimeMillis } = admin.runCommand({ serverStatus: 1 });
   const calls = (name) => Number(metrics.commands[name]?.total ?? 0);

@@ -31,7 +31,7 @@ const DUMP = shell([
   save,
 ]);
 
-/** A line with the server's settings, and then an archive of mongodump. */
+/** A backup consists of one line with the server's settings, followed by a mongodump archive. */
 export const mongodbBackup: BackupProfile = {
   keepsPosition: false,
   // An archive holds each document's BSON as it is stored, with a CRC of each collection that mongorestore checks.
@@ -53,7 +53,7 @@ export const mongodbBackup: BackupProfile = {
     '{query}',
     '{database}',
   ),
-  // Bitnami's externalAccess.externalMaster.
+  // Detects the setting externalAccess.externalMaster of Bitnami's chart.
   shares: [
     {
       match: String.raw`^\s*current_primary=[\w.-]+:\d+`,

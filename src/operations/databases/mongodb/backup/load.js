@@ -3,7 +3,8 @@ const { admin } = open(LOCAL);
 const { compatibility, port, loopback, concerns } = EJSON.parse(env.PERDURE_SETTINGS);
 const stage = env.PERDURE_REQUEST;
 
-// A new data directory has the server's own version, which would rule out the downgrade that the source still allowed.
+// Restore the source's feature compatibility version. A new data directory defaults to the server's version, which
+// would rule out a downgrade that the source still allowed.
 if (stage === 'compatibility') {
   const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
   const confirmation = Number.parseInt(version, 10) >= 7 ? { confirm: true } : {};

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Loads the dump with a temporary server. A replica set is then initiated as a new one, whose only member is the first pod, so
-# nothing on the volume names a member of the source. $stage is the text of load.js.
+# Loads the dump with a temporary server. If the source was a replica set, a new replica set is then initiated with the
+# first pod as its only member, so nothing on the volume names a member of the source. $stage is the text of load.js.
 run() { PERDURE_REQUEST=$1 PERDURE_SET=$name; export PERDURE_REQUEST PERDURE_SET; mongo_shell "$stage"; }
 mkdir -p "$dbpath"
 start

@@ -1,4 +1,5 @@
-// Prints the end of the oplog, for log.ts. The time is read first, so the last entry covers it.
+// Prints the end of the oplog, for log.ts. The time is read first, so the oplog up to the printed entry has every write
+// from before that time.
 const { earlier, purpose } = JSON.parse(env.PERDURE_REQUEST);
 const MAJORITY_MS = 30000;
 const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
@@ -10,7 +11,7 @@ function end() {
   const time = hello.localTime.toISOString();
   let status = admin.runCommand({ replSetGetStatus: 1 });
   const { ts, t: term } = status.optimes.appliedOpTime;
-  // An entry that a majority has is never rolled back.
+  // An entry is never rolled back once a majority of the members has it.
   const deadline = Date.now() + MAJORITY_MS;
   while (purpose === 'archive' && isBefore(status.optimes.lastCommittedOpTime.ts, ts)) {
     if (Date.now() > deadline)

@@ -14,7 +14,10 @@ import { inServer, onFiles } from './scripts.ts';
 
 const MESSAGES = '/perdure-restore/oplog';
 const REPLAYED = 'replayed\n';
-/** Counts first: afterwards the data can no longer be compared with the backup's counts. */
+/**
+ * Counts the documents and then replays the oplog. After the replay, the data could no longer be compared with the
+ * backup's counts.
+ */
 const REPLAY = onFiles('replay', [
   `export PERDURE_REQUEST='' PERDURE_CHECKSUMS=true ${assign('PERDURE_REPLAY', `${replay}return replay;`)}`,
   'start',
@@ -28,7 +31,10 @@ function placeOf(cursor: string) {
   return { ts: (BigInt(t) << 32n) + BigInt(i), term: BigInt(term), json: { $timestamp: { t, i } } };
 }
 
-/** A piece includes the entries at both cursors. They prove that nothing was truncated or rolled back while it was read. */
+/**
+ * A log piece includes the oplog entries at its start and end cursors. Those two entries prove that the oplog was
+ * neither truncated nor rolled back while the piece was read.
+ */
 export async function* pieceOf(
   stream: AsyncIterable<Buffer>,
   from: string,
@@ -42,7 +48,8 @@ export async function* pieceOf(
     numberIn(fieldsOf(bytes), 'ts') === placeOf(cursor).ts && numberIn(fieldsOf(bytes), 't') === placeOf(cursor).term;
   let last: Buffer | undefined;
   for await (const bytes of entriesIn(stream)) {
-    // An entry that cannot be replayed is reported now, not in a restore.
+    // Convert each entry now, so that an entry that cannot be replayed is reported during the backup instead of during
+    // a restore.
     if (last !== undefined) changesOf(fieldsOf(bytes));
     else if (!isAt(bytes, from)) throw dropped();
     last = bytes;

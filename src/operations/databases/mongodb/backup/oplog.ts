@@ -1,5 +1,5 @@
-// Reads oplog entries, and turns them into commands for a standalone server. mongorestore cannot replay them onto data that it did
-// not load in the same run: it would neither drop nor change an index of that data.
+// Reads oplog entries, and turns them into commands for a standalone server. mongorestore is not used for the replay,
+// because it drops or changes an index only on data that it has loaded in the same run.
 import { LogBroken } from '../../log-driver.ts';
 import { recordsIn } from '../../records.ts';
 import { array, document, type Fields, fieldsOf, int32, string, TRUE, textOf, type Value } from './bson.ts';
@@ -9,7 +9,7 @@ const damaged = (): Error => new Error('the oplog ends in the middle of an entry
 export const entriesIn = (stream: AsyncIterable<Buffer>): AsyncIterable<Buffer> =>
   recordsIn(stream, 4, (start) => start.readInt32LE(), damaged);
 
-/** A timestamp, a term or a date. */
+/** Reads an oplog entry's timestamp (`ts`), term (`t`) or date (`wall`) as a number. */
 export function numberIn(entry: Fields, name: 'ts' | 't' | 'wall'): bigint {
   const bytes = entry.get(name)?.bytes;
   if (bytes === undefined) throw new Error(`an oplog entry has no field ${name}`);
@@ -26,8 +26,9 @@ async function* afterFirstLine(stream: AsyncIterable<Buffer>): AsyncGenerator<Bu
 }
 
 /**
- * The timestamp of the last oplog entry in a backup. An archive of mongodump has blocks of a header and documents. Its magic number
- * and the end of each block are negative where a length would be.
+ * Returns the timestamp of the last oplog entry in a backup. A mongodump archive consists of blocks, each with a header
+ * followed by documents. The archive's magic number and the block terminators are recognizable because they are
+ * negative when read as a document length.
  */
 export async function endOfDump(backup: AsyncIterable<Buffer>): Promise<bigint> {
   let block: 'new' | 'oplog' | 'other' = 'new';
@@ -52,7 +53,7 @@ export async function endOfDump(backup: AsyncIterable<Buffer>): Promise<bigint> 
 /** A write to a document, or a whole command. */
 export type Change = { readonly write: Value } | { readonly command: Value };
 
-/** Sessions, signing keys and other state of the source's replica set. */
+/** Matches the collections that hold sessions, signing keys and other internal state of the source's replica set. */
 const INTERNAL = /^(config\.|local\.|admin\.system\.keys$)/;
 const WITHOUT_EFFECT = ['startIndexBuild', 'abortIndexBuild', 'dbCheck'];
 const APPLIED_AS_LOGGED = [
@@ -69,7 +70,7 @@ const command = (database: string, fields: Record<string, Value>): Value =>
   document(Object.entries({ ...fields, $db: string(database) }));
 const applyOps = (operations: readonly Value[]): Value =>
   command('admin', { applyOps: array(operations), bypassDocumentValidation: TRUE });
-/** A restored collection has another UUID, so it is found by its name. */
+/** Identify the collection by name, because a restored collection has a different UUID. */
 const byName = (entry: Fields): Value =>
   document([...entry].filter(([name]) => ['op', 'ns', 'o', 'o2'].includes(name)));
 
@@ -81,14 +82,15 @@ function commandsOf(entry: Fields, database: string): readonly Change[] {
     return [...fieldsOf(subject.bytes).values()].flatMap(({ bytes }) => changesOf(fieldsOf(bytes)));
   if (WITHOUT_EFFECT.includes(name) || INTERNAL.test(`${database}.${textOf(subject)}`)) return [];
   if (APPLIED_AS_LOGGED.includes(name)) return [{ command: applyOps([byName(entry)]) }];
-  // MongoDB 6 silently ignores this in applyOps if it has no UUID.
+  // Send dropIndexes as a separate command. Inside applyOps, MongoDB 6 silently ignores dropIndexes without a
+  // collection UUID.
   if (name === 'dropIndexes') return [{ command: command(database, Object.fromEntries(object)) }];
   if (name === 'renameCollection')
     return [{ command: command('admin', { ...Object.fromEntries(object), dropTarget: TRUE }) }];
   if (name !== 'createIndexes' && name !== 'commitIndexBuild')
     throw new LogBroken(`the command ${name} cannot be replayed`);
   const indexes = object.get('indexes') ?? array([object.get('spec') ?? document(rest)]);
-  // An index that is logged without a collation must not inherit the collection's.
+  // An index that is logged without a collation must not inherit the collection's default collation.
   const simple = ['collation', document([['locale', string('simple')]])] as const;
   const specs = [...fieldsOf(indexes.bytes).values()].map(({ bytes }) =>
     document(new Map([simple, ...fieldsOf(bytes)])),
@@ -107,7 +109,10 @@ export function changesOf(entry: Fields): readonly Change[] {
   return [{ write: byName(entry) }];
 }
 
-/** The changes after the timestamp `from`, up to `to` or the first entry that is later than `atMs`. No transaction is split. */
+/**
+ * Yields the changes after the timestamp `from`. Stops at the timestamp `to`, or at the first entry that is later than
+ * `atMs`. No transaction is split.
+ */
 export async function* changesIn(
   pieces: readonly (() => AsyncIterable<Buffer>)[],
   from: bigint,
@@ -138,11 +143,14 @@ export async function* changesIn(
 const OP_MSG = 2013;
 const BATCH = { bytes: 1024 * 1024, writes: 1000 };
 
-/** The header has the length, two IDs and the opcode. Flags and the kind of the only section follow. */
+/**
+ * Wraps a command in an OP_MSG message. The header holds the length, two IDs and the opcode. After the header come the
+ * flags, and one byte for the kind of the message's only section.
+ */
 const message = ({ bytes }: Value): Buffer =>
   Buffer.concat([...[21 + bytes.length, 0, 0, OP_MSG, 0].map(int32), Buffer.of(0), bytes]);
 
-/** Messages of the wire protocol, for replay.js to send. */
+/** Encodes the changes as wire protocol messages, which replay.js sends. */
 export async function* messagesOf(changes: AsyncIterable<Change>): AsyncGenerator<Buffer> {
   const batch: Value[] = [];
   let bytes = 0;

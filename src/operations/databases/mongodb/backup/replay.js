@@ -4,7 +4,8 @@ async function replay(require, path, port) {
   const file = openSync(path);
   const socket = require('node:net').connect(port, '127.0.0.1');
   const chunks = socket[Symbol.asyncIterator]();
-  // The last field of a standalone server's reply, if the command succeeded: "ok", the double 1.
+  // A successful reply from a standalone server ends with these bytes, which encode the field "ok" with the double
+  // value 1.
   const OK = '016f6b00000000000000f03f00';
   for (const length = Buffer.alloc(4); readSync(file, length) > 0; ) {
     const message = Buffer.concat([length], length.readInt32LE());

@@ -1,9 +1,11 @@
 # shellcheck shell=sh disable=SC2154
-# $header is what header.js printed. With --oplog, the dump includes the writes made while it runs, and restores to its end.
+# $header is what header.js printed. With --oplog, the dump includes the writes made while it runs, so a restore yields
+# the state at the end of the dump.
 case $header in *'perdure-mongodb||'*) set -- ;; *) set -- --oplog ;; esac
 printf '%s\n' "$header" | sed 1d
 dump "${header%% *}" --archive "$@"
-# The oplog carries a replica set's schema changes, and mongodump itself fails on a rename.
+# Check for schema changes only on a standalone server. In a replica set, the oplog records schema changes, and
+# mongodump itself fails on a rename.
 case $header in *'perdure-mongodb||'*)
   after=$(mongo_shell "$script")
   [ "$after" = "$header" ] || { echo 'the schema changed during the dump. Back up again after the schema change' >&2; exit 1; } ;;

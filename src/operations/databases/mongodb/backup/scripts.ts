@@ -3,11 +3,11 @@ import { LOGIN, mongosh } from '../client.ts';
 import helpers from './helpers.js?raw' with { type: 'text' };
 import temporaryServer from './temporary-server.sh?raw' with { type: 'text' };
 
-/** Runs a script beside the server, with its arguments in PERDURE_REQUEST and PERDURE_CHECKSUMS. */
+/** Runs a script in the server's container, with its arguments in PERDURE_REQUEST and PERDURE_CHECKSUMS. */
 export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', mongosh(helpers + script)], ...args);
 
-/** Runs on the restored files. */
+/** Builds a command that runs on the restored files. */
 export const onFiles = (step: 'load' | 'replay', scripts: readonly string[]): readonly string[] =>
   shell(
     [ROWS, ...LOGIN, `set -e; step=${step} LOCATIONS=$1 host=$2`, temporaryServer, ...scripts],

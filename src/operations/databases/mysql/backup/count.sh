@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
-# Runs after the copy; $1 holds the counters from before it. No table can have gained more rows since then than the
-# whole server. A restored server is asked without counters. The dump has checksums of its own. The checksums here
-# detect a change after the load, so they need a server that is idle and runs no events.
+# Counts the rows after the copy. $1 holds the server's activity counters from before the copy, and is empty for a
+# restored server. The counters give an upper bound on the rows that any table has gained since. The checksums computed
+# here are separate from those in the dump. They detect changes made after the load, so they need a server that is idle
+# and runs no scheduled events.
 values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
 if [ -n "$1" ]; then
   activity
@@ -22,12 +23,13 @@ if [ -n "$1" ]; then
   [ "$rows $updates $renames" = "$1" ] || unchanged=''
 fi
 [ -z "$counts" ] || printf '%s\n' "$counts" | while IFS=$tab read -r name count transactional checksum; do
-  # MyISAM and Aria answer COUNT(*) from a header. A scan that finds another number shows corruption.
+  # MyISAM and Aria answer COUNT(*) from the table's header. If a scan finds a different number of rows, the table is
+  # corrupt.
   if [ "$transactional" = -1 ]; then row "$name" "$count" "$count" unread
   elif [ "$gained" -lt 0 ] || { [ "$gained" -gt 0 ] && [ "$gained" -ge "$count" ]; }; then row "$name" "$count" -
   elif [ "$transactional" != 1 ]; then row "$name" "$count" 0
   elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact ${unchanged:+"$checksum"}
   else row "$name" "$count" $((count - gained)); fi
 done
-# Older backups also expect the tables whose rows are stored elsewhere, but none of their rows.
+# Also list the tables whose rows are stored elsewhere, without a row count, because older backups expect those tables.
 [ -n "$1" ] || sql -e "$session SELECT $table, '-' $tables AND $external"

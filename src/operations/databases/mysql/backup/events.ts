@@ -1,4 +1,5 @@
-// The events of a binary log, version 4. Each starts with: time (4 bytes), type (1), server ID (4), size (4), end offset (4), flags (2).
+// Parses the events of a binary log in format version 4. Each event starts with: time (4 bytes), type (1), server ID
+// (4), size (4), end offset (4), flags (2).
 import { crc32 } from 'node:zlib';
 import { LogBroken } from '../../log-driver.ts';
 import { recordsIn } from '../../records.ts';
@@ -9,7 +10,10 @@ export const ROTATE = 4;
 export const FORMAT = 15;
 const MYSQL_GTID = 33;
 export const MARIADB_GTID = 162;
-/** These describe the file, and belong to no transaction: stop, rotate, previous GTIDs, checkpoint and GTID list. */
+/**
+ * These event types describe the log file, and belong to no transaction: stop, rotate, previous GTIDs, checkpoint and
+ * GTID list.
+ */
 const OF_FILE = [3, ROTATE, 35, 161, 163];
 const IN_USE = 1;
 
@@ -17,7 +21,10 @@ export interface Transaction {
   /** A server UUID, or MariaDB's `domain-server`. */
   readonly source: string;
   readonly number: bigint;
-  /** Since 1970, on the server that first committed it. MariaDB records whole seconds. */
+  /**
+   * The transaction's time on the server that first committed it, in microseconds since the epoch. MariaDB records only
+   * whole seconds.
+   */
   readonly microseconds: number;
 }
 
@@ -29,7 +36,10 @@ export interface LogEvent {
   readonly begins: Transaction | undefined;
 }
 
-/** MySQL's set, or MariaDB's list. There, a GTID stands for all earlier ones of its domain and server, so a failover shows. */
+/**
+ * Parses a MySQL GTID set or a MariaDB GTID list. A MariaDB GTID is taken to include all earlier GTIDs with the same
+ * domain and server. Keeping the servers apart makes a failover visible.
+ */
 export const parseGtids = (text: string): GtidSet =>
   parseGtidSet(text.includes(':') ? text : text.replace(/(\d+-\d+)-(\d+)/g, '$1:1-$2'));
 
@@ -48,7 +58,7 @@ function transactionOf(type: number, event: Buffer): Transaction | undefined {
       number: body.readBigUInt64LE(0),
       microseconds: event.readUInt32LE(0) * 1e6,
     };
-  // A time has 55 bits. The next bit says that the time on the original server follows.
+  // The commit timestamp has 55 bits. If the next bit is set, the timestamp from the original server follows.
   const time = body.readUInt8(48) & 0x80 ? 49 : 42;
   return {
     source: body.toString('hex', 1, 17).replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-'),

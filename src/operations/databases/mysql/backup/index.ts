@@ -50,7 +50,7 @@ export function physicalBackup(flavor: Flavor): BackupProfile {
     survey: inServer(flavor, [physicalSurvey, surveyServer]),
     save: inServer(flavor, [header, physicalSave]),
     load: onFiles(flavor, 'load', physicalLoad),
-    // The data is not in the binary log, so replicas cannot copy it from there.
+    // A physical restore writes nothing to the binary log, so replicas cannot get the data by replication.
     loadsEveryMember: true,
     checks: checks.filter(({ stage }) => stage === 'server'),
   };

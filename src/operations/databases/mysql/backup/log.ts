@@ -16,9 +16,12 @@ import { inServer, onFiles } from './scripts.ts';
 interface Place extends Coordinates {
   readonly gtids: string;
   readonly server: string;
-  /** Of the bytes before the offset. A server that has lost the end of its log gives the same GTIDs to other transactions. */
+  /**
+   * A checksum of the bytes before the offset. GTIDs alone are not enough, because a server that has lost the end of
+   * its log reuses those GTIDs for other transactions.
+   */
   readonly checksum: string;
-  /** No transaction before this is missing from `gtids`. */
+  /** The position at which reading resumes. Every transaction before this position is in `gtids`. */
   readonly resume?: Coordinates;
 }
 
@@ -40,7 +43,10 @@ function valueIn(text: string, kind: string, column = 0): string {
   return value;
 }
 
-/** The start of the newest file that is preceded only by archived transactions. */
+/**
+ * Finds the newest log file for which all earlier transactions are already archived, and returns the start of that
+ * file.
+ */
 async function findStart(
   flavor: Flavor,
   source: LogSource,

@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new history of one purged
-# transaction, so that they can follow each other, and an empty replica is refused instead of missing the data.
+# Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new GTID
+# history, which consists of one purged transaction. The members can therefore replicate from each other, while an empty
+# replica is refused instead of silently missing the data.
 : >"$work/results"
 case $version in
   *MariaDB*)
@@ -9,13 +10,15 @@ case $version in
     for file in "$datadir/xtrabackup_binlog_info" "$datadir/mariadb_backup_binlog_info"; do
       [ ! -e "$file" ] || row perdure-snapshot "$(cut -f 3 "$file")" >"$work/results"
     done
-    # These describe the source, and would collide with those of the next backup.
+    # Remove the backup tool's metadata files. They describe the source, and would collide with the files of the next
+    # backup.
     for file in "$datadir"/xtrabackup_* "$datadir"/mariadb_backup_* "$datadir/backup-my.cnf"; do [ ! -f "$file" ] || rm "$file"; done
     first="'0-4294967294-1'"
     reset="${binlog:+RESET MASTER; SET GLOBAL gtid_binlog_state = $first;} SET GLOBAL gtid_slave_pos = $first;" ;;
   *)
     mkdir "$datadir/.perdure"
-    # The archive's own top directory has a mode and a time that this user may be unable to give to a volume.
+    # Unpack into a subdirectory. tar sets the mode and time of the top directory, which this user may not be allowed to
+    # do on the root of a volume.
     tar -C "$datadir/.perdure" --no-same-owner -xf -
     mv "$datadir/.perdure"/* "$datadir"
     rmdir "$datadir/.perdure"

@@ -5,7 +5,8 @@ datadir=${datadir%/}
 # MySQL refuses to clone into its data directory. The rest of that volume is the next best place.
 parent=${datadir%/*}
 [ -w "$parent" ] && [ "$(stat -c %d "$parent")" = "$(stat -c %d "$datadir")" ] || parent=${temporary%%:*}
-# A directory is named after the ID and start time of its process, so that those of killed runs can be told from those in use.
+# Each directory is named after the ID and start time of the process that uses it. That distinguishes the leftovers of
+# killed runs from directories that are in use.
 name_of() { echo "$parent/perdure-backup.$1.$(cut -d ' ' -f 22 "/proc/$1/stat" 2>/dev/null)"; }
 set +f
 for old in "$parent"/perdure-backup.[0-9]*.[0-9]*; do
@@ -29,6 +30,7 @@ case $version in
     sql -e "CLONE LOCAL DATA DIRECTORY = '$scratch/data'"
     tar -C "$scratch/data" -cf - . ;;
 esac
-# A MEMORY table is restored empty, so its logged changes would fail. MySQL also gives its emptying a GTID that the replay needs.
+# A MEMORY table is restored empty, so replaying its logged changes would fail. MySQL also logs the emptying of the
+# table, which uses up a GTID that the replay needs.
 memory=$(sql -e "SELECT CONCAT('it lacks the rows of MEMORY table ', $table) $tables AND engine = 'MEMORY' LIMIT 1")
 echo "perdure-log-base: ${memory:-ok}" >&2

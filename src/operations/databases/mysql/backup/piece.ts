@@ -9,7 +9,10 @@ interface LogFile {
   readonly content: () => AsyncIterable<Buffer>;
 }
 
-/** By event type. Each may stand outside a transaction that has a plain GTID. */
+/**
+ * The events that cannot be replayed, keyed by event type. Each of them can occur outside any transaction that has an
+ * ordinary GTID.
+ */
 const UNREPLAYABLE: Readonly<Record<number, string>> = {
   26: 'an incident, which means that changes were not logged',
   34: 'a transaction without a GTID',
@@ -23,9 +26,10 @@ interface Place {
 }
 
 /**
- * Yields exactly the transactions that are in `to` and not in `from`. Returns the place of the first one that is in neither: it was
- * logged but not yet committed, so the next piece must begin there. `known` is where the log ended at `from`, if on this server.
- * @throws LogBroken if any is missing
+ * Yields exactly the transactions that are in `to` and not in `from`. Returns the position of the first transaction
+ * that is in neither set. That transaction was logged but not yet committed, so the next piece must begin there.
+ * `known` is the position at which the log ended when `from` was recorded, and is set only if that was on this server.
+ * @throws LogBroken if a wanted transaction is missing from the logs
  */
 export async function* pieceOf(
   files: readonly LogFile[],

@@ -15,7 +15,10 @@ import {
 } from './events.ts';
 
 const MAGIC = Buffer.from('fe62696e', 'hex');
-/** As in temporary-server.sh. A restored replica would skip the events that its namesake in the source wrote. */
+/**
+ * The same server ID as in temporary-server.sh. The source's IDs are not kept, because a restored replica would skip
+ * the events written by the source member that had the same ID.
+ */
 const SERVER_ID = 4294967294;
 /** MariaDB logs when a statement began, so a slow statement appears after transactions with later timestamps. */
 const USUAL_DISORDER_MICROSECONDS = 60e6;
@@ -26,14 +29,20 @@ export interface Replay {
   readonly restored: GtidSet;
   /** The source's transactions at the end of the last piece. */
   readonly archived: GtidSet;
-  /** The last GTID of the restored server. The transactions are numbered on from it, so the copy has none of the source's GTIDs. */
+  /**
+   * The last GTID of the restored server. Replayed transactions are renumbered to follow this GTID, so the copy has
+   * none of the source's GTIDs.
+   */
   readonly last: { readonly source: string; readonly number: bigint };
   readonly at: string | undefined;
 }
 
 export interface Relayed {
   readonly count: number;
-  /** Whether the timestamps go backwards where the replay stops, so that they do not show which transactions precede `at`. */
+  /**
+   * True if the timestamps go backwards at the point where the replay stops. It is then unclear which transactions
+   * precede `at`.
+   */
   readonly isUnordered: boolean;
 }
 
@@ -43,7 +52,10 @@ function sealed(bytes: Buffer, hasChecksum: boolean): Buffer {
   return bytes;
 }
 
-/** Sets the position that the server reports as applied. replay.sh waits for the second file. */
+/**
+ * Builds a rotate event, which sets the position that the server reports as applied. replay.sh waits until that
+ * position reaches the file perdure.000002.
+ */
 function rotation(file: string, { hasChecksum }: LogEvent): Buffer {
   const bytes = Buffer.alloc(HEADER_BYTES + 8 + file.length + (hasChecksum ? 4 : 0));
   bytes.writeUInt8(ROTATE, 4);
@@ -63,7 +75,7 @@ function renumber({ type, bytes }: LogEvent, { source, number }: Replay['last'],
   }
   body.write(source.replaceAll('-', ''), 1, 'hex');
   body.writeBigUInt64LE(number + count, 17);
-  // The logical clock: each transaction depends on the one before it.
+  // Set the logical clock so that each transaction depends on the previous transaction.
   body.writeBigUInt64LE(count - 1n, 26);
   body.writeBigUInt64LE(count, 34);
 }
@@ -72,7 +84,10 @@ export const wholeSecond = (time: string): string => time.replace(/\.\d+/, '');
 const microsecondsOf = (time: string): number =>
   parseTime(wholeSecond(time)) * 1000 + Number((/\.(\d{1,6})/.exec(time)?.[1] ?? '').padEnd(6, '0'));
 
-/** Yields each transaction after the backup once, up to the first that may be later than `at`. */
+/**
+ * Yields each transaction that follows the backup, without duplicates. Stops at the first transaction that may be later
+ * than `at`.
+ */
 export async function* relayLog({ pieces, restored, archived, last, at }: Replay): AsyncGenerator<Buffer, Relayed> {
   const limit = at === undefined ? Number.POSITIVE_INFINITY : microsecondsOf(at);
   let [applied, count, isWanted, isReached] = [restored, 0n, false, false];
@@ -90,7 +105,8 @@ export async function* relayLog({ pieces, restored, archived, last, at }: Replay
         continue;
       }
       if (type === FORMAT) {
-        // A repeated description would look like a restart of the source, which drops temporary tables.
+        // Skip a repeated format description. The server would take it for a restart of the source, and would drop
+        // temporary tables.
         sealed(bytes, true);
         if (!format?.bytes.equals(bytes)) yield bytes;
         if (format === undefined) yield rotation('perdure.000001', event);

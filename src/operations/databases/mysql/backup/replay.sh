@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Applies the relay log of relay-log.ts with the server's replication thread, because MySQL's official image has no mysqlbinlog.
-# Prints how far the server got, and notes for the user.
+# Applies the relay log that relay-log.ts built. The server's replication thread does the work, because MySQL's official
+# image has no mysqlbinlog. The output has the position that the server reached, and any notes for the user.
 own "$work/archived"
 set -- --server-id=4294967293 --relay-log="$work/relay" --relay-log-index="$work/relay.index"
 case $version in
@@ -23,7 +23,8 @@ case $version in
 esac
 read -r relay <"$work/relay.index"
 mv "$work/archived" "$relay"
-# This session keeps the privileges that it began with. The thread that would connect to the host is never started.
+# This session keeps the privileges that it began with. Only the SQL thread is started, so the server never connects to
+# a replication source.
 sql <<SQL
 SET sql_log_bin = 0;
 CHANGE $source TO RELAY_LOG_FILE = '${relay##*/}', RELAY_LOG_POS = 4;

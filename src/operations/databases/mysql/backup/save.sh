@@ -9,7 +9,8 @@ for name in gtid_executed gtid_slave_pos slave_master_info slave_relay_log_info 
 done
 dump=$(command -v "$flavor-dump" || command -v mysqldump) || { echo 'the image has no mariadb-dump or mysqldump' >&2; exit 1; }
 
-# definitions OPTION...: runs the dump program on all schemas, and on the user's tables in sys, which it leaves out otherwise.
+# definitions OPTION...: runs the dump program on all schemas, and on the user's tables in sys, which --all-databases
+# leaves out.
 definitions() (
   set -- --single-transaction --hex-blob --max-allowed-packet=1G "$@"
   connect "$dump" --all-databases "$@" || exit
@@ -22,8 +23,9 @@ schema() {
   text=$(definitions "$@" --no-data --routines --events --triggers --skip-comments) || return
   printf '%s\n' "$text" | LC_ALL=C sed -E '/^(SELECT|DO) SETVAL/d; s/ AUTO_INCREMENT=[0-9]+//'
 }
-# A rename bypasses the snapshot: the dump would hold another table's old rows under that name. The counters miss a statement that is
-# already waiting for its lock, and the IDs miss a rename that is undone.
+# The snapshot does not protect against renames: the dump would hold another table's old rows under the new name.
+# Detecting a rename needs both the statement counters and the table IDs. The counters miss a statement that is already
+# waiting for its lock, and the IDs miss a rename that is undone.
 case $version in *MariaDB* | 5.*) dictionary=innodb_sys_tables ;; *) dictionary=innodb_tables ;; esac
 table_ids() {
   sql -e "$session SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_rename_table', 'Com_alter_table');
@@ -38,7 +40,7 @@ rows() {
     FROM (SELECT CONVERT($quoted USING utf8mb4) AS name FROM information_schema.tables WHERE table_type = 'SEQUENCE') AS sequences" | sql --raw)
   echo "SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+00:00', foreign_key_checks = 0;"
   case $version in *MariaDB*) echo 'SET check_constraint_checks = 0;' ;; esac
-  # No name contains the byte 0xff.
+  # The byte 0xff is safe as a placeholder, because no name contains it.
   script=$(printf '%s\n' "$ROWS_SED" | LC_ALL=C sed "s/@tab@/$tab/g; s/@spare@/$(printf '\377')/g")
   for attempt in $attempts; do
     begin=$(begin_snapshot "$attempt") || continue
@@ -59,7 +61,8 @@ rows() {
 if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
 ids_before=$(table_ids)
 schema_before=$(schema "$@")
-# The dump program copies rows only from the schema mysql, which holds the accounts. Triggers come last, so that no row fires one.
+# The dump program copies rows only from the schema mysql, which holds the accounts. Triggers come last, so that loading
+# the rows fires no trigger.
 definitions "$@" --routines --events --skip-triggers --where="HEX(DATABASE()) = HEX('mysql')"
 rows
 definitions "$@" --no-create-db --no-create-info --no-data --skip-routines --skip-events --triggers

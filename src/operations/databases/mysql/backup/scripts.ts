@@ -4,11 +4,11 @@ import { type Flavor, loginTo } from '../client.ts';
 import tables from './tables.sh?raw' with { type: 'text' };
 import temporaryServer from './temporary-server.sh?raw' with { type: 'text' };
 
-/** Runs beside the server. */
+/** Builds a command that runs in the container of the running server. */
 export const inServer = (flavor: Flavor, scripts: readonly string[], ...args: readonly string[]): Command =>
   shell([ROWS, ...loginTo(flavor), 'set -ef', tables, ...scripts], ...args);
 
-/** Runs on the restored files. */
+/** Builds a command that runs on the restored files. */
 export const onFiles = (flavor: Flavor, stage: 'load' | 'replay', script: string): Command =>
   shell(
     [`set -e; flavor=${flavor} stage=${stage} LOCATIONS=$1 token=$2`, ROWS, temporaryServer, script],

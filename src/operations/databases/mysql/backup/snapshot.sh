@@ -1,12 +1,14 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# Finds the place of the dump's snapshot in the binary log. MariaDB reports it. MySQL does not, so no transaction may commit while the
-# snapshot is taken. If the server is too busy for that, it is locked for that instant, as mysqldump does.
+# Finds the binary log position of the dump's snapshot. MariaDB reports that position. MySQL does not, so the position
+# is known only if no transaction commits while the snapshot is taken. If the server is too busy for that, this script
+# locks the server briefly, as mysqldump does.
 case $log_bin:$version:$settings in
   1:*MariaDB*) attempts='reported plain' ;;
   1:[!5]*'|ON|'*) attempts='idle idle idle idle idle locked locked plain' ;;
   *) attempts=plain ;;
 esac
-# begin_snapshot ATTEMPT: statements that start the transaction, and then print one line or fail.
+# begin_snapshot ATTEMPT: prints the SQL statements that start the transaction. Those statements either print one line
+# or fail.
 begin_snapshot() {
   start='START TRANSACTION WITH CONSISTENT SNAPSHOT;'
   measured="SET @before = @@global.gtid_executed; $start SET @committing = @@global.gtid_owned; SET @after = @@global.gtid_executed;"
@@ -17,7 +19,7 @@ begin_snapshot() {
       MAX(IF(variable_name LIKE '%POSITION', variable_value, NULL)))) FROM information_schema.session_status WHERE variable_name LIKE 'BINLOG_SNAPSHOT%';" ;;
     idle) echo "$measured $checked" ;;
     locked)
-      # The lock would wait for a slow statement, and other clients would wait behind it.
+      # The lock would wait for a slow statement, and other clients would wait behind the lock.
       [ "$(sql -e "SELECT COUNT(*) FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND user <> 'system user' AND info IS NOT NULL AND time > 1")" = 0 ] &&
         echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
   esac

@@ -9,6 +9,7 @@ if [ "$log_bin" = 1 ]; then
 fi
 if grep -qs '"Value"' "$datadir/mysqld-auto.cnf"; then row missing 'settings of SET PERSIST' 'mysqld-auto.cnf is not restored, because it may name the source'; fi
 activity
-# Rows that open transactions have written are in the counter already, but may become visible only after the snapshot.
+# Subtract the rows that open transactions have written. The counter already includes those rows, but they may become
+# visible only after the snapshot.
 open=$(sql -e 'SELECT IFNULL(SUM(trx_rows_modified), 0) FROM information_schema.innodb_trx')
 row state "$((rows - open)) $updates $renames"

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2034,SC2016
-# Parts of queries about the user's tables, `is_galera` and `activity`.
+# Defines SQL fragments for queries about the user's tables, and the functions `is_galera` and `activity`.
 tables="FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED')
   AND table_schema NOT IN ('mysql', 'information_schema', 'performance_schema') AND NOT (table_schema = 'sys' AND table_name = 'sys_config')"
 # These engines keep their rows in other tables or on other servers.
@@ -11,8 +11,9 @@ column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))
 columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables AND NOT $external) AS listed ON id = HEX($quoted)"
 # A dump has no values of generated columns.
 dumped="IFNULL(generation_expression, '') = ''"
-# Conditions on a JSON column ^. Typed: parsing its text gives another value. A decimal can equal the double that replaces it, but differs
-# in size. Lossy: no SQL expression gives the value either.
+# SQL conditions on a JSON column, with ^ as the placeholder for the column. $typed_json holds if converting the value
+# to text and back gives a different value. Sizes are compared too, because a decimal can equal the double that replaces
+# it. $lossy_json holds if no SQL expression can reproduce the value either.
 parsed='CAST(CAST(^ AS CHAR) AS JSON)'
 typed_json="(^ <> $parsed OR LOCATE('.', ^) AND (CRC32(^) <> CRC32($parsed) OR JSON_STORAGE_SIZE(JSON_ARRAY(^)) <> JSON_STORAGE_SIZE(JSON_ARRAY($parsed))))"
 case $version in 5.*) lossy_json=$typed_json ;; *) lossy_json="LOCATE('base64:type', REPLACE(^, 'base64:type15:', ''))" ;; esac
@@ -27,7 +28,8 @@ is_galera() {
   wsrep=$(sql -e "$session SHOW GLOBAL VARIABLES LIKE 'wsrep_on'") || exit
   [ "$wsrep" = "wsrep_on${tab}ON" ]
 }
-# Sets counters since the server's start: what may have added or removed a row, changed one, or replaced a table.
+# Sets three counters of operations since the server started. $rows counts operations that may have added or removed a
+# row, $updates those that may have changed a row, and $renames those that may have replaced a table.
 activity() {
   case $version in
     *MariaDB*) names="'Handler_write', 'Handler_delete'" ;;

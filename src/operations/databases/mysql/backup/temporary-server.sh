@@ -20,7 +20,7 @@ owner='' pid=''
 own() { [ -z "$owner" ] || chown "$owner" "$@"; }
 own "$datadir" "$work" ${binlog:+"${binlog%/*}"}
 fail() { tail -n 5 "$work/log" >&2; exit 1; }
-# on_files PROGRAM OPTION...: replaces the shell, so call it in a subshell.
+# on_files PROGRAM OPTION...: replaces the current shell with PROGRAM, so call this function in a subshell.
 on_files() {
   program=$1
   shift
@@ -33,7 +33,8 @@ trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }' EXIT
 start() {
   [ "$gtids" != ON ] || set -- "$@" --gtid-mode=ON --enforce-gtid-consistency=ON
   if [ -n "$binlog" ]; then set -- "$@" --log-bin="$binlog"; else set -- "$@" --skip-log-bin; fi
-  # A table may have been created under more lenient settings than the defaults, if only in one session.
+  # A table may have been created under more lenient settings than the defaults, even if those settings applied to just
+  # one session.
   set -- "$@" --innodb-strict-mode=OFF --loose-restrict-fk-on-non-standard-key=OFF --loose-innodb-read-only-compressed=OFF
   # A replica skips events that have its own server ID.
   on_files "$server" --skip-networking --loose-mysqlx=OFF --socket="$work/socket" --pid-file="$work/pid" --server-id=4294967294 --event-scheduler=OFF \

@@ -71,7 +71,7 @@ function dissolve(from: Node, nodes: readonly Node[]): Move {
   return { kind: 'reshard', from, to, slots, remaining: from.slots, why: progress };
 }
 
-/** A remaining member that no shard needs as its master or only replica. */
+/** Finds a remaining member that is spare: no shard needs the member as its master or as a replica. */
 function spareIn({ nodes }: Cluster): Node | undefined {
   return nodes.findLast((node) => {
     const master = masterOf(node, nodes);
@@ -148,7 +148,10 @@ export function layoutOf(member: string, nodes: readonly Node[]): Layout {
   };
 }
 
-/** What must happen before a member whose scale-down was taken back is a full member again; undefined if nothing. */
+/**
+ * Plans the next step that makes a member a full member again after its scale-down was cancelled. Returns undefined if
+ * nothing is left to do.
+ */
 export function nextToReturn(member: string, layout: Layout | undefined, { nodes }: Cluster): Move | undefined {
   const node = nodes.find(({ name }) => name === member);
   if (node === undefined) return { kind: 'wait', why: why.RejoiningCluster({}) };
