@@ -1,7 +1,8 @@
 /*
  * Each pod that shares the host's network has an address in 127.0.0.0/8. A wildcard bind would take the port from all
- * other pods, so it is redirected to the pod's address, as are connections to that port on 127.0.0.1. The kernel blocks
- * the container's bind(2) and connect(2) calls until a process outside it responds (seccomp_unotify(2)).
+ * other pods, so the shim redirects the bind to the pod's address. Connections to that port on 127.0.0.1 are redirected
+ * too. The kernel blocks the container's bind(2) and connect(2) calls until a process outside the container responds
+ * (seccomp_unotify(2)).
  */
 #include "shim.h"
 
@@ -43,7 +44,7 @@ union address {
   struct sockaddr_in6 six;
 };
 
-/* Before Linux 5.9, the listener is not notified when the last filtered process exits. */
+/* Before Linux 5.9, the seccomp listener is not notified when the last filtered process exits. */
 static int kernel_can(void) {
   struct utsname system;
   int major = 0, minor = 0;

@@ -1,6 +1,7 @@
 /*
- * Faults of a volume's file system: `shim disk ACTION DIRECTORY IMAGE`. On a wrong descriptor each of them would stop, freeze
- * or fill the host's own disk, so all get their descriptor from open_volume, and use no path afterwards.
+ * Injects faults into a volume's file system: `shim disk ACTION DIRECTORY IMAGE`. With a wrong descriptor, an action
+ * could shut down, freeze or fill the host's own disk. Every action therefore gets its descriptor from open_volume, and
+ * uses no path afterwards.
  */
 #include "shim.h"
 
@@ -21,7 +22,7 @@
 #include <unistd.h>
 
 #define SHUTDOWN 0x8004587DU
-/* Neither data nor the journal is flushed. */
+/* With this flag, a file system shutdown flushes neither the data nor the journal. */
 #define NO_LOG_FLUSH 2
 #define REFUSED 77
 
@@ -47,7 +48,11 @@ static int open_device(dev_t device) {
   return fd;
 }
 
-/* The open directory keeps its file system mounted, and that keeps the loop device bound: the answer cannot go stale. */
+/*
+ * Opens a volume's directory, and exits unless the directory is on a loop device backed by `image`. The check stays
+ * valid while the descriptor is open: the descriptor keeps the file system mounted, and the mount keeps the loop device
+ * bound to the image.
+ */
 static int open_volume(const char *directory, const char *image) {
   struct stat volume, file;
   struct statfs type;
@@ -83,7 +88,10 @@ static int fill(int volume) {
   struct statfs space;
   int ballast = scratch_file(volume);
   if (ballast < 0 || fstatfs(volume, &space) < 0) return complain("create the ballast");
-  /* Delayed allocations reserve more than they use, and deleted files free their blocks only at a commit. */
+  /*
+   * Fill the volume twice, because the first fsync can free space. Delayed allocations reserve more blocks than they
+   * use, and deleted files free their blocks only at a journal commit.
+   */
   off_t size = 0;
   for (int pass = 0; pass < 2; pass++) {
     for (off_t step = (off_t)1 << 30; step >= (off_t)space.f_bsize;) {
@@ -97,7 +105,10 @@ static int fill(int volume) {
   return 0;
 }
 
-/* Prints "ready", and after a line of input makes synced writes. Then prints the errno (0: none) and the milliseconds. */
+/*
+ * Prints "ready", reads a count from standard input, and makes that many synced writes. Then prints the errno (0 on
+ * success) and the elapsed milliseconds.
+ */
 static int write_synced(int volume) {
   static char block[64 * 1024];
   int count = 0;

@@ -1,6 +1,7 @@
 /*
- * Relays the pods' outbound TCP and UDP (../egress.ts). The hub delivers their packets to transparent sockets, which keep the
- * original destination. Each flow continues from an ordinary socket of the host, so the host needs no forwarding or NAT.
+ * Relays the pods' outbound TCP and UDP traffic (src/cluster/egress/egress.ts). The hub is the network namespace that
+ * holds the pod bridge. It delivers the pods' packets to transparent sockets, which preserve the original destination.
+ * The relay sends each flow on from an ordinary host socket, so the host needs no IP forwarding or NAT.
  */
 #include "shim.h"
 
@@ -26,12 +27,12 @@
 #define KEEP_ALIVE_SECONDS 60
 
 static int host, hub;
-/* The name prefix of the host's links to its clusters. */
+/* The name prefix of the network interfaces that connect the host to Perdure clusters. */
 static const char *cluster_links;
 
 static void set(int fd, int level, int option, int value) { setsockopt(fd, level, option, &value, sizeof value); }
 
-/* A socket in the hub that may use any address. */
+/* Creates a socket in the hub and binds it to `at`, which need not be a local address. Returns -1 on failure. */
 static int transparent_socket(int type, const struct sockaddr_in *at) {
   if (setns(hub, CLONE_NEWNET) < 0) return -1;
   int fd = socket(AF_INET, type | SOCK_NONBLOCK, 0);
@@ -45,8 +46,9 @@ static int transparent_socket(int type, const struct sockaddr_in *at) {
 }
 
 /*
- * Whether the host routes an address to another host. Nothing is relayed to the host's own addresses or to the pods of any
- * cluster on it, because they trust connections from the host. Routes change, so this is checked for each flow.
+ * Whether the host routes an address to another host. Nothing is relayed to the host's own addresses or to the pods of
+ * any cluster on this host, because those destinations trust connections from the host. Routes can change, so the route
+ * is checked for each flow.
  */
 static int is_outside(struct in_addr address) {
   struct {
@@ -81,7 +83,10 @@ static int is_outside(struct in_addr address) {
 
 static void reset_on_close(int fd, int on) { setsockopt(fd, SOL_SOCKET, SO_LINGER, &(struct linger){on, 0}, sizeof(struct linger)); }
 
-/* Copies both directions until both have ended. Any other exit resets both sides, so a cut stream never looks complete. */
+/*
+ * Copies data in both directions until both streams have ended. If copying stops for any other reason, both connections
+ * are reset, so that a truncated stream never looks complete.
+ */
 static void copy_streams(const int side[2]) {
   static struct {
     char bytes[1 << 16];
@@ -120,7 +125,7 @@ static void __attribute__((noreturn)) relay_connection(int client) {
   for (int i = 0; i < 2; i++) {
     reset_on_close(side[i], 1);
     set(side[i], SOL_TCP, TCP_NODELAY, 1);
-    /* A pod can vanish without closing its connections. */
+    /* Enable keepalive, because a pod can disappear without closing its connections. */
     set(side[i], SOL_SOCKET, SO_KEEPALIVE, 1);
     set(side[i], SOL_TCP, TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
   }
@@ -131,18 +136,21 @@ static void __attribute__((noreturn)) relay_connection(int client) {
 }
 
 enum { INPUT, STREAMS, DATAGRAMS, FIRST_FLOW };
-/* After the fixed entries come the host's sockets of the UDP flows, in the order of `flows`. */
+/* The descriptors to poll. From FIRST_FLOW on, each entry is the host socket of a UDP flow, in the order of `flows`. */
 static struct pollfd watched[FIRST_FLOW + MOST_FLOWS];
 static struct flow {
   struct sockaddr_in client, destination;
-  /* Bound to the destination's address in the hub, so that replies come from there. */
+  /*
+   * The socket that sends replies to the pod. It is bound to the destination's address in the hub, so that replies have
+   * that source address.
+   */
   int reply;
   int64_t used_us;
 } flows[MOST_FLOWS];
 static int flow_count;
 static char datagram[1 << 16];
 
-/* Each connection gets a process, which ends with this one. */
+/* Accepts a connection and forks a child process to relay it. The child is killed when its parent exits. */
 static void accept_connection(void) {
   static int running;
   while (waitpid(-1, NULL, WNOHANG) > 0) running--;
@@ -173,7 +181,10 @@ static int is_same(const struct sockaddr_in *one, const struct sockaddr_in *othe
   return one->sin_addr.s_addr == other->sin_addr.s_addr && one->sin_port == other->sin_port;
 }
 
-/* The index of a flow, which is started if it is new; -1 if it cannot be. A full table loses its least recently used flow. */
+/*
+ * Returns the index of a UDP flow, and creates the flow if it is new. Returns -1 if the flow cannot be created. If the
+ * table is full, the least recently used flow is closed.
+ */
 static int flow_of(const struct sockaddr_in *client, const struct sockaddr_in *destination) {
   int oldest = 0;
   for (int i = 0; i < flow_count; i++) {
@@ -225,7 +236,7 @@ static void relay_replies(void) {
   }
 }
 
-/* Only interrupts poll, so that ended connections are reaped. */
+/* This SIGCHLD handler only interrupts poll, so that the main loop reaps the child processes that have exited. */
 static void wake(int signal) { (void)signal; }
 
 int relay_egress(const char *namespace, int port, const char *links) {
@@ -241,7 +252,7 @@ int relay_egress(const char *namespace, int port, const char *links) {
     return complain("listen in the hub");
   set(watched[DATAGRAMS].fd, SOL_IP, IP_RECVORIGDSTADDR, 1);
   signal(SIGCHLD, wake);
-  /* Ctrl-C reaches the whole process group, and pods that are stopping may still need the network. */
+  /* Ignore SIGINT. Ctrl-C reaches the whole process group, and pods that are stopping may still need the network. */
   signal(SIGINT, SIG_IGN);
   print_line("ready");
   for (;;) {

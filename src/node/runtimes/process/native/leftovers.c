@@ -12,7 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
-/* Processes can fork while the others are being killed, and one that is blocked on disk I/O exits late. */
+/*
+ * Scan several times. Processes can fork while others are being killed, and a process that is blocked on disk I/O exits
+ * late.
+ */
 #define LOOKS 100
 #define PAUSE_MS 2
 

@@ -103,7 +103,7 @@ void log_output(int stream, const char *bytes, size_t length) {
     bytes += part;
     length -= part;
     if (end == NULL) break;
-    /* Matches how containerd reads lines. */
+    /* Drop a trailing carriage return, as containerd does. */
     if (line_length[stream] > 0 && line[stream][line_length[stream] - 1] == '\r') line_length[stream]--;
     write_line(stream, 'F', time_stamp);
     bytes++;

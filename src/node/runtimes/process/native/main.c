@@ -22,7 +22,8 @@
 
 /*
  * Re-executes this binary from an immutable copy. A process in a container can open another process's binary through
- * /proc/PID/exe, so that must not be the file that Perdure runs next time (CVE-2019-5736).
+ * /proc/PID/exe, so the running binary must not be the file that Perdure executes for the next container
+ * (CVE-2019-5736).
  */
 static void become_copy(char **argv) {
   char self[32] = "";
@@ -31,7 +32,7 @@ static void become_copy(char **argv) {
   int from = open("/proc/self/exe", O_RDONLY | O_CLOEXEC);
   struct stat info;
   if (from < 0 || fstat(from, &info) < 0) _exit(70);
-  /* Older kernels reject the flag, but behave as if it were set. */
+  /* Older kernels reject MFD_EXEC, but behave as if it were set. */
   int copy = (int)syscall(SYS_memfd_create, "perdure-shim", MFD_CLOEXEC | MFD_ALLOW_SEALING | MFD_EXEC);
   if (copy < 0) copy = (int)syscall(SYS_memfd_create, "perdure-shim", MFD_CLOEXEC | MFD_ALLOW_SEALING);
   if (copy < 0) _exit(70);

@@ -1,4 +1,7 @@
-/* A link that delays frames, for kernels without netem, and a probe that measures what arrives. */
+/*
+ * This file implements a link that delays frames, for kernels without netem. It also implements a probe that measures
+ * packet loss and delay.
+ */
 #include "shim.h"
 
 #include <arpa/inet.h>
@@ -15,7 +18,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Beyond this, frames are dropped, as by a router with a full queue. */
+/* When the queue exceeds this size, new frames are dropped, as in a router. */
 #define QUEUE_BYTES (64 << 20)
 #define DNS_PORT 53
 
@@ -48,8 +51,8 @@ struct frame {
 };
 
 /*
- * All frames have the same delay, so one queue keeps both directions in order. The taps are removed when standard input
- * closes.
+ * Forwards frames between two tap devices after a delay. All frames have the same delay, so one queue keeps both
+ * directions in order. The devices are removed when standard input closes.
  */
 int delay_link(const char *namespace, const char *one, const char *other, int delay_ms) {
   static char buffer[65536];
@@ -61,7 +64,7 @@ int delay_link(const char *namespace, const char *one, const char *other, int de
   for (;;) {
     while (first != NULL && first->due_us <= monotonic_us()) {
       struct frame *frame = first;
-      /* A tap that is down loses the frame. */
+      /* If the tap device is down, the write fails and the frame is lost. */
       (void)!write(frame->to, frame->bytes, frame->length);
       first = frame->next;
       queued -= frame->length;
@@ -90,7 +93,7 @@ struct end {
   struct in_addr address;
 };
 
-/* `words`: the namespace, the link and the IPv4 address. */
+/* Opens one end of a probe. `words` holds the namespace's path, the interface name and the IPv4 address. */
 static struct end open_end(int namespace, char **words) {
   if (setns(namespace, CLONE_NEWNET) < 0) exit(complain("enter the network namespace"));
   struct end end = {socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK, 0), {0}, {0}};
@@ -113,7 +116,7 @@ struct datagram {
 
 static struct datagram datagram_between(struct in_addr from, struct in_addr to) {
   size_t length = sizeof(struct datagram);
-  /* The UDP checksum is wrong on purpose: no socket of the workload gets the datagram. */
+  /* The UDP checksum is wrong on purpose, so that no socket of the workload gets the datagram. */
   struct datagram made = {{htons(0x4500), htons(length), 0, 0, htons(64 << 8 | IPPROTO_UDP), 0}, from, to,
                           {htons(DNS_PORT), htons(DNS_PORT), htons(length - 20), 1}, getpid(), 0};
   uint16_t header[10];
@@ -126,8 +129,9 @@ static struct datagram datagram_between(struct in_addr from, struct in_addr to) 
 }
 
 /*
- * Sends datagrams from one end to the other, and prints how many arrived and the milliseconds that the fastest took.
- * Packet sockets bypass the NetworkPolicy rules of both pods, so only the hub decides.
+ * Sends datagrams from one end to the other. Prints the number that arrived and the lowest latency in milliseconds.
+ * Packet sockets bypass the NetworkPolicy rules of both pods, so the result depends only on the hub (the network
+ * namespace that holds the pod bridge).
  */
 int probe_link(char **from_words, char **to_words, int count, int wait_ms) {
   int from_namespace = open(from_words[0], O_RDONLY), to_namespace = open(to_words[0], O_RDONLY);

@@ -1,6 +1,8 @@
 /*
- * The shim sets up and supervises a container. Perdure sends it a list of steps, which it runs in order. Its only decision
- * is which address a socket uses (address.c). See ../steps.ts for the steps and the processes that run them.
+ * The shim sets up and supervises a container. Perdure sends it a list of steps, which it runs in order. The shim
+ * decides only which address a socket uses (address.c), whether a destination is outside the host (egress.c), and
+ * whether a descriptor is safe for a disk fault (disk-faults.c). See ../steps.ts for the steps and the processes that
+ * run them.
  */
 #pragma once
 #define _GNU_SOURCE
@@ -23,7 +25,10 @@ struct words {
 int read_config(int fd, struct words *into);
 /* Whether all steps are known and have all their arguments. */
 int is_valid(const struct words *steps);
-/* Returns a step's number of fixed arguments, or -1 for an unknown step. A list may follow: its length, then its words. */
+/*
+ * Returns a step's number of fixed arguments, or -1 for an unknown step. Some steps also take a list, which is encoded
+ * as its length followed by its words.
+ */
 int arity(const char *step, int *has_list);
 int read_fully(int fd, void *into, size_t length);
 
@@ -69,7 +74,10 @@ struct supervisor {
   int listener;
   /* The connection to an exec command's only client, or -1. The command ends when the client disconnects. */
   int control;
-  /* What the state files in the working directory record: the whole lifecycle, also the mount namespace, or only the start. */
+  /*
+   * Selects what the state files in the working directory record. WHOLE_LIFE records the whole lifecycle, WITH_MOUNTS
+   * also records the mount namespace, and START_ONLY records only the start.
+   */
   enum { NO_FILES, WHOLE_LIFE, WITH_MOUNTS, START_ONLY } files;
 };
 extern struct supervisor supervisor;
@@ -106,14 +114,17 @@ int run_fault(int count, char **words);
 /* Prints errno with the action that failed, and returns 1. */
 int complain(const char *action);
 void print_line(const char *line);
-/* Prints "ready" and waits for standard input to close. It closes if Perdure is killed, so the fault ends then too. */
+/*
+ * Prints "ready" and waits for standard input to close. Standard input also closes if Perdure is killed, which ends the
+ * fault.
+ */
 void hold_until_input_ends(void);
 int64_t monotonic_us(void);
 
 /* egress.c */
 /*
- * Relays the traffic that the hub in `namespace` delivers to `port`, until standard input closes. Never relays to a link
- * whose name begins with `links`.
+ * Relays the pods' outbound traffic until standard input closes. The traffic arrives on `port` in `namespace`, the
+ * network namespace of the pod bridge. Nothing is relayed to an interface whose name begins with `links`.
  */
 int relay_egress(const char *namespace, int port, const char *links);
 

@@ -283,7 +283,10 @@ static void step_map(char **word, uid_t outer_uid, gid_t outer_gid) {
   write_to("/proc/self/gid_map", line);
 }
 
-/* Helpers that write the ID maps of the next user namespace from outside it. Each waits for one byte on `gate`. */
+/*
+ * Helper processes write the ID maps of a new user namespace from outside that namespace. Each helper first waits for
+ * one byte on `gate`.
+ */
 #define MOST_MAPPERS 2
 static int gate[2] = {-1, -1};
 static pid_t mappers[MOST_MAPPERS];
@@ -365,8 +368,9 @@ static void step_upper(char **word) {
 }
 
 /*
- * Arguments: name, target, options, whether to fall back to a read-only bind mount of the first layer if the overlay
- * fails, and flag letters. Layers are referenced through short symlinks, because the mount options must fit in one page.
+ * Mounts an overlay. The arguments are a name, the target, the mount options, a fallback switch and flag letters. If
+ * the overlay fails and the switch is set, the first layer is bind-mounted read-only instead. Layers are referenced
+ * through short symlinks, because the mount options must fit in one page.
  */
 static void step_overlay(char **word, char **lower, size_t count) {
   char name[64], options[4096];
@@ -388,7 +392,10 @@ static void step_overlay(char **word, char **lower, size_t count) {
   mkdir(name, 0755);
   snprintf(name, sizeof name, "u/%.32s", id);
   mkdir(name, 0755);
-  /* The overlay's root gets its owner and mode from the upper layer, so copy them from the top lower layer. */
+  /*
+   * The overlay's root gets its owner and mode from the upper layer, so give the upper layer the owner and mode of the
+   * topmost lower layer.
+   */
   if (count > 0 && stat(lower[0], &info) == 0 && chown(name, info.st_uid, info.st_gid) == 0)
     chmod(name, info.st_mode & 07777);
   int target = inside(word[1], MAKE_DIRECTORY, 0755);
@@ -418,8 +425,8 @@ static void step_mount(char **word) {
 }
 
 /*
- * Arguments: source, a subpath that must not escape it, target, and flag letters: r (read-only), d (nodev), s (nosuid), k
- * (read-only after `seal`), o (the source is optional).
+ * Creates a bind mount. The arguments are the source, a subpath that must stay inside the source, the target, and flag
+ * letters: r (read-only), d (nodev), s (nosuid), k (read-only after `seal`), o (the source is optional).
  */
 static void step_bind(char **word) {
   struct stat info;
@@ -657,7 +664,10 @@ static void __attribute__((noreturn)) step_exec(char **list, size_t count) {
   umask(022);
   send_sync('x', "", 0, NULL, 0);
   execve(path, list, environ);
-  /* A missing interpreter or an unsupported binary format. As with runc, the container counts as started and logs the error. */
+  /*
+   * The interpreter is missing, or the binary format is unsupported. As with runc, the container counts as started and
+   * logs the error.
+   */
   if (errno == ENOENT || errno == ENOEXEC) {
     dprintf(STDERR_FILENO, "exec %s: %s\n", path, reason(errno));
     _exit(1);
@@ -670,7 +680,10 @@ static void __attribute__((noreturn)) step_wait(void) {
   sigset_t child;
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
-  /* Containers need access to this process's namespaces in order to join them. It holds nothing else to protect. */
+  /*
+   * Containers need access to this process's namespaces in order to join them. This process holds nothing else that
+   * needs protection.
+   */
   prctl(PR_SET_DUMPABLE, 1);
   send_sync('x', "", 0, NULL, 0);
   close(supervisor.sync);

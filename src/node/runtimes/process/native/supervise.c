@@ -198,7 +198,10 @@ static int listen_to(struct client *from) {
   return 1;
 }
 
-/* Returns false if the client has disconnected or is too slow. A command's input keeps flowing while its output is blocked. */
+/*
+ * Waits until a client can take more output. Returns false if the client has disconnected or is too slow. The input of
+ * an exec command is still forwarded during the wait.
+ */
 static int wait_for_room(struct client *to) {
   struct pollfd set[2] = {{to->fd, POLLOUT, 0}, {-1, POLLOUT, 0}};
   if (to->fd != supervisor.control) return poll(set, 1, PATIENCE_MS) > 0;

@@ -29,7 +29,7 @@ struct record {
   uint32_t path;
   uint32_t value;
   uint32_t unused;
-  /* Seconds, an offset or a size. */
+  /* A time in seconds, an offset or a size, depending on the kind of record. */
   int64_t number;
 };
 
