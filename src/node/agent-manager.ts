@@ -80,8 +80,8 @@ export interface AgentManager {
   cutOff(name: string, cut: boolean): void;
   readonly agents: ReadonlyMap<string, NodeAgent>;
   /**
-   * Whether a pod is ready according to its agent, which knows slightly earlier than the API. Returns true if the pod's
-   * node has no agent in this process.
+   * Whether a pod is ready according to its agent, which sees a change slightly before the API does. Returns true if
+   * the pod's node has no agent in this process.
    */
   runs(pod: KubeObject): boolean;
   /** Finds a node's agent, so that the API server can serve streaming subresources such as logs and exec. */

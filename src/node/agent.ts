@@ -324,7 +324,10 @@ class Agent implements NodeAgent {
     });
   }
 
-  /** Stops the containers of pods that are no longer in the API. This comes first, because a new pod may have the same name. */
+  /**
+   * Stops the containers of pods that are no longer in the API. This happens before new pods start, because a new pod
+   * may have the same name as a deleted pod.
+   */
   async #removeStrays(): Promise<void> {
     const found = this.#found;
     this.#found = null;

@@ -22,7 +22,7 @@ export interface LeaseTerms {
   sending(): Readonly<Record<string, string | null>>;
   /** Called when the renewal sent at `sentAt` (monotonic milliseconds) was accepted. */
   renewed(sentAt: number, lease: KubeObject): void;
-  /** Called when the node was fenced. Resolves once it runs no pod that may have been restarted elsewhere. */
+  /** Called when the node was fenced. Resolves once the node runs no pod that may have been restarted elsewhere. */
   yield(): Promise<void>;
 }
 

@@ -153,8 +153,8 @@ function conditions(
 }
 
 /**
- * Extended resources that others advertise in the node's status, such as `example.com/dongle`. Their whole capacity is
- * allocatable (kubelet, `pkg/kubelet/nodestatus`).
+ * Extended resources that other clients advertise in the node's status, such as `example.com/dongle`. Their whole
+ * capacity is allocatable (kubelet, `pkg/kubelet/nodestatus`).
  */
 function extendedResources(capacity: Readonly<Record<string, string>> = {}): Readonly<Record<string, string>> {
   return Object.fromEntries(Object.entries(capacity).filter(([name]) => name.includes('/')));

@@ -42,8 +42,8 @@ export function shutdownOf(node: KubeObject): ShutdownGrace | null {
 }
 
 /**
- * Terminates pods for a node shutdown: regular pods first, then critical ones. Each gets its own grace period, capped
- * by the node's. `ended` must resolve when the given workers are cleaned up.
+ * Terminates pods for a node shutdown: regular pods first, then critical ones. Each pod gets its own grace period, up
+ * to the node's shutdown grace period. `ended` must resolve when the given workers are cleaned up.
  */
 export async function endPods(
   workers: Iterable<PodWorker>,

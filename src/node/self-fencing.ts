@@ -42,7 +42,10 @@ export class SelfFencing implements LeaseTerms {
   #timer: Timer | null = null;
   #stopped: Promise<void> = Promise.resolve();
   #yielded = false;
-  /** The revision at which the node acknowledged being fenced. Pods last written before it may have been replaced. */
+  /**
+   * The revision at which the node acknowledged being fenced. Pods last written up to this revision may have been
+   * replaced.
+   */
   acknowledged = 0;
 
   constructor(options: SelfFencingOptions) {

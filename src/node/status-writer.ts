@@ -22,7 +22,10 @@ interface Entry {
   dirty: boolean;
   failures: number;
   deleted: boolean;
-  /** Delays an external deletion: `staying` lasts from the deletion until `DELETE_CONFIRM_DELAY_MS` have passed. */
+  /**
+   * Tracks the delay before an external client's deletion is confirmed. The value is `staying` for
+   * `DELETE_CONFIRM_DELAY_MS` after the deletion.
+   */
   stay: 'none' | 'asked' | 'staying';
 }
 

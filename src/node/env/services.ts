@@ -32,7 +32,10 @@ function serviceVariables(service: KubeObject): [string, string][] {
   return out;
 }
 
-/** The Service variables for a pod in `namespace`: always `default/kubernetes`, plus its namespace's Services if `links`. */
+/**
+ * Returns the Service variables for a pod in `namespace`. The Service `default/kubernetes` is always included. The
+ * Services of the pod's namespace are included if `links` is true.
+ */
 export function serviceEnvironment(
   services: (namespace: string) => readonly KubeObject[],
   namespace: string,

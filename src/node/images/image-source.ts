@@ -98,7 +98,10 @@ export class ImageSource {
     return store === null ? [] : uppermostFirst(layers).map((layer) => store.layerFiles(layer));
   }
 
-  /** Like `paths`, for rootless containers with subordinate IDs. Adds directories that give non-root files their real owners. */
+  /**
+   * Like `paths`, for rootless containers with subordinate IDs. Adds directories that give files their real owner where
+   * that owner is not root.
+   */
   async pathsWithOwners(layers: readonly string[], others: OtherUsers): Promise<string[]> {
     const paths: string[] = [];
     for (const layer of uppermostFirst(layers)) {

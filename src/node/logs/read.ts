@@ -12,7 +12,10 @@ interface LogSource {
   readonly files: FileSystem;
   readonly path: string;
   readonly now: number;
-  /** Calls back when the container exits, or at once if it has, and returns an unsubscribe function. Null if not running. */
+  /**
+   * Registers a callback for the container's exit, and returns an unsubscribe function. The callback runs at once if
+   * the container has already exited. This field is null if the container is not running.
+   */
   readonly onEnd: ((ended: () => void) => () => void) | null;
 }
 

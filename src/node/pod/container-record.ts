@@ -51,7 +51,7 @@ export interface ContainerRecord {
   exitListeners: Set<() => void> | null;
   /** Pending while an exit is being processed (reading the termination message). */
   settling: Promise<void> | null;
-  /** The user it runs as, for status.user. */
+  /** The user that the container runs as, for status.user. */
   user: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] } | null;
 }
 

@@ -14,7 +14,10 @@ export function graceOf(pod: KubeObject): number {
   return (pod.spec.terminationGracePeriodSeconds ?? 30) * 1000;
 }
 
-/** The deletion's grace period, or the spec's if the pod was force-deleted without one. */
+/**
+ * Returns the grace period of the pod's deletion. If a forced deletion recorded no grace period, the value from the
+ * spec is used.
+ */
 export function deletionGraceOf(pod: KubeObject): number {
   const given = pod.metadata.deletionGracePeriodSeconds;
   return given === undefined ? graceOf(pod) : given * 1000;

@@ -12,7 +12,7 @@ interface PlanInput {
 export interface Plan {
   /** The container to start. Containers start one at a time, in order. */
   readonly start: ContainerRecord | null;
-  /** The containers in crash backoff, with the time it ends. */
+  /** The containers in crash backoff, each with the time at which its backoff ends. */
   readonly backingOff: readonly { readonly record: ContainerRecord; readonly until: number }[];
   /** No container will start again. Any that still run are stopped, and the pod is finished. */
   readonly complete: boolean;

@@ -148,7 +148,7 @@ export class Preparation {
     }
   }
 
-  /** Releases the network of a halted pod. Returns whether there was one to release. */
+  /** Releases the network of a halted pod. Returns whether a network was released. */
   async releaseSandbox(): Promise<boolean> {
     const { runtime } = this.#host;
     await this.#creatingSandbox;

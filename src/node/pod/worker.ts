@@ -54,7 +54,7 @@ export class PodWorker implements PodState {
   readonly #preparation: Preparation;
   /** The deadline of a deletion or eviction, or null if none was requested. */
   #deadline: Deadline | null = null;
-  /** The number of halts in progress, and whether to resume the pod when they finish. */
+  /** `#halts` counts the `halt` calls in progress. `#goesOn` is true if the pod must resume when they finish. */
   #halts = 0;
   #goesOn = false;
 
@@ -69,7 +69,7 @@ export class PodWorker implements PodState {
     syncContainers(this.#host, this);
   }
 
-  /** Whether the pod has been released to run, or has running containers. */
+  /** Whether the pod has been allowed to run (see `release`), or has running containers. */
   get started(): boolean {
     return this.stage !== 'held' || this.records.some(isRunning);
   }

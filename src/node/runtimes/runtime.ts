@@ -50,7 +50,7 @@ export interface StoredFiles {
 export interface PullRequest {
   readonly pod: PodView;
   readonly container: string;
-  /** Contents of its image pull secrets: `.dockerconfigjson` or `.dockercfg`. */
+  /** The contents of the pod's image pull secrets: `.dockerconfigjson` or `.dockercfg`. */
   readonly credentials?: readonly string[];
   /** Called just before a registry is contacted. */
   readonly pulling?: () => void;
@@ -156,9 +156,9 @@ export interface ContainerState {
   /** `Completed`, `Error`, `OOMKilled`, `StartError`. */
   readonly reason?: string;
   readonly message?: string;
-  /** The image it was started from, so that a restarted agent can report it. */
+  /** The image that the container was started from. A restarted agent needs it for the pod status. */
   readonly image: ResolvedImage;
-  /** Host process id, where there is one. */
+  /** The container's PID on the host, if the container is a real process. */
   readonly pid?: number;
 }
 

@@ -25,7 +25,7 @@ export { type Behaviour, behaviourOf, SIMULATE } from './simulated/behaviour.ts'
 export interface Names {
   /** Whether a name resolves from a pod in the namespace (`name`), or also has a ready endpoint (`connection`). */
   resolves(name: string, namespace: string, need: 'name' | 'connection'): boolean;
-  /** Called after anything that may change an answer. */
+  /** Calls the listener after any change that may affect name resolution. */
   onChange(listener: () => void): () => void;
 }
 

@@ -123,7 +123,7 @@ export class FileSystemGrowth {
     for (const subject of [pod, claim]) event(subject, 'Normal', 'FileSystemResizeSuccessful', message);
   }
 
-  /** Updates the claim's status, retrying on conflicts. Returns null if `change` does. */
+  /** Updates the claim's status, retrying on conflicts. Returns null if `change` returns null. */
   async #update(
     claim: KubeObject,
     change: (current: KubeObject) => KubeObject['status'] | null,

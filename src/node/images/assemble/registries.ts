@@ -18,7 +18,10 @@ export async function imageInRegistry(
   return { name, reference: normalised.split('@')[1] ?? tag, repository: client };
 }
 
-/** Uploads what the repository lacks, and sets the tag last, so that an interrupted push leaves no incomplete image. */
+/**
+ * Uploads the parts of the image that the repository lacks. The tag is set last, so that an interrupted push leaves no
+ * incomplete image.
+ */
 export async function pushImage(
   { index, manifests, blobs }: AssembledImage,
   repository: RepositoryClient,

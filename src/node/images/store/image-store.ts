@@ -28,7 +28,10 @@ interface LayerNote {
   readonly bytes: number;
   readonly files: number;
   readonly implied?: readonly string[];
-  /** The boot ID, present until the layer is synced to disk. If it differs from the current boot, files may be missing. */
+  /**
+   * The ID of the boot in which the layer was written. The field is removed once the layer is synced to disk. If the ID
+   * is from an earlier boot, the layer may have lost files.
+   */
   readonly boot?: string;
 }
 
@@ -102,7 +105,9 @@ export class ImageStore {
     return lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true ? readlinkSync(path) : path;
   }
 
-  /** The directories that a layer contains without an archive entry, and so without owner or mode. */
+  /**
+   * Returns the layer's directories that have no entry in its archive. The layer specifies no owner or mode for them.
+   */
   impliedIn(layer: string): readonly string[] {
     return this.#note(layer)?.implied ?? [];
   }
@@ -250,9 +255,9 @@ export class ImageStore {
   }
 
   /**
-   * Returns a directory with copies of a layer's non-root files, owned by the subordinate IDs that rootless containers
-   * use. It is created on first use. Returns null if all files are root's, or the layer predates the recording of
-   * owners.
+   * Returns a directory with copies of the layer's files that do not belong to root. The copies are owned by the
+   * subordinate IDs that rootless containers use. The directory is created on first use. Returns null if all files
+   * belong to root, or if the layer was stored before Perdure recorded owners.
    */
   async owned(layer: string, others: OtherUsers): Promise<string | null> {
     const path = this.#ownedPath(layer);

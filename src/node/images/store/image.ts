@@ -19,7 +19,7 @@ export interface StoredImage {
   readonly digest?: string;
   /** The digests of the uncompressed layers, bottom first. */
   readonly layers: readonly string[];
-  /** The total size of its files. */
+  /** The total size of the image's files. */
   readonly sizeBytes: number;
   readonly config: ImageConfig;
   /** Milliseconds since the epoch. */

@@ -10,7 +10,7 @@ export interface FolderOwner {
   readonly gid: number;
 }
 
-/** A layer on disk, and the directories it contains without an archive entry. */
+/** A layer on disk, with those of its directories that have no entry in the layer's archive. */
 interface LayerFolders {
   readonly path: string;
   readonly implied: ReadonlySet<string>;

@@ -30,7 +30,7 @@ interface Documents {
 }
 
 interface HostImage {
-  /** The digest of its configuration. */
+  /** The digest of the image's configuration. */
   readonly id: string;
   readonly configuration: Configuration;
   readonly layers: readonly Descriptor[];
@@ -50,7 +50,8 @@ const platformOf = ({ platform }: Descriptor): string => `${platform?.os}/${plat
 /** The entries that may match this host, best first. An entry without a platform may match any host. */
 function candidates(entries: readonly Descriptor[]): Descriptor[] {
   const fitting = entries.filter((entry) => platformOf(entry) === `linux/${ARCHITECTURE}`);
-  // Version 7 is what most 32-bit ARM hosts run; on other architectures the plain variant runs everywhere.
+  // Prefer the variant v7, which most 32-bit ARM hosts run. On other architectures, prefer an entry without a variant,
+  // which runs on every host.
   const isUsual = ({ platform }: Descriptor): boolean => (platform?.variant ?? 'v7') === 'v7';
   return [...new Set([...fitting.filter(isUsual), ...fitting, ...entries.filter(({ platform }) => !platform)])];
 }

@@ -20,7 +20,7 @@ interface Unpacked {
   readonly digest: string;
   readonly files: number;
   readonly bytes: number;
-  /** The directories without an archive entry, and so without owner or mode. */
+  /** The directories that have no entry in the archive. The layer specifies no owner or mode for them. */
   readonly implied: readonly string[];
   readonly owners: Owners;
 }

@@ -4,7 +4,10 @@ import { readText } from './processes.ts';
 
 export const CGROUP_MOUNT = '/sys/fs/cgroup';
 
-/** The version 2 cgroup in the text of /proc/PID/cgroup and all its ancestors, as directories, from the root down. */
+/**
+ * Finds a process's v2 cgroup in the text of /proc/PID/cgroup. Returns the directories from the root cgroup down to
+ * that cgroup.
+ */
 export function cgroupAncestry(membership: string): string[] {
   const names = (/^0::(.*)$/m.exec(membership)?.[1] ?? '').split('/').filter((name) => name !== '');
   // If the cgroup is outside this process's cgroup namespace, it has no directory under the cgroup mount.
@@ -22,10 +25,11 @@ function isWritable(group: string): boolean {
 }
 
 /**
- * The top of the cgroup v2 subtree in which this process may create cgroups and move its children, or null. For root
- * this is the root cgroup; under a user's systemd instance it is `user@UID.service`. A login session cannot use
- * `user@UID.service`: the session is outside that subtree, and moving a process requires write access to the common
- * ancestor of both cgroups (cgroups(7), "Cgroup delegation containment rules").
+ * Returns the top of the cgroup v2 subtree in which this process may create cgroups and move its child processes.
+ * Returns null if there is no such subtree. For root this is the root cgroup; under a user's systemd instance it is
+ * `user@UID.service`. A login session cannot use `user@UID.service`: the session is outside that subtree, and moving a
+ * process requires write access to the common ancestor of both cgroups (cgroups(7), "Cgroup delegation containment
+ * rules").
  */
 export const delegatedCgroup = (): string | null =>
   cgroupAncestry(readText('/proc/self/cgroup') ?? '').find(isWritable) ?? null;

@@ -19,13 +19,13 @@ import { delegatedCgroup, CGROUP_MOUNT as ROOT } from './cgroup-delegation.ts';
  */
 const ALSO_JOINED = ['cpuacct', 'cpuset'];
 
-/** The directories under which an instance may have cgroups, for both v1 and v2. */
+/** The directories under which a Perdure instance may have cgroups, for both v1 and v2. */
 export const cgroupRoots = (): string[] => [
   delegatedCgroup() ?? ROOT,
   ...['memory', 'cpu', ...ALSO_JOINED].map((name) => join(ROOT, name)),
 ];
 
-/** The name of an instance's directory under the controllers. */
+/** Returns the name of a Perdure instance's directory in each cgroup hierarchy. */
 export const cgroupName = (instance: string): string =>
   `perdure-${createHash('sha256').update(instance).digest('hex').slice(0, 8)}`;
 
@@ -47,7 +47,10 @@ export class Cgroups {
   readonly #bases: readonly string[] = [];
   readonly #leaving = new Set<string>();
 
-  /** `prefix` is this instance's directory name under the controllers. If `wanted` is false, cgroups are not used. */
+  /**
+   * `prefix` is the name of this Perdure instance's directory in each cgroup hierarchy. If `wanted` is false, cgroups
+   * are not used.
+   */
   constructor(prefix: string, wanted = true) {
     this.#version = wanted ? writableCgroups() : 0;
     if (this.#version === 0) return;
@@ -71,7 +74,7 @@ export class Cgroups {
     const memory = directories[0]!;
     this.update(id, limits);
     if (this.#version === 2) {
-      // As the kubelet does: no swap, and an OOM kill takes all processes of the container.
+      // As the kubelet does, disable swap and make an OOM kill end all processes of the container.
       tryWrite(join(memory, 'memory.oom.group'), '1');
       tryWrite(join(memory, 'memory.swap.max'), '0');
     }
@@ -148,7 +151,7 @@ function makeGroup(directory: string): void {
     writeFileSync(join(directory, file), readFileSync(join(dirname(directory), file)));
 }
 
-/** Creates this instance's directory in a controller's hierarchy. Co-mounted controllers share one. */
+/** Creates this instance's directory in a controller's hierarchy. Co-mounted controllers share one directory. */
 function makeBase(controller: string, prefix: string): string {
   const base = join(realpathSync(join(ROOT, controller)), prefix);
   makeGroup(base);

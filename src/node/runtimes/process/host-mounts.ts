@@ -21,7 +21,7 @@ export interface HostMount {
   readonly files: boolean;
 }
 
-/** Whether a path is one of these directories or in one. */
+/** Whether a path equals one of `directories` or is below one of them. */
 export const isUnder = (path: string, directories: readonly string[]): boolean =>
   directories.some((directory) => path === directory || path.startsWith(`${directory}/`));
 

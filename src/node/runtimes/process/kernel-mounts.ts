@@ -45,7 +45,10 @@ const OUTER_PROC = '/dev/.proc';
 /** Where an image volume is assembled before it is mounted. The container's first process unmounts it. */
 export const imagePlace = (index: number): string => `/dev/.image${index}`;
 
-/** Sets up /dev and /sys. The container's first process mounts /proc later, because it must show that PID namespace. */
+/**
+ * Sets up /dev and /sys. The container's first process mounts /proc later, because /proc must show the container's PID
+ * namespace.
+ */
 export function kernelSteps({ support, cgroups, spec, ipc }: KernelView): Step[] {
   const links = { fd: '/proc/self/fd', stdin: '/proc/self/fd/0', stdout: '/proc/self/fd/1', stderr: '/proc/self/fd/2' };
   return [

@@ -22,7 +22,7 @@ export class Hub {
   readonly name: string;
   /** The MAC address of the host's end. It is fixed, so that pods' ARP entries stay valid when the link is recreated. */
   readonly #hardware: string;
-  /** Links an earlier process left in the namespace. */
+  /** The network interfaces that an earlier process left in the namespace. */
   #found: readonly string[] = [];
 
   constructor(tag: string) {
@@ -82,8 +82,8 @@ export class Hub {
   }
 
   /**
-   * Earlier releases had the bridge in the host's namespace. Moves their pods' links into the hub, which preserves the
-   * pods' addresses and connections.
+   * Earlier releases had the bridge in the host's namespace. This method moves the pods' links from such a bridge into
+   * the hub, which preserves the pods' addresses and connections.
    */
   async takeOver(): Promise<void> {
     const output = await runIp(['-o', 'link', 'show', 'master', this.name]).catch(() => '');

@@ -22,7 +22,7 @@ const SERVICE_RANGES = [
  */
 const GUARD_METRIC = '4278198272';
 
-/** Gives each pod a network namespace, connected through this instance's hub. Needs root. */
+/** Gives each pod a network namespace, connected through this instance's hub (see network-hub.ts). Needs root. */
 export class NamespaceNetwork implements Network {
   readonly mode = 'namespaces';
   readonly #tag: string;

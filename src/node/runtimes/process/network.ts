@@ -7,11 +7,11 @@ export interface PodNetwork {
   readonly namespace: string | null;
 }
 
-/** A pod's attachment to the hub. */
+/** A pod's attachment to the hub, the network namespace that holds the pod bridge. */
 export interface Plug {
   /** The path of the pod's network namespace. */
   readonly namespace: string;
-  /** The name of its link in the hub. */
+  /** The name of the pod's link in the hub. */
   readonly link: string;
 }
 
@@ -21,7 +21,7 @@ export interface Network {
   readonly description: string;
   /** The host's link to the pods, which its firewall must allow. Null if pods share the host's network. */
   readonly link: string | null;
-  /** Null where pods share the host's network. */
+  /** Returns null if pods share the host's network. */
   plugOf(uid: string): Plug | null;
   /** Whether a pod can open a TCP connection to a host address. Null if the test was inconclusive. */
   reaches(uid: string, address: string, port: number): Promise<boolean | null>;

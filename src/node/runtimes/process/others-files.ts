@@ -18,7 +18,10 @@ async function withShim(steps: readonly Step[]): Promise<void> {
   }
 }
 
-/** Runs the shim with access to the files of all container users. False if there are no other users. */
+/**
+ * Runs the shim with access to the files of all container users. Returns false without running it if there are no
+ * subordinate IDs.
+ */
 export async function onFilesOfOthers(step: Step): Promise<boolean> {
   const others = otherUsers();
   if (others !== null) await withShim([...enterWithOthers(others, 'all'), step]);

@@ -11,9 +11,9 @@ import type { Support } from './support.ts';
 export type SharedProcesses = ProcessIdentity | null;
 
 /**
- * The steps that create a container's namespaces. `shared` selects an existing PID namespace, which only the
- * container's first process enters, once it has its own root. `own` holds the letters of the other namespaces to
- * create. Throws RuntimeError if the request needs root.
+ * The steps that create a container's namespaces. `shared` selects an existing PID namespace. Only the container's
+ * first process enters that namespace, and only after it has switched to its own root. `own` holds the letters of the
+ * other namespaces to create. Throws RuntimeError if the request needs root.
  */
 export function namespaceSteps(
   support: Support,

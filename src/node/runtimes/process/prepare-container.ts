@@ -20,7 +20,7 @@ import type { Support } from './support.ts';
 import { takeVolumes } from './volume-owners.ts';
 import type { WritableLayers } from './writable-layers.ts';
 
-/** What all containers of a runtime share. */
+/** The dependencies and settings that all containers of a runtime share. */
 export interface ContainerHost {
   readonly clock: Clock;
   readonly catalog: ImageCatalog;
@@ -31,7 +31,7 @@ export interface ContainerHost {
   readonly sandboxes: Sandboxes;
   readonly cgroups: Cgroups;
   readonly writable: WritableLayers;
-  /** Hidden from containers. */
+  /** Perdure's data directory, which is hidden from containers. */
   readonly dataDirectory: string;
 }
 

@@ -55,7 +55,7 @@ interface ProcessRuntimeOptions {
   readonly directory: string;
   /** Data directory of Perdure, hidden from containers. Default: `directory`. */
   readonly dataDirectory?: string;
-  /** The ID from which its cgroups are named. Default: `directory`. */
+  /** The ID from which the runtime's cgroups are named. Default: `directory`. */
   readonly instance?: string;
   /** The pod network shared by all nodes of a data directory, or the mode of a network private to this runtime. */
   readonly network?: SharedNetwork | NetworkChoice;

@@ -166,7 +166,9 @@ interface Left {
   readonly ip: string;
 }
 
-/** The pods with their own IP that an earlier process left in a runtime's directory. */
+/**
+ * Returns the pods that an earlier process recorded in a runtime's directory. Only pods with their own IP are included.
+ */
 export function podsIn(directory: string): Left[] {
   const folder = join(directory, 'sandboxes');
   if (!existsSync(folder)) return [];

@@ -10,7 +10,7 @@ import { tryOut } from './tasks.ts';
 export interface WritableLayer {
   /** The shim step that sets the location of the overlays' upper layers. */
   readonly stage: Step;
-  /** Mount options of its overlays. */
+  /** The mount options of the container's overlays. */
   readonly options: string;
   /** Mounts an empty directory of the layer. `flags` are letters of the `bind` and `mount` steps. */
   emptyAt(path: string, mode: number, flags: string): Step;
@@ -67,7 +67,7 @@ export class WritableLayers {
     this.#support = support;
   }
 
-  /** Removes what an earlier process left, except the layers of these containers. */
+  /** Removes the layers that an earlier process left, except those of the containers in `keys`. */
   open(keys: readonly string[]): void {
     mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     for (const name of readdirSync(this.#directory)) if (!keys.includes(name)) this.discard(name);
@@ -82,7 +82,10 @@ export class WritableLayers {
     return join(this.#directory, key);
   }
 
-  /** Frees the key at once by renaming the layer. A large layer is slow to delete, so that happens in the background. */
+  /**
+   * Renames the layer, so that its key can be reused at once. The layer is then deleted in the background, because
+   * deleting a large layer is slow.
+   */
   discard(key: string): void {
     if (!existsSync(this.pathOf(key))) return;
     let path = this.pathOf(randomUUID());

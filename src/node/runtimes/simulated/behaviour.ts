@@ -37,7 +37,10 @@ export interface Behaviour {
   readonly honorHooks: boolean;
 }
 
-/** Without annotations, containers start, become ready and stop at once. `endOf` decides which exit by themselves. */
+/**
+ * Without annotations, containers start, become ready and stop at once. `endOf` decides which containers exit by
+ * themselves.
+ */
 const DEFAULT: Behaviour = {
   startDelay: 0,
   readyAfter: 0,

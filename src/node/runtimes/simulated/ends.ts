@@ -57,9 +57,9 @@ function endOfScript(text: string): End | null {
 const PROBES = ['startupProbe', 'readinessProbe', 'livenessProbe'] as const;
 
 /**
- * Infers when an app container exits, or returns null if it runs until stopped. Containers of Jobs exit. So do those of
- * other pods whose restartPolicy is not Always, unless ports, probes or stdin suggest a server, or the pod has
- * simulation annotations (`steered`).
+ * Infers when an app container exits, or returns null if it runs until stopped. Containers of Jobs exit. Other
+ * containers exit if their pod's restartPolicy is not Always, with two exceptions: the container looks like a server
+ * (it has ports, probes or stdin), or the pod has simulation annotations (`steered`).
  */
 export function endOf(pod: PodView, name: string, steered: boolean): End | null {
   const { containers, restartPolicy = 'Always' } = pod.spec;
