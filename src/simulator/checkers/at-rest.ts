@@ -22,7 +22,7 @@ export function livingSets({ history }: CheckerContext): readonly KubeObject[] {
   return [...history.all('apps/statefulsets').values()].filter((set) => !isTerminating(set));
 }
 
-/** Pods of a set, in or out of range. */
+/** Returns a set's pods, including those whose ordinal is outside the desired range. */
 export function membersOf({ history }: CheckerContext, set: KubeObject): readonly KubeObject[] {
   return [...history.all('core/pods').values()].filter((pod) => isMember(set, pod));
 }

@@ -9,7 +9,7 @@ type Entry<K extends JournalEntry['kind']> = Extract<JournalEntry, { kind: K }>;
 export type CallEntry = Entry<'call'>;
 export type WriteEntry = Entry<'write'>;
 
-/** The state so far of one reconcile pass over one object. */
+/** The current state of one reconcile pass over one object. */
 export interface Pass {
   readonly sequence: number;
   readonly seen: Seen;
@@ -29,7 +29,7 @@ export interface Pass {
  */
 export interface Decision {
   readonly pass: Pass;
-  /** The set as the pass sees it from start to end. */
+  /** The StatefulSet as the controller read it. The controller uses this version for the whole pass. */
   readonly set: KubeObject;
   /** The latest clock reading that the controller can have used. */
   readonly nowMs: number;

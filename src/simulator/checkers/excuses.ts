@@ -33,7 +33,10 @@ export class Excuses {
     }
   }
 
-  /** Why the pod may still be running after its object was deleted, or undefined if it must not be. */
+  /**
+   * Returns the reason why the pod is allowed to keep running after its object was deleted. Returns undefined if the
+   * pod must have stopped.
+   */
   of(podUid: string): string | undefined {
     return this.#excused.get(podUid);
   }

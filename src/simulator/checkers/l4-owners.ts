@@ -19,7 +19,7 @@ const refsOf = (object: KubeObject): readonly OwnerReference[] => object.metadat
 /** Checks that dependents are deleted with their owners, unless they are orphaned. */
 class Owners implements Checker {
   readonly #context: CheckerContext;
-  /** By owner UID, the revision at which its deletion with orphan propagation began. */
+  /** Maps an owner's UID to the revision at which its deletion with the `Orphan` policy began. */
   readonly #orphaning = new Map<string, number>();
   /**
    * UIDs of owners whose latest delete used a propagation policy other than `Orphan`. The write of an earlier `Orphan`

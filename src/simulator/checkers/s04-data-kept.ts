@@ -93,7 +93,10 @@ class DataKept implements Checker {
     }
   }
 
-  /** An owner reference may be added only as the retention policy requires, and a pod owner only if its ordinal is scaled down. */
+  /**
+   * An owner reference may be added to a PVC only as the retention policy requires. A pod may become an owner only if a
+   * scale-down removes its ordinal.
+   */
   #claimOwned(entry: CallEntry): void {
     const { history, decisions, evaluated, violated } = this.#context;
     const decision = decisions.ofClaim(entry);

@@ -2,7 +2,10 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { CheckerDefinition } from './checker.ts';
 import { controllerRef, indexOf, isOrdered, isReady, isWell, mayBeMember, ordinalOf, ordinalsOf } from './facts.ts';
 
-/** The name of a container that is not ready and running although the pod is Ready, or null. */
+/**
+ * If the pod is Ready, returns the name of a container that is not ready or not running. Returns null if there is no
+ * such container.
+ */
 function downThoughReady(pod: KubeObject): string | null {
   if (!isReady(pod)) return null;
   const statuses: readonly {

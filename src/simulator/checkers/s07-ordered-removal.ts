@@ -13,7 +13,10 @@ import {
   ordinalsOf,
 } from './facts.ts';
 
-/** Why the surplus pod must not be deleted given these pods, or null if it may be. */
+/**
+ * Returns the reason why the surplus pod must not be deleted, given the state in `pods`. Returns null if the deletion
+ * is allowed.
+ */
 function whyNotDeletable({ set, nowMs }: Decision, pods: ReadonlyMap<string, KubeObject>, name: string): string | null {
   const victim = pods.get(name);
   if (victim === undefined) return 'it does not exist';

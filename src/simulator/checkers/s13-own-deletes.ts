@@ -6,8 +6,8 @@ import { controllerRef, described, isTerminating, memberName, podKey, setKey } f
 /** Checks that the server honors UID preconditions for every client: a delete meant for one pod never removes another. */
 class MeantPods {
   /**
-   * By key, the UID preconditions of deletes since the current pod was created. Undefined represents a delete without a
-   * precondition.
+   * Maps a pod's key to the UID preconditions of the delete requests made since the current pod was created. Undefined
+   * represents a request without a precondition.
    */
   readonly #deleteUids = new Map<string, Set<string | undefined>>();
   /** Deletes that the server has not responded to yet. Admission may be slow. */

@@ -23,7 +23,7 @@ interface Mount {
 class Attachments implements Checker {
   readonly #context: CheckerContext;
   readonly #attached = new Map<string, Set<string>>();
-  /** By pod UID. */
+  /** The current mounts, keyed by pod UID. */
   readonly #mounts = new Map<string, Mount>();
   /** Volumes force-detached from unreachable nodes, which may still consider them attached. */
   readonly #taken = new Set<string>();
@@ -101,7 +101,7 @@ class Attachments implements Checker {
     return this.#isUnreachable(node, atMs) && atMs - this.#releasedAtMs(podUid, pod) >= FORCE_MS;
   }
 
-  /** The time since which, according to the API, the pod with this UID no longer needs its volumes. */
+  /** Returns the time at which, according to the API, the pod with this UID stopped needing its volumes. */
   #releasedAtMs(podUid: string, pod: string): number {
     const [namespace = '', name = ''] = pod.split('/');
     let since = Number.POSITIVE_INFINITY;

@@ -7,10 +7,11 @@ import type { CallEntry, WriteEntry } from './decisions.ts';
 import { claimKey, described, isTerminating, nodeKey, podKey } from './facts.ts';
 
 /**
- * A pod counts as a possible preemptor if it was pending at most this long before the state in the scheduler's cache.
+ * A pod counts as a possible preemptor for this long after it was last pending. The time is measured up to the state in
+ * the scheduler's cache.
  */
 const WAITED_MS = 60_000;
-/** How long after victims are chosen the outcome of a preemption is still checked. */
+/** The outcome of a preemption is checked for this long after the victims were chosen. */
 const CHOSEN_MS = 120_000;
 /** A budget that has allowed no disruptions for this long is assumed to be in every cache. */
 const KNOWN_MS = 30_000;
@@ -25,8 +26,8 @@ interface Victim {
   /** UIDs of the pods on the victim's node when it was chosen. */
   readonly present: readonly string[];
   /**
-   * The scheduler counted resources that the API does not show: those of a deleted pod still in its cache, or of a pod awaiting
-   * binding.
+   * True if the scheduler counted resources that the API does not show: those of a deleted pod still in its cache, or
+   * of a pod awaiting binding.
    */
   readonly behind: boolean;
 }
@@ -113,7 +114,10 @@ class Preemption implements Checker {
     this.#victims.set(node, [...victims, { pod, atMs, spared: this.#isSpared(pod, atMs), present, behind }]);
   }
 
-  /** Whether a pod waiting for volume binding already has resources reserved on this node, the one selected for its PVCs. */
+  /**
+   * Whether resources on this node are reserved for a pod that is waiting for volume binding. That is the case if the
+   * node was selected for the pod's PVCs.
+   */
   #isPromised(node: string): boolean {
     const { history } = this.#context;
     const waiting = [...history.all('core/pods').values()].filter(isUnplaced);

@@ -13,7 +13,10 @@ const COME_AGAIN: ReadonlySet<string> = new Set([
   'volumeattachments',
 ]);
 
-/** An owner of the object that exists and is not terminating. The garbage collector must have seen it. */
+/**
+ * Returns an owner of the object, if one exists and is not terminating. The garbage collector must have seen such an
+ * owner.
+ */
 function livingOwner({ history }: CheckerContext, object: KubeObject): KubeObject | undefined {
   for (const ref of object.metadata.ownerReferences ?? []) {
     const owner = ownerOf(history, object, ref);

@@ -69,7 +69,10 @@ class Budgets implements Checker {
     }
   }
 
-  /** The possible totals of these pods' sets' replicas, given that the controller may have read each set at a different revision. */
+  /**
+   * Returns every possible sum of the replicas of the sets that own these pods. There can be several sums, because the
+   * controller may have read each set at a different revision.
+   */
   #scales(pods: readonly KubeObject[], low: number, high: number): ReadonlySet<number> {
     const owners = new Map(pods.flatMap((pod) => controllerRef(pod) ?? []).map((ref) => [ref.uid, ref]));
     const namespace = pods[0]?.metadata.namespace ?? '';

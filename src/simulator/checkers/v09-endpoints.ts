@@ -6,7 +6,7 @@ import { isFinished, isReady, isTerminating } from './facts.ts';
 
 const SERVICE_NAME = 'kubernetes.io/service-name';
 const POLL_MS = 15_000;
-/** After faults stop, enough time for a restarted controller to become leader and catch up. */
+/** After faults stop, a restarted controller gets this long to become leader and catch up. */
 const BOUND_MS = 90_000;
 
 interface Address {

@@ -73,7 +73,7 @@ class SurplusClaims implements Checker {
     this.#surplusAtRest();
   }
 
-  /** No surplus pod is left, so no PVC owned by one may remain. */
+  /** No surplus pod is left, so no PVC may still have a surplus pod as its owner. */
   #surplusAtRest(): void {
     const { history, evaluated, violated } = this.#context;
     for (const claim of history.all('core/persistentvolumeclaims').values()) {

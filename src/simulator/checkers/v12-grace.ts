@@ -2,9 +2,15 @@ import { parseTime } from '../../base/time.ts';
 import type { CheckerDefinition } from './checker.ts';
 import { isTerminating, podKey } from './facts.ts';
 
-/** Time after faults stop by which kubelets that were down or partitioned have recovered and resynced. */
+/**
+ * Checking starts this long after the faults stop. The delay lets a kubelet that was down or partitioned recover and
+ * resync.
+ */
 const BACK_MS = 45_000;
-/** Allowance for the minimum grace after a preStop hook, a container start in progress, and second-precision timestamps. */
+/**
+ * A container may stop this long after its deadline. The margin covers the minimum grace period after a preStop hook, a
+ * container start in progress, and timestamps that are rounded to seconds.
+ */
 const SLACK_MS = 10_000;
 const AGENT = /^kubelet\/(.+)#\d+$/;
 

@@ -19,7 +19,7 @@ class Truth implements Checker {
   /** Running containers, by pod UID. */
   readonly #running = new Map<string, Set<string>>();
   readonly #stored = new Set<string>();
-  /** Storage whose object was deleted with policy Retain. */
+  /** The storage that was kept after its API object was deleted, because the policy was Retain. */
   readonly #left = new Set<string>();
   /**
    * The storage that has had an API object at some time. If a PVC is deleted during provisioning, its storage may never

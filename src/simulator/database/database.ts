@@ -75,10 +75,10 @@ export class Database {
   readonly #env: Surroundings;
   readonly #copies = new Map<string, Copy>();
   readonly #ids = new Map<string, string>();
-  /** Entries written up to `#sinceMs`, which is null while nothing is being written. */
+  /** `#written` counts the entries written up to `#sinceMs`. `#sinceMs` is null while nothing is being written. */
   #written = 0;
   #sinceMs: number | null = null;
-  /** The time since which nothing has been written, or null while there is a leader. */
+  /** The time at which writes stopped. It is null while there is a leader. */
   missedSinceMs: number | null = 0;
   #leadsSinceMs = 0;
   readonly #neededSinceMs = new Map<string, number>();
@@ -120,10 +120,13 @@ export class Database {
   /** When the member last rejoined after being removed from the membership. */
   rejoinedMs = (member: string): number | undefined => this.#rejoinedMs.get(member);
   ledTermOf = (member: string): number => this.#copies.get(member)?.ledTerm ?? 0;
-  /** The time since which the member has held the only up-to-date copy or been needed for a majority. Undefined if it can be stopped. */
+  /**
+   * Returns the time at which the member became essential: it holds the only up-to-date copy, or is needed for a
+   * majority. Returns undefined if the member can be stopped.
+   */
   neededSinceMs = (member: string): number | undefined => this.#neededSinceMs.get(member);
 
-  /** The time since which the member has been behind, or undefined if it is in sync. */
+  /** Returns the time at which the member fell behind, or undefined if the member is in sync. */
   behindSinceMs(member: string): number | undefined {
     const copy = this.#copyOf(member);
     return copy.end === null ? undefined : copy.endedMs;
@@ -160,7 +163,7 @@ export class Database {
     return this.failover.synchronous && followers.length === 0 ? outage.NoSynchronousFollower({}) : null;
   }
 
-  /** What, if anything, keeps the running members from electing a new leader. */
+  /** Returns the reason why the running members have not elected a new leader. */
   #whyNoSuccessor(leader: string): Reason {
     const { electsByMajority, synchronous, mayLose } = this.failover;
     const { length: running } = this.#running();

@@ -60,7 +60,10 @@ export class ShardedDatabase {
     this.runs(member) && this.#nodes.get(member)!.recoversUntilMs > this.#now();
   isPrepared = (member: string): boolean => (this.maintenance.get(member) ?? Number.POSITIVE_INFINITY) <= this.#now();
   replicasOn = (member: string): number => this.#partitions.filter(({ replicas }) => replicas.has(member)).length;
-  /** The time since which a partition would fall below its minimum of in-sync replicas without the member. */
+  /**
+   * Returns the time at which the member became essential: without the member, a partition would fall below its minimum
+   * of in-sync replicas.
+   */
   neededSinceMs = (member: string): number | undefined => this.#neededSinceMs.get(member);
   versions = (): ReadonlySet<string> =>
     new Set([...this.#nodes].flatMap(([name, node]) => (this.runs(name) ? node.version : [])));

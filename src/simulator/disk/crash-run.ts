@@ -19,7 +19,10 @@ export interface CrashReport {
   readonly breaches: readonly string[];
   readonly counters: DiskCounters;
   readonly acknowledged: number;
-  /** Accepted, unacknowledged writes that did not survive. `unacknowledgedSurvivors` counts those that did. */
+  /**
+   * `lost` counts the writes that were accepted but not acknowledged, and were then lost. `unacknowledgedSurvivors`
+   * counts the unacknowledged writes that survived.
+   */
   readonly lost: number;
   readonly unacknowledgedSurvivors: number;
   readonly compacted: number;

@@ -7,7 +7,7 @@ import { SECTOR_BYTES } from './sector.ts';
 const MAGIC = 0x50524446;
 /** Frame header size: magic, checksum, previous frame's checksum and payload length, then the batch's revision. */
 const HEADER = 16 + 8;
-/** Length and revision before each record. */
+/** The size of a record's header, which holds the record's length and revision. */
 const RECORD_HEADER = 4 + 8;
 
 /** One batch as stored on disk. */

@@ -203,7 +203,10 @@ export class SimulatedDisk {
     this.#flush = null;
   }
 
-  /** Randomly picks the post-crash content of sectors, given their old content. `newer` overrides the cache as the new content. */
+  /**
+   * Randomly picks the post-crash content of sectors, given their old content. A sector's new content comes from
+   * `newer`, or from the page cache if `newer` returns undefined.
+   */
   #settle(sectors: ReadonlyMap<number, Buffer>, newer: (sector: number) => Buffer | undefined): [number, Buffer][] {
     const fates = sectorFates(this.#random, sectors.size, this.faults.bitFlipChance);
     return [...sectors].map(([sector, old], i) => {

@@ -55,7 +55,8 @@ export const clockJump: FaultDefinition = {
   draw(random, world) {
     const manager = random.chance(0.5);
     const names = manager ? world.managers.map(({ name }) => name) : [...world.machines.keys()];
-    // Nodes never jump an hour ahead: the timestamps that they wrote would stay in the future for that hour.
+    // A node's clock never jumps an hour ahead, because the timestamps that the node wrote would stay in the future for
+    // that hour.
     const skews = manager ? [-3_600_000, -30_000, 30_000, 3_600_000] : [-3_600_000, -30_000, 30_000];
     return { name: random.pick(names), skewMs: random.pick(skews), forMs: random.int(60_000, 300_000) };
   },

@@ -33,7 +33,7 @@ export interface Pass {
   readonly steps: readonly Step[];
   readonly adopted: readonly Pod[];
   readonly released: readonly Pod[];
-  /** The status before the pods that were deleted for an update are subtracted from its counters. */
+  /** The status as first counted. Its counters still include the pods that this pass deleted for an update. */
   readonly counted: StatefulSetStatus;
   /** The status as written. */
   readonly status: StatefulSetStatus;

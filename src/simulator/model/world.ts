@@ -75,7 +75,7 @@ export interface Setting {
 
 export interface World {
   readonly setting: Setting;
-  /** By ordinal, from 0; covers at least the range of the set. */
+  /** The slots, indexed by ordinal from 0. They cover at least the set's range of ordinals. */
   readonly slots: readonly Slot[];
   /** Revision named by status.currentRevision. */
   readonly current: Revision;

@@ -40,7 +40,7 @@ export type Happening =
       readonly podUid: string;
       readonly pod: string;
       readonly claims: readonly string[];
-      /** The volume behind each claim as the node knew it when it mounted them. */
+      /** The volume of each claim, according to the node's view at the time of the mount. */
       readonly volumes?: readonly string[];
     }
   /** An action of the external storage system. `base` is a new volume's initial content (`world/volumes.ts`). */

@@ -43,7 +43,7 @@ export interface Themes {
 }
 
 const THEMES = 4;
-/** One in this many seeds has workloads, chosen from the seeds without another theme. */
+/** One in this many seeds has the `workloads` theme. Only seeds without another theme are chosen. */
 const WORKLOADS_EVERY = 8;
 
 /** One in this many seeds has a database, and no other theme. */

@@ -200,8 +200,9 @@ const MAX_ROUNDS = 40;
 const WITHOUT_POLICY_EVERY = 4;
 
 /**
- * The user's repairs after faults end: members catch up, the policy is unpaused, the image is set to one that reads all formats,
- * and the lowest ordinal becomes leader if the database has no switchover. Some runs delete the policy, whatever is in progress.
+ * Simulates the user's repairs after faults end. Members catch up, the policy is unpaused, the image is set to one that
+ * reads all formats, and the lowest ordinal becomes leader if the database has no switchover. Some runs delete the
+ * policy, whatever is in progress.
  */
 export async function repairDatabase(world: World): Promise<void> {
   const { database, client, clock } = world;

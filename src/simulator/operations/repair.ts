@@ -29,9 +29,10 @@ const DRAIN_ROUNDS = 5;
 export const DRAIN_OVER = 'drain-over';
 
 /**
- * The user's repairs after faults end, so that the cluster can converge: fixes bad templates, uncordons nodes, deletes
- * foreign pods that occupy a member's name and unrecoverable PVCs, and deletes pods that block a rollout, as upstream
- * requires (Kubernetes issue 67250). Meanwhile, it drains one node, retrying refused evictions.
+ * Simulates the user's repairs after faults end, so that the cluster can converge. The user fixes bad templates and
+ * uncordons nodes. The user also deletes unrecoverable PVCs, foreign pods that occupy a member's name, and pods that
+ * block a rollout, as upstream requires (Kubernetes issue 67250). Meanwhile one node is drained, and refused evictions
+ * are retried.
  */
 export async function repair(world: World): Promise<void> {
   const names = [...world.machines.keys()];

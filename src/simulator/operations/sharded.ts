@@ -154,7 +154,10 @@ export const SHARDED_OPERATIONS: readonly OperationDefinition[] = [
 const POLL_MS = 30_000;
 const MAX_ROUNDS = 60;
 
-/** The user's repairs after faults end: unpauses the policy, ensures enough members, and overrides the drain of a lost member. */
+/**
+ * Simulates the user's repairs after faults end. The user unpauses the policy, ensures enough members, and overrides
+ * the drain of a lost member.
+ */
 export async function repairSharded(world: World): Promise<void> {
   const { sharded, client, clock } = world;
   for (let round = 0; round < MAX_ROUNDS; round++) {

@@ -5,7 +5,7 @@ import type { OperationDefinition } from './operation.ts';
 
 const TARGET = { ...PODS, namespace: NAMESPACE };
 const NAMES = ['urgent-a', 'urgent-b', 'urgent-c'];
-/** Requests out of a node's 32 CPUs that leave room for zero, one or two StatefulSet pods. */
+/** On a node with 32 CPUs, these CPU requests leave room for zero, one or two StatefulSet pods. */
 const CPU = ['31900m', '31750m', '31500m'];
 
 export const runUrgent: OperationDefinition = {

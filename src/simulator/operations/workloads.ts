@@ -180,7 +180,10 @@ export const WORKLOAD_OPERATIONS: readonly OperationDefinition[] = [
   losePod,
 ];
 
-/** The user's repairs after faults end: fixes bad templates, resumes rollouts, and deletes orphaned ReplicaSets and pods. */
+/**
+ * Simulates the user's repairs after faults end. The user fixes bad templates, resumes rollouts, and deletes orphaned
+ * ReplicaSets and pods.
+ */
 export async function repairWorkloads(world: World): Promise<void> {
   const attempt = (call: Promise<unknown>): Promise<unknown> => call.catch(() => undefined);
   for (const { kind, metadata, spec } of workloads(world)) {

@@ -18,7 +18,10 @@ export interface StepReport {
   readonly notes: readonly string[];
   /** Sets that had not reached their desired state when the step ended, with explanations. */
   readonly stuck: readonly Stuck[];
-  /** Only if databases are simulated: policy and database events. `unwritable` lists the sets that accepted no writes at the end. */
+  /**
+   * These two fields are set only if databases are simulated. `events` lists the policy and database events.
+   * `unwritable` lists the sets that accepted no writes at the end of the step.
+   */
   readonly events?: readonly DataEvent[];
   readonly unwritable?: readonly string[];
 }

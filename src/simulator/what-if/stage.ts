@@ -22,6 +22,9 @@ export interface Stage {
   };
   /** Creates the initial objects, before any controller or kubelet starts. */
   prepare(world: World, podBehavior: PodBehavior): Promise<void>;
-  /** The first step of the report. Null if everything already exists; time then starts once the cluster has settled. */
+  /**
+   * Performs the first step of the report. This field is null if all objects already exist. In that case, the report's
+   * time starts once the cluster has settled.
+   */
   readonly bringUp: ((world: World) => Promise<void>) | null;
 }

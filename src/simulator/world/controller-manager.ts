@@ -37,7 +37,7 @@ interface ControllerManagerOptions {
   readonly gates: FeatureGates;
   /** Whether controllers write Event objects. */
   readonly events: boolean;
-  /** The registry to which its informer caches are added. */
+  /** The registry to which the controller manager's informer caches are added. */
   readonly caches: Caches;
   readonly provisionerAliases: readonly string[];
   readonly leader: SignsOfLife['leader'];
@@ -90,7 +90,10 @@ function observer(informers: InformerFactory): () => Seen {
 
 const NOTHING_SEEN: Seen = {};
 
-/** One controller manager instance. It stands by until it becomes leader, and exits when it loses the lease, to be restarted. */
+/**
+ * One controller manager instance. It stands by until it becomes leader. If it loses the lease, it exits and is
+ * restarted.
+ */
 export class ControllerManager {
   readonly name: string;
   readonly link = new Link();
@@ -110,7 +113,7 @@ export class ControllerManager {
     return this.#program !== null;
   }
 
-  /** The offset of its wall clock. Changing it makes the running process's clock jump. */
+  /** The offset of the controller manager's wall clock. Changing the offset makes the running process's clock jump. */
   get skewMs(): number {
     return this.#skewMs;
   }
@@ -191,7 +194,8 @@ export class ControllerManager {
           }),
       },
     });
-    // Called after the controllers have requested their informers, which include the observed ones.
+    // Call `observer` only after the controllers have requested their informers, because it reads some of those
+    // informers.
     seen = observer(informers);
     for (const controller of controllers) void controller.start();
     return seen;

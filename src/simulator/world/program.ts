@@ -15,7 +15,7 @@ export class Program {
   readonly name: string;
   readonly clock: Clock;
   readonly random: SeededRandom;
-  /** The offset of its wall clock. Monotonic time is unaffected. */
+  /** The offset of the program's wall clock. Monotonic time is unaffected. */
   skewMs = 0;
   #alive = true;
   readonly #onKill: (() => void)[] = [];

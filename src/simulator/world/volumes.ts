@@ -13,10 +13,10 @@ interface VolumeFaults {
 /** A volume's state in the storage system. */
 interface Stored {
   sizeBytes: number;
-  /** The size of its file system, which is what the nodes that mount it see. */
+  /** The size of the volume's file system. A node that mounts the volume sees this size. */
   fileSystemBytes: number;
   readonly attachedTo: Set<string>;
-  /** Its initial content: that of the volume from which it was cloned. */
+  /** The volume's initial content, which was copied from the source of the clone. */
   readonly base: string;
   /** Number of writes to the volume. */
   writes: number;

@@ -54,7 +54,10 @@ interface WorldOptions {
   readonly podOverrides?: PodOverrides;
   /** Third-party provisioner names that the built-in provisioner also handles. */
   readonly provisionerAliases?: readonly string[];
-  /** For a user's cluster: supports all kinds, not only the simulator's workload, and pre-existing volumes. Default: false. */
+  /**
+   * Set this to simulate a user's cluster. The world then supports pre-existing volumes and all kinds, not only the
+   * kinds that seeded runs use. Default: false.
+   */
   readonly everyKind?: boolean;
   /** Whether the API server tracks managedFields. Default: true. */
   readonly managedFields?: boolean;
@@ -226,8 +229,8 @@ export class World {
   }
 
   /**
-   * Creates a world and starts all its components. The clock stops where the API has become usable. `prepare` creates the objects
-   * that must exist before any other component starts.
+   * Creates a world and starts all its components. The clock stops as soon as the API is usable. `prepare` creates the
+   * objects that must exist before any other component starts.
    */
   static async start(options: WorldOptions, prepare?: (world: World) => Promise<void>): Promise<World> {
     const world = new World(options);

@@ -43,7 +43,7 @@ export const D2: CheckerDefinition = {
   create(context) {
     const database = context.world.database ?? context.world.sharded;
     if (!database) return NONE;
-    /** When each member that has not returned yet was stopped. */
+    /** The members that were stopped and have not returned yet, each with the time of its stop. */
     const away = new Map<string, number>();
     const stops: Stops<typeof database> = new Stops(context, database, ({ name, pod }) => {
       for (const [member, sinceMs] of away) if (stops.isBackSince(member, sinceMs)) away.delete(member);

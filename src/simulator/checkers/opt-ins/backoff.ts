@@ -44,7 +44,8 @@ export const BACKOFF: CheckerDefinition = {
         const before = Number(annotationOf(pod, FAILURES) ?? 0);
         const end = endOf(pod);
         const lived = end - parseTime(pod.metadata.creationTimestamp);
-        // No backoff applies to another revision, a first failure, a reset failure count, or unusable timestamps.
+        // No backoff applies if the pod is at another revision, if this is its first failure, if its failure count was
+        // reset, or if its timestamps are unusable.
         if (index < partitionOf(set) || !isWanted || before < 1 || !(lived < 2 * range[1])) return;
         const delay = Math.min(range[1], range[0] * 2 ** (before - 1));
         const early = end + delay - nowMs;

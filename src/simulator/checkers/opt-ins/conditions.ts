@@ -17,7 +17,10 @@ const conditionOf = (set: KubeObject | undefined, type: string): Condition | und
 
 const optsIn = (set: KubeObject): boolean => annotationOf(set, OPT_IN_CONDITIONS) === 'true';
 
-/** Opt-in conditions: they agree with the status counters, and their transition times change only with their status. */
+/**
+ * Checks the opt-in status conditions. Each condition must agree with the status counters, and its transition time may
+ * change only when its status changes.
+ */
 class ConditionsHold implements Checker {
   readonly #context: CheckerContext;
 

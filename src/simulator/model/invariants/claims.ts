@@ -129,7 +129,7 @@ export function followsTable(setting: Setting, ordinal: number, { refs }: ClaimS
   return own.join() === (toPod ? 'pod' : toSet ? 'set' : '');
 }
 
-/** L6: owners are fixed and pods are repaired only if something is wrong. */
+/** L6: PVC owner references and pods are repaired only if they are wrong. */
 export const noNeedlessRepair: Invariant = {
   id: 'L6',
   name: 'no-needless-repair',

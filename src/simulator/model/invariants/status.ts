@@ -67,7 +67,10 @@ export const completion: Invariant = {
   },
 };
 
-/** L1: a Ready pod that is not yet available requeues the set for the right time, without needing an event. */
+/**
+ * L1: if a pod is Ready but not yet available, the set is requeued for the time at which the pod becomes available. No
+ * event is needed.
+ */
 export const timedReturn: Invariant = {
   id: 'L1',
   name: 'timed-return',

@@ -21,7 +21,10 @@ export class Formats {
   nameOf = (format: number): string => this.#names[format - 1] ?? '';
   readBy = (image: string): number => this.#ofImages.get(image) ?? this.found;
 
-  /** Registers an image. A new format name becomes the newest format. Without a name, a new image reads the same format as `before`. */
+  /**
+   * Registers an image and the data format that it reads. If `name` is new, it becomes the newest format. If `name` is
+   * undefined, a new image reads the same format as the image `before`.
+   */
   introduce(image: string, name: string | undefined, before: string): void {
     this.#ofImages.set(before, this.readBy(before));
     if (name !== undefined && !this.#names.includes(name)) this.#names.push(name);

@@ -53,7 +53,8 @@ export async function installPolicy(
   await ensureNamespace(world, namespace);
   // Simulated members need neither credentials nor TLS.
   const { connection: { container } = {}, ...rest } = object.spec ?? {};
-  // Idle probes only update the status, and those writes would keep a step from settling.
+  // Turn off the probes of an idle policy. They only update the status, and those writes would keep a step from
+  // settling.
   const spec = { ...rest, idleSeconds: 0, ...(container !== undefined && { connection: { container } }) };
   await apply(world, target, { source, object: { ...fresh(object), spec } });
   const { status: { observedGeneration: _, ...status } = {} } = object as DataPolicy;

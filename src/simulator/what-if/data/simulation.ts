@@ -31,7 +31,7 @@ import { speaksOfData } from './steps.ts';
 export interface DataOptions {
   readonly stage: Stage;
   readonly scenario: Scenario;
-  /** Simulates the databases of sets that have a policy, but without the policy. */
+  /** If true, the same databases are simulated, but without their DataPolicies. */
   readonly withoutPolicies?: boolean;
 }
 

@@ -9,7 +9,10 @@ import { WhatIfError } from '../what-if-error.ts';
 import { failingOverAfter, NEVER } from './assumptions.ts';
 import type { SimulatedSet } from './simulated-set.ts';
 
-/** The sets whose data a step refers to, as named in the step. Undefined means the only set. */
+/**
+ * The sets whose data a step refers to, as named in the step. An undefined entry means that the step names no set, and
+ * so refers to the only set in the cluster.
+ */
 function setsNamedBy(step: ScenarioStep): readonly (string | undefined)[] {
   if (step.do === 'leader' || step.do === 'lag' || step.do === 'catch-up') return step.pods.map(setOfMember);
   return step.do === 'database' || (step.do === 'roll' && step.format !== undefined) ? [step.set] : [];

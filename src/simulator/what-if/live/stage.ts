@@ -39,7 +39,7 @@ class Restoration {
   readonly #world: World;
   readonly #podBehavior: PodBehavior;
   readonly #uids: Uids = new Map();
-  /** For each set's update revision, by `namespace/name`: the set's template as stored in the simulated cluster. */
+  /** Maps the `namespace/name` of a set's update revision to the set's template, as stored in the simulated cluster. */
   readonly #templates = new Map<string, PodTemplate>();
 
   constructor(snapshot: Snapshot, world: World, podBehavior: PodBehavior) {

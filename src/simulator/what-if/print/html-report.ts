@@ -12,7 +12,10 @@ import { isProblem, writesText } from './writes.ts';
 
 const note = (text: string): Block => ({ kind: 'text', tone: 'neutral', text });
 
-/** What `--html` and the what-if view of `perdure ui` show: a section for each StatefulSet, then one for each step. */
+/**
+ * Builds the report for `--html` and for the what-if view of `perdure ui`. The report has a section for each
+ * StatefulSet, followed by a section for each step.
+ */
 export function htmlReportOf(report: Report): HtmlReport {
   const { scenario, seed, nodes, notes, members, steps, outcome } = report;
   const names = nodes.map(({ name, zone }) => (zone === '' ? name : `${name} (${zone})`));

@@ -180,7 +180,10 @@ function dataBlock(report: Report, { width, paint }: TextOptions): string {
   return lines.length === 0 ? '' : [paint.bold('Writes'), ...lines].join('\n');
 }
 
-/** The state to draw in a cell: the longest-lasting one, with any other state taking precedence over `ready`. */
+/**
+ * Returns the state to draw in a cell. Any other state takes precedence over `ready`. Among those states, the one that
+ * lasted longest is drawn.
+ */
 function cellState(line: MemberLine, fromMs: number, toMs: number): MemberState {
   const shares = new Map<MemberState, number>();
   for (const one of within(line, fromMs, toMs)) {
