@@ -25,7 +25,7 @@ export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   };
 }
 
-/** Adds admission of changed claim sizes in a StatefulSet, which works without a DataPolicy. */
+/** Extends a judge so that it admits changes to a StatefulSet's claim sizes. This works without a DataPolicy. */
 export const withResizing = (judge: Judge): Judge => ({
   ...judge,
   mutate(attributes) {

@@ -77,7 +77,10 @@ function rewriteRecords(path: string, from: string): void {
   }
 }
 
-/** Whether a running container's shim has files open in this directory, wherever the directory was when it started. */
+/**
+ * Whether a running container's shim has files open in this directory, even if the directory has moved since the
+ * container started.
+ */
 function hasPodsOfItsOwn(path: string): boolean {
   return recordsOf(path).some((file) => {
     const [pid = '', startTime = ''] = (readIfThere(join(file, '..', 'pid')) ?? '').trim().split(' ');

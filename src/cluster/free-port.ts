@@ -25,7 +25,7 @@ function anyFree(host: string): Promise<number> {
   });
 }
 
-/** The first free port of `wanted`, else any free one. */
+/** Returns the first free port in `wanted`. If all of them are taken, returns any free port. */
 export async function choosePort(host: string, wanted: readonly number[]): Promise<number> {
   for (const port of wanted) if (port > 0 && (await isFree(host, port))) return port;
   return anyFree(host);

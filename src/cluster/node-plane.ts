@@ -24,7 +24,7 @@ interface NodePlane {
   readonly dns: Dns;
   readonly manager: AgentManager;
   readonly volumes: VolumeBackend;
-  /** Usable once the nodes run. */
+  /** The fault injection API, which can be used once the nodes are running. */
   readonly faults: Faults;
   /** Syncs the informer caches without starting any node. */
   follow(): Promise<void>;

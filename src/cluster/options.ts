@@ -17,7 +17,10 @@ export interface ClusterOptions {
   readonly host: string;
   readonly runtime: RuntimeName;
   readonly network: NetworkMode;
-  /** Pods with their own network reach the outside, and cluster DNS forwards outside names. */
+  /**
+   * If true, pods with their own network namespace can reach external hosts, and cluster DNS forwards queries for
+   * external names.
+   */
   readonly egress: boolean;
   /** The nodes' resolver configuration. */
   readonly resolvConf: string;
@@ -43,7 +46,9 @@ export interface ClusterOptions {
   readonly loopVolumes: boolean;
   /** The layout of new volumes, unless their StorageClass or claim specifies one. */
   readonly volumeLayout: VolumeLayout;
-  /** The cluster belongs to the parent process, and leaves the default port free for the user's own cluster. */
+  /**
+   * If true, the cluster belongs to the parent process, and leaves the default port free for the user's own cluster.
+   */
   readonly throwaway: boolean;
   /** Built-in nodes stop their stateful pods (`isFencedPod`) when they cannot renew their Lease. */
   readonly selfFencing: boolean;

@@ -11,7 +11,10 @@ const PORT = 53;
 
 const readResolver = (path: string): ResolvConf => parseResolvConf(readText(path) ?? '');
 
-/** With egress, cluster DNS forwards to the host's nameservers, and replaces those that pods cannot reach directly. */
+/**
+ * With egress, cluster DNS forwards queries to the host's nameservers. If pods cannot reach one of those nameservers
+ * directly, they are given the cluster DNS address instead.
+ */
 async function forwarding(path: string, gateway: string) {
   const [{ forwarder }, { isRelayed }] = await Promise.all([
     import('../dns/adapters/forwarder.ts'),

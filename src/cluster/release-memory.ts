@@ -1,4 +1,4 @@
-// V8 keeps the heap that a burst of work has grown, and without further allocation it may not collect it for minutes.
+// A burst of work grows the V8 heap. If nothing more is allocated, V8 may not collect the garbage for minutes.
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Clock } from '../base/clock.ts';

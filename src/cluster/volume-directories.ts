@@ -14,7 +14,7 @@ interface VolumeDirectoriesOptions {
   /** Pauses the pods that use a volume while it is copied. Returns a function that resumes them. */
   readonly hold?: (volume: string) => () => void;
   readonly quota?: Quota;
-  /** Treats a volume that asks for no enforcement as `enforce: loop`. */
+  /** If true, a volume that requests no size enforcement is treated as `enforce: loop`. */
   readonly loopByDefault?: boolean;
   /** The layout for volumes that specify none. Default: `open`. */
   readonly layout?: VolumeLayout;

@@ -27,7 +27,7 @@ export interface HostFacts {
   readonly hasSubordinateIds: boolean;
   /** The first ID after all ranges in /etc/subuid and /etc/subgid. */
   readonly firstFreeId: number;
-  /** Whether both files have a range for the user. */
+  /** Whether both /etc/subuid and /etc/subgid have a range for the user. */
   readonly isListedInSubIds: boolean;
   readonly hasLoopDevices: boolean;
   /** Whether the data directory's file system can hold writable layers; null if that could not be tried. */

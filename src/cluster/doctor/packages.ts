@@ -9,7 +9,10 @@ const INSTALL = {
 export type PackageManager = keyof typeof INSTALL;
 export const PACKAGE_MANAGERS = Object.keys(INSTALL) as readonly PackageManager[];
 
-/** The package of each program that Perdure runs. Debian's name applies where no other is given. */
+/**
+ * The package that provides each program that Perdure runs. If a package manager has no entry, the Debian (`apt`) name
+ * is used.
+ */
 const PACKAGES: Readonly<Record<string, { readonly apt: string } & Partial<Record<PackageManager, string>>>> = {
   ip: { apt: 'iproute2', dnf: 'iproute' },
   nsenter: { apt: 'util-linux' },

@@ -1,6 +1,9 @@
 import { cidrContains, parseCidr, parseIp } from '../../api/shared/cidr.ts';
 
-/** Where the relay listens, on the hub's own loopback. */
+/**
+ * The relay listens on this port, on the loopback interface of the hub (the network namespace that holds the pod
+ * bridge).
+ */
 export const RELAY_PORT = 15_001;
 const BRIDGE_MAC = '02:52:00:00:00:02';
 const TABLE = 'egress';
@@ -29,7 +32,7 @@ interface EgressNetwork {
   /** The host's address on the pod network, 10.x.0.1. */
   readonly gateway: string;
   readonly serviceRange: string;
-  /** Pods reach these without the relay, so that the Service proxy sees their source address. */
+  /** Pods reach these addresses without the relay, so that the Service proxy sees each pod's source address. */
   readonly hostAddresses: readonly string[];
 }
 

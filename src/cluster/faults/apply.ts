@@ -14,7 +14,7 @@ import { requireLoop } from './volume.ts';
 
 export interface Application {
   readonly host: FaultHost;
-  /** Null where pods have no network namespaces. */
+  /** Null if pods have no network namespaces. */
   readonly network: FaultNetwork | null;
   readonly failures: NodeFailures;
   readonly scope: Scope;

@@ -12,7 +12,10 @@ const PROBES = 20;
 const EXTRA_WAIT_MS = 2_000;
 const POD_LINK = /^p[0-9a-f]{14}$/;
 
-/** The links in the hub, each with the bridge it is attached to. */
+/**
+ * Lists the links in the hub (the network namespace that holds the pod bridge), each with the bridge that it is
+ * attached to.
+ */
 async function linksIn(hub: string): Promise<Map<string, string | undefined>> {
   const lines = (await runIp(['-n', hub, '-o', 'link', 'show'])).split('\n');
   return new Map(lines.map((line) => [/^\d+: ([^:@]+)/.exec(line)?.[1] ?? '', / master (\S+)/.exec(line)?.[1]]));

@@ -86,7 +86,8 @@ export async function slowDisks(host: FaultHost, scope: Scope, iops: number, att
   });
   /** Returns one of the pod's throttled cgroups. */
   const limit = async (pod: RunningPod): Promise<string | undefined> => {
-    // Cache by container PIDs: a volume can get a new loop device in a power cut, which also replaces its containers.
+    // Cache the devices by container PIDs. A power cut can give a volume a new loop device, but it also replaces the
+    // containers, which changes the key.
     const key = pod.containers.map(({ pid }) => pid).join();
     const devices = seen.get(key) ?? (await Promise.all(volumesOf(host, [pod]).map((volume) => volume.device())));
     if (healed || key === '' || devices.length === 0) return undefined;

@@ -39,7 +39,10 @@ export class FaultNetwork {
   #tables = 0;
   /** The name of the hub's namespace. */
   readonly hub: string;
-  /** The milliseconds of each active delay, by fault. A probe waits for them before it counts a packet as lost. */
+  /**
+   * The length of each active delay in milliseconds, keyed by fault. A probe allows for these delays before it counts a
+   * packet as lost.
+   */
   readonly delays = new Map<string, number>();
 
   /** Throws if pods share the host's network, because rules must not be created in the host's namespace. */

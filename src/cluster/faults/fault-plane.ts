@@ -4,7 +4,7 @@ import type { Fault, Faults } from './fault.ts';
 import { FAULT_MARKER, type FaultHost } from './host.ts';
 import type { Injector } from './injector.ts';
 
-/** A cluster's `Faults`. The code behind it is loaded on first use, so that start-up does not pay for it. */
+/** Implements `Faults` for a cluster. The injector is loaded on first use, so that it does not slow down startup. */
 export class FaultPlane implements Faults {
   #host: FaultHost | null = null;
   #failures: NodeFailures | null = null;

@@ -85,7 +85,7 @@ export interface Evidence {
 export interface InjectedFault {
   readonly id: string;
   readonly fault: Fault;
-  /** When the injection began, in milliseconds since the epoch. The fault had no effect before. */
+  /** When the injection began, in milliseconds since the epoch. The fault had no effect before this time. */
   readonly startedAt: number;
   /** When the fault was fully in place. */
   readonly injectedAt: number;

@@ -62,7 +62,10 @@ export class Injector implements Faults {
     return this.#serialized(async () => [...this.#active.values()].map(({ injected }) => injected));
   }
 
-  /** Cuts power for the annotation, which must also work without root or loop volumes. The result lists any limitations. */
+  /**
+   * Cuts a node's power when its `perdure.dev/failure` annotation requests that. This must also work without root or
+   * loop volumes. The result lists any limitations.
+   */
   cutPower(node: string): Promise<string> {
     const cut = this.#cutAsFarAsPossible(node);
     this.#cuts.add(cut);

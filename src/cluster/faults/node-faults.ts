@@ -15,7 +15,7 @@ export function requireHealthy({ informers }: FaultHost, failures: NodeFailures,
   }
 }
 
-/** Sets or removes the annotation, and waits until the node is in that state. */
+/** Sets or removes the `perdure.dev/failure` annotation, and waits until the node is in the requested state. */
 async function annotate(host: FaultHost, failures: NodeFailures, node: string, failure: NodeFailure | null) {
   await host.client
     .patch(NODES, node, 'merge', { metadata: { annotations: { [NODE_FAILURE]: failure } } })

@@ -1,7 +1,10 @@
 import type { Flow } from '../../proxy/adapters/relays.ts';
 import type { Direction } from './fault.ts';
 
-/** The nftables rules of network faults. Each fault has its own table, in the hub's namespace only. */
+/**
+ * The nftables rules of network faults. Each fault has its own table, which exists only in the hub (the network
+ * namespace that holds the pod bridge).
+ */
 export const TABLE_PREFIX = 'fault_';
 /** The name prefix of a delay's links and bridge. No other name in the hub starts with it. */
 export const DELAY_PREFIX = 'd';

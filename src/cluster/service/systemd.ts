@@ -31,7 +31,7 @@ export interface Unit {
   journal(): Promise<string>;
 }
 
-/** As sd_booted(3). */
+/** Detects systemd in the same way as sd_booted(3). */
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
 /** Runs with the caller's environment, which is needed to find the user's systemd instance. */

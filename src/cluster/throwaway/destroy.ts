@@ -93,7 +93,9 @@ export async function destroy({ dataDir, marker }: Claim): Promise<void> {
 interface Sweep {
   /** The data directories that were removed. */
   readonly swept: readonly string[];
-  /** The directories that could not be removed. The first sweep after this process has exited tries them again. */
+  /**
+   * The directories that could not be removed. Once this process has exited, the next sweep tries to remove them again.
+   */
   readonly failed: readonly { readonly dataDir: string; readonly message: string }[];
 }
 
