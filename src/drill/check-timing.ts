@@ -8,7 +8,10 @@ export interface Span {
 
 export const lengthOf = ({ fromMs, toMs }: Span): number => toMs - fromMs;
 
-/** The acknowledged writes of the client pods. Clients on the nodes in `hit` are excluded, unless all were hit. */
+/**
+ * The acknowledged writes of the client pods. Clients on the nodes in `hit` are excluded, unless that would exclude
+ * every client.
+ */
 export function servedWrites(writes: readonly Write[], hit: readonly string[]): readonly Acknowledged[] {
   const clients = writes.filter(({ writer }) => writer.via === 'service');
   const spared = clients.filter(({ writer }) => !hit.includes(writer.name));
@@ -37,7 +40,7 @@ interface Tenure extends Span {
   readonly lastSentMs: number;
 }
 
-/** Leadership cannot move away and back between two acknowledgements that are this close. */
+/** If two acknowledgements are at most this far apart, leadership cannot have moved away and back between them. */
 const MAX_GAP_MS = 1500;
 
 export function tenuresOf(writes: readonly Write[]): readonly Tenure[] {
@@ -60,7 +63,7 @@ export function tenuresOf(writes: readonly Write[]): readonly Tenure[] {
 }
 
 export interface TwoLeaders extends Span {
-  /** The earlier leader first. */
+  /** The two members, starting with the member that became leader first. */
   readonly members: readonly [string, string];
 }
 

@@ -10,8 +10,9 @@ export const isClientPod = ({ metadata }: Pod): boolean =>
   metadata.ownerReferences?.some(({ kind, name }) => kind === 'DaemonSet' && name === CLIENT_NAME) === true;
 
 /**
- * One idle pod on each node, with a member's image, variables, Secrets and ConfigMaps, but none of its labels or data.
- * A DaemonSet is used because its pods stay through drains and node failures.
+ * Builds a DaemonSet that runs one idle client pod on each node. The pods get a member's image, variables, Secrets and
+ * ConfigMaps, but not the member's labels or data. A DaemonSet is used because its pods stay through drains and node
+ * failures.
  */
 export function clientDaemonSet(
   member: Pod,

@@ -26,7 +26,7 @@ export interface Disruption extends Span {
   readonly dataVolumes?: DataVolumes;
   /** The nodes that were disrupted as a whole, including their client pods. */
   readonly nodes: readonly string[];
-  /** How its effect was observed. */
+  /** The observations that show the step's effect. */
   readonly evidence: readonly Evidence[];
 }
 
@@ -41,7 +41,10 @@ interface Active {
   readonly changed?: () => readonly string[];
 }
 
-/** Without `for`, a fault lasts until clients have been writing again for RESUMED_MS, and at most MAX_HOLD_MS. */
+/**
+ * If a step has no `for` field, its fault lasts until clients have been writing again for RESUMED_MS. Such a fault
+ * never lasts longer than MAX_HOLD_MS.
+ */
 const RESUMED_MS = 10_000;
 const MAX_HOLD_MS = 45_000;
 

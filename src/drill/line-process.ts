@@ -34,7 +34,8 @@ export class LineProcess {
       .exec(request, { input: this.#input, output, signal: this.#closed.signal })
       .then(
         () => null,
-        // Strip the script, which the API server quotes in full if there is no stderr.
+        // Remove the script from the error message. The API server quotes the whole script if the command wrote nothing
+        // to stderr.
         (error: Error) => error.message.replace(/: error executing command \[.*/s, ''),
       )
       .then((error) => {

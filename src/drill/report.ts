@@ -27,7 +27,7 @@ export interface Measured extends Span {
   readonly cause?: Cause;
   /** The leaders at the end of the round. */
   readonly leaders: readonly string[];
-  /** How long the drill itself got no CPU. */
+  /** The time during which the drill's own process got no CPU. */
   readonly stalledMs: { readonly inPause: number; readonly inRecovery: number };
 }
 

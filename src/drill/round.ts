@@ -16,9 +16,9 @@ import { leadersIn, WEAK, whyDataIsWeak, whyPodsAreWeak } from './strength.ts';
 import { FINDINGS, type Finding } from './verdict.ts';
 import { after, waitOut } from './wait.ts';
 
-/** Warm-up succeeds only if a write was acknowledged this recently. */
+/** Warm-up succeeds only if the latest acknowledged write is at most this old. */
 const FRESH_MS = 500;
-/** Extra time after --max-recovery to complete a streak of successful writes that began within the limit. */
+/** If a streak of successful writes began within --max-recovery, it gets this much extra time to complete. */
 const CONFIRM_MS = 60_000;
 const WARM_UP_TIMEOUT_MS = 60_000;
 /** How long members may take to agree once the database has fully recovered. */

@@ -217,7 +217,7 @@ function roundsOf({ steps }: Steps<DrillStep>): readonly Round[] {
 export const roundsOfDocument = (value: unknown, source: string): readonly Round[] =>
   roundsOf(stepsOfDocument(STEPS, value, source));
 
-/** Null when the words do not begin with the name of a step. Throws ScenarioError. */
+/** Parses an inline scenario. Returns null if the text does not begin with the name of a step. Throws ScenarioError. */
 export function roundsOfWords(words: string): readonly Round[] | null {
   const steps = stepsOfWords(STEPS, words);
   return steps && roundsOf(steps);

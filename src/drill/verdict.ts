@@ -183,7 +183,7 @@ export function unsafeSettingsIn(
   });
 }
 
-/** Faults that end processes without warning, and operations that end them too. */
+/** The faults and operations that can end a database process abruptly. */
 const CRASHES = ['power-off', 'kill', 'disk-full', 'delete-pod'];
 
 /**

@@ -24,7 +24,10 @@ interface LoopOptions {
   readonly workload: Workload;
   readonly history: History;
   readonly intervalMs: number;
-  /** Where to run the client after this many failed connections. Undefined while its container is not running. */
+  /**
+   * Chooses where to run the client, given the number of failed connections. Returns undefined while the client's
+   * container is not running.
+   */
   readonly attach: (failures: number) => Attachment | undefined;
   /** Resolves when the writers may go on. */
   readonly whenActive: () => Promise<void>;

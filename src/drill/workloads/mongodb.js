@@ -1,4 +1,4 @@
-// Follows the profile's connect.js. PERDURE_REQUEST selects the part to run.
+// This script is appended to the profile's connect.js. PERDURE_REQUEST selects the part to run.
 const COLLECTION = 'writes';
 
 function direct(address) {
@@ -32,7 +32,7 @@ async function serve() {
   })) {
     try {
       server ??= env.PERDURE_SEEDS ? throughSeeds() : direct(`${env.PERDURE_HOST}:${env.PERDURE_PORT}`);
-      // A command is never retried by the driver, so an error is about the only attempt.
+      // The driver never retries `runCommand`, so an error cannot hide an earlier attempt.
       const reply =
         word === 'hello'
           ? server.admin.runCommand({ hello: 1 })

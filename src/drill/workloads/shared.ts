@@ -41,7 +41,9 @@ export const runClient = (
     input: envInput(env),
   });
 
-/** A line of shell that prints variables for `variablesIn`. Empty ones are left out. */
+/**
+ * Returns a shell command that prints variables in the format that `variablesIn` parses. Empty variables are left out.
+ */
 export const printVariables = (...names: readonly string[]): string =>
   `for name in ${names.join(' ')}; do eval "value=\\\${$name:-}"; [ -z "$value" ] || printf '@%s=%s\\n' "$name" "$value"; done`;
 

@@ -78,11 +78,14 @@ export interface Workload {
   readonly singleLeader: boolean | ((settings: Settings) => boolean);
   /** The combined rate of all writers. */
   readonly writesPerSecond: number;
-  /** How long its client may take to start and connect. Default: 3 s. */
+  /** How long the workload's client may take to start and connect. Default: 3 s. */
   readonly startMs?: number;
-  /** Runs no writers inside members, because the client sends each write to the leader wherever it runs. */
+  /**
+   * If set, no writers run inside members. The client would send each write to the leader, regardless of where the
+   * client runs.
+   */
   readonly onlyClientPods?: true;
-  /** Keeps a client pod running, for images that have no shell. */
+  /** The command that keeps a client pod running. It is needed for images that have no shell. */
   readonly idle?: readonly string[];
   /**
    * Creates the objects that the writers need, such as a table, on the leader if there is one. It is retried until it
