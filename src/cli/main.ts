@@ -7,7 +7,7 @@ const program = createProgram(PERDURE_VERSION);
 // A closed pipe must not end a running cluster.
 process.stdout.on('error', () => {});
 
-// The components' timers are unreferenced, so this one keeps the process alive until the command is done.
+// The components' timers are unreferenced, so this timer keeps the process alive until the command is done.
 const alive = setInterval(() => {}, 2 ** 30);
 
 program

@@ -26,7 +26,7 @@ export interface Unready {
 /** How often `runs` is polled. */
 const POLL_MS = 50;
 
-/** Reason a pod is not Ready yet, as short as the STATUS column. */
+/** Returns a short reason why a pod is not Ready yet, similar to kubectl's STATUS column. */
 function obstacle(pod: KubeObject): string | null {
   const statuses = [...(pod.status?.initContainerStatuses ?? []), ...(pod.status?.containerStatuses ?? [])];
   const waiting = statuses.map((each) => each.state?.waiting).find((each) => each?.message !== undefined);
@@ -35,7 +35,10 @@ function obstacle(pod: KubeObject): string | null {
   return scheduled?.status === 'False' ? `${scheduled.reason}: ${scheduled.message}` : null;
 }
 
-/** Keeps one list current; calls back with every object, now and later. Lists again when the watch breaks. */
+/**
+ * Lists and watches a collection, and calls `onObject` for each existing object and each change. Lists again if the
+ * watch breaks.
+ */
 async function follow(
   client: Client,
   target: Target,

@@ -82,7 +82,7 @@ export async function reach(options: ReachOptions, { reads = false } = {}): Prom
   }
 }
 
-/** How suggested commands select the same cluster. */
+/** Returns the flags that a suggested command needs in order to reach the same cluster. */
 export function flagsOf(options: ReachOptions, reached: Reached): Required<ClusterFlags> {
   const { context, kubeconfig, dataDir, dataDirNamed } = options;
   const isLocal = dataDirNamed && context === undefined && kubeconfig === undefined;

@@ -7,8 +7,8 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const SAME_KEYPRESS_MS = 500;
 
 /**
- * What a signal does, given how long ago the first one arrived (null: this is the first).
- * Only a second Ctrl-C abandons the pods, because a service manager may repeat its signal.
+ * Decides how to respond to a signal. `sinceFirstMs` is the time since the first signal, or null for the first signal
+ * itself. Only a second Ctrl-C exits without waiting for the pods, because a service manager may repeat its signal.
  */
 export function responseTo(
   signal: (typeof SIGNALS)[number],

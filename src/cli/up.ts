@@ -87,7 +87,7 @@ function printNextSteps(directory: DataDirectory, server: string, output: Output
   output.fact('stop', foreground ? 'Ctrl-C' : `${selfName()} down --data-dir ${shellQuote(directory.path)}`);
 }
 
-/** Applies to a cluster that is already running. */
+/** Handles `perdure up` when the cluster is already running. */
 async function useRunning(
   directory: DataDirectory,
   options: UpOptions,
