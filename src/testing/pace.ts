@@ -22,7 +22,10 @@ export class WakingClock extends VirtualClock {
 
 /** The cluster yields to the event loop, and to other processes, after running for this long. */
 const SLICE_MS = 5;
-/** Events due within this time run immediately. A request includes several such waits, each shorter than a real timer can be. */
+/**
+ * Events due within this time run immediately. A request includes several such delays, and each is too short for a real
+ * timer.
+ */
 const LEAP_MS = 2;
 /** A cluster that falls behind its pace catches up by at most this many milliseconds of real time. */
 const MOST_BEHIND_MS = 50;

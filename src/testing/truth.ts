@@ -13,9 +13,9 @@ const nameOf = ({ namespace, pod }: ContainerFact): string => `${namespace}/${po
 export class Truth {
   readonly doubles: string[] = [];
   readonly #history: ObjectHistory;
-  /** By the runtime's container ID. */
+  /** The running containers, keyed by the runtime's container ID. */
   readonly #running = new Map<string, ContainerFact>();
-  /** By PVC (`namespace/name`), then by the UID of the running pod that uses it. */
+  /** The mounts of running pods, keyed by PVC (`namespace/name`) and then by pod UID. */
   readonly #writers = new Map<string, Map<string, Mount>>();
   readonly #exits = new Map<string, { readonly code: number; readonly at: number }>();
   readonly #now: () => number;
