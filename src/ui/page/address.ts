@@ -12,7 +12,7 @@ export function href(path: string, parameters: Parameters = {}): string {
 export const currentParameters = (): Readonly<Record<string, string>> =>
   Object.fromEntries(new URLSearchParams(location.search));
 
-/** The current address with some parameters changed. */
+/** Returns the current URL with some parameters changed. */
 export const hrefWith = (changes: Parameters): string =>
   href(location.pathname, { ...currentParameters(), ...changes });
 
@@ -39,7 +39,7 @@ function followLink(event: MouseEvent): void {
   navigate(address);
 }
 
-/** The parts of the path. The caller is rendered again whenever the address changes. */
+/** Returns the segments of the URL's path. The calling component is rendered again whenever the URL changes. */
 export function usePath(): readonly string[] {
   const [, setAddress] = useState(location.href);
   useEffect(() => {

@@ -50,7 +50,7 @@ const view = <Name extends ViewName>(
   render: (frame) => render(frame.data as Views[Name][1], frame),
 });
 
-/** The tabs that a set and the cluster both have. */
+/** Handles the tabs that appear on both a StatefulSet's page and the cluster's page. */
 function sharedView(tab: string, set: SetName | undefined, given: Readonly<Record<string, string>>) {
   const scope = set ?? { namespace: given.namespace };
   const { node, zone } = given;

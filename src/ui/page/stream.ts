@@ -36,7 +36,10 @@ async function read(address: string, signal: AbortSignal, onFrame: (frame: Frame
   }
 }
 
-/** Follows a view, and reconnects when the stream breaks. A hidden tab has no stream, so nothing is queried for it. */
+/**
+ * Subscribes to a view's updates, and reconnects if the stream breaks. While the browser tab is hidden, the stream is
+ * closed, so the server makes no queries for it.
+ */
 export function useStream(address: string, page: string): Stream {
   const [stream, setStream] = useState<Stream>({});
   const [isHidden, setHidden] = useState(document.hidden);

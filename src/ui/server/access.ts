@@ -57,7 +57,7 @@ export class Access {
     return code;
   }
 
-  /** The token, if the request carries a code that has not been used. */
+  /** Returns the token if the request carries an unused sign-in code. */
   redeem(headers: IncomingHttpHeaders): string | undefined {
     return this.#codes.delete(digest(bearerOf(headers))) ? this.#token : undefined;
   }
