@@ -9,7 +9,7 @@ export interface PlacedPanel extends Span {
 }
 
 const GAP = 1;
-/** The part of the width that the panels share equally, so that a short one stays legible. */
+/** The panels share this fraction of the width equally, so that the panel of a short period stays legible. */
 const EQUAL_SHARE = 0.5;
 
 /** Longer panels are wider, but every panel gets a minimum share of the width. */
@@ -33,7 +33,7 @@ const positionIn = ({ left, width, fromMs, toMs }: PlacedPanel, atMs: number): n
 
 export const percent = (value: number): string => `${Number(value.toFixed(3))}%`;
 
-/** Where a span is drawn: once in each panel that it touches. */
+/** Returns the boxes in which a span is drawn. There is one box for each panel that the span overlaps. */
 export function boxesOf(span: Span, panels: readonly PlacedPanel[]): { left: string; width: string }[] {
   return panels.flatMap((panel) => {
     const [from, to] = [Math.max(span.fromMs, panel.fromMs), Math.min(span.toMs, panel.toMs)];
@@ -44,7 +44,7 @@ export function boxesOf(span: Span, panels: readonly PlacedPanel[]): { left: str
   });
 }
 
-/** Where a moment is drawn; undefined if no panel shows it. */
+/** Returns the horizontal position of a point in time, or undefined if no panel includes that time. */
 export function pointOf(atMs: number, panels: readonly PlacedPanel[]): string | undefined {
   const panel = panels.findLast(({ fromMs, toMs }) => fromMs <= atMs && atMs <= toMs);
   return panel && percent(positionIn(panel, atMs));
@@ -56,7 +56,10 @@ const STEPS_MS = [
   ...[1, 2, 3, 6, 12].map((count) => count * HOUR),
   ...[1, 2, 7, 14, 30, 90, 365].map((count) => count * DAY),
 ].sort((a, b) => a - b);
-/** In percent of the plot: the least distance between ticks, and the room that a label needs after its tick. */
+/**
+ * The minimum distance between ticks, and the space that a label needs after its tick. Both are percentages of the
+ * plot's width.
+ */
 const TICK_DISTANCE = 10;
 const LABEL_ROOM = 5;
 

@@ -1,7 +1,7 @@
 import type { Lane, Span } from './model.ts';
 
 const MAX_UNFOLDED = 50;
-/** Lanes are equal if they differ by less than this part of the width. */
+/** Two lanes count as equal if they differ by less than this fraction of the plot's width. */
 const RESOLUTION = 0.01;
 
 /**

@@ -19,16 +19,16 @@ export interface LaneInterval extends Span {
   readonly node?: string | undefined;
   /** Anything that tells this pod from its predecessor, such as its UID. It is not shown. */
   readonly pod?: string | undefined;
-  /** The label of the second band: a revision or an image. */
+  /** The revision or image name that labels the lane's second band. */
   readonly revision?: string | undefined;
-  /** Reconstructed afterwards, not observed. */
+  /** True if the interval was reconstructed afterwards rather than observed. */
   readonly inferred?: boolean | undefined;
 }
 
 /** One member over time. Time without an interval is left blank, as not observed. */
 export interface Lane {
   readonly name: string;
-  /** Ascending, without overlaps. */
+  /** The intervals are in time order and do not overlap. */
   readonly intervals: readonly LaneInterval[];
   /** The periods in which the member was the leader. */
   readonly leader?: readonly Span[] | undefined;
@@ -38,7 +38,7 @@ export interface Lane {
 
 export interface Band extends Span {
   readonly tone: Tone;
-  /** Shown in the band if it fits. */
+  /** The text to show inside the band. It appears only if the band is wide enough. */
   readonly label: string;
   /** Shown in the tooltip and the table. */
   readonly detail?: string | undefined;
@@ -60,7 +60,10 @@ export interface Track {
 export interface Timeline extends Span {
   /** Names the picture for screen readers. */
   readonly label: string;
-  /** `elapsed`: milliseconds since some start. `wall`: since the epoch. */
+  /**
+   * With `elapsed`, times are milliseconds since an arbitrary start. With `wall`, they are milliseconds since the
+   * epoch.
+   */
   readonly clock: 'elapsed' | 'wall';
   /** Shows only these periods, side by side. Default: the whole span. */
   readonly panels?: readonly (Span & { readonly title: string })[] | undefined;
