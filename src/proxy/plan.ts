@@ -36,7 +36,7 @@ export interface ProxyWorld {
   readonly nodes: ReadonlySet<string>;
   /** The address that node ports listen on. */
   readonly nodePortAddress: string;
-  /** A second address where pods and the host reach node ports, or null if `nodePortAddress` serves them too. */
+  /** A second address at which pods and the host can reach node ports. It is null if they can use `nodePortAddress`. */
   readonly innerAddress: string | null;
   /** Services with a fixed endpoint and no EndpointSlice, by `namespace/name`. Used for the API server's Service. */
   readonly fixed: ReadonlyMap<string, { readonly address: string; readonly port: number }>;

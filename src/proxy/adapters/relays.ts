@@ -67,7 +67,10 @@ export class Relays {
     };
   }
 
-  /** For each open connection that a barrier cuts, the flows on both sides of the proxy that the network must drop. */
+  /**
+   * Returns the flows that the network must drop for each open connection that crosses the barrier. The flows cover
+   * both sides of the proxy.
+   */
   crossing(barrier: Barrier): Flow[][] {
     return [...this.#open].flatMap(({ client, upstream, endpoint }) => {
       const pod = at(client.remoteAddress, client.remotePort);

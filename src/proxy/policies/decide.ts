@@ -148,8 +148,8 @@ function egressRules(
 }
 
 /**
- * Lets policies select cluster DNS as if it were the usual CoreDNS pods. Its address is also the host's, so a rule that
- * selects it opens only port 53.
+ * Lets policies select cluster DNS as if it were the usual CoreDNS pods. Cluster DNS shares its address with the host,
+ * so a rule that selects cluster DNS opens only port 53.
  */
 function dnsRules(
   rule: Part,
