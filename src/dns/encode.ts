@@ -1,6 +1,6 @@
 import type { Answer, Packet, Question } from 'dns-packet';
 
-/** The encoders for message parts that dns-packet exports but omits from its type declarations. */
+/** dns-packet exports these encoders for message parts, but omits them from its type declarations. */
 export interface Parts {
   /** Encodes a record's RDATA with its length prefix. */
   record(type: string): { encode(data: unknown): Buffer };
