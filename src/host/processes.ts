@@ -14,7 +14,7 @@ const PARENT_POLL_MS = 500;
  */
 const pipeOf = (pid: number, ticks: number): string => `\\\\.\\pipe\\perdure-${pid}-${ticks}`;
 
-/** False if the pipe does not exist. */
+/** Returns false if the pipe does not exist. */
 function sendToPipe(path: string, text: string): boolean {
   let pipe: number;
   try {
@@ -71,7 +71,7 @@ export function isAlive(pid: number): boolean {
   return processStat(pid)?.[0] !== 'Z';
 }
 
-/** Whether the process whose `ownStartTicks` were `ticks` still runs. */
+/** Whether a process is still running. `ticks` is the value that `ownStartTicks` returned in that process. */
 export function isThere(pid: number, ticks: number): boolean {
   if (!(pid > 0 && isAlive(pid))) return false;
   if (isWindows) return pid === process.pid ? ticks === ownStartTicks() : sendToPipe(pipeOf(pid, ticks), '');
@@ -93,7 +93,7 @@ export function exitWithBatchFile(): void {
   if (isWindows) setInterval(() => isAlive(parent) || process.exit(0), PARENT_POLL_MS).unref();
 }
 
-/** Whether this is a background job, which would be stopped if it read its terminal. */
+/** Whether this process is a background job of a shell. Such a job is stopped if it reads from the terminal. */
 export function isInBackground(): boolean {
   if (!process.stdin.isTTY || isWindows) return false;
   if (isLinux) {
