@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { contextOf } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Backup } from './format.ts';
 import { isPartner, joinManifests, joinSets, splitSets } from './joint.ts';
 import { nameOf, partnersAmong } from './partners.ts';
+import { targetOf } from './restore/target.ts';
 
 const setOf = (name: string, serviceName = 'peers', { image = 'kafka', replicas = 1, args = [] as string[] } = {}) =>
   ({
@@ -23,6 +25,16 @@ describe('a backup of several StatefulSets', () => {
   it('has the sets that are linked, unless a DataPolicy lists others', () => {
     expect(partnersAmong(all[0], all, ['a']).map(nameOf)).toEqual(['b', 'c']);
     expect(partnersAmong(all[0], all, ['a', 'idle', 'stranger']).map(nameOf)).toEqual(['idle', 'stranger']);
+  });
+
+  it("does not open a restore test with a partner's own NetworkPolicy", async () => {
+    const open = { kind: 'NetworkPolicy', metadata: { name: 'open' }, spec: { podSelector: {}, egress: [{}] } };
+    const status = { bytes: 0, files: [], partners: [{ name: 'b' }] };
+    const backup = { metadata: { namespace: 'shop' }, spec: { statefulSet: 'b', profile: 'kafka' }, status };
+    const context = contextOf({ client: { list: async () => ({ items: [] }) } });
+    const objectsOf = async (test) =>
+      (await targetOf(context, { backup, manifests: [open, all[1]] }, { namespace: 'copy', test })).objects.map(nameOf);
+    expect([await objectsOf(true), await objectsOf(false)]).toEqual([[], ['open']]);
   });
 
   it('is complete only if every set is, and gives each set its own claims back', () => {

@@ -271,12 +271,10 @@ export async function targetOf(
     context.warn(
       "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
     );
-  // Drop the source's NetworkPolicies: policies are additive, so they would allow traffic that the test blocks.
   // The policy of a cluster's first set also confines its partners, and is deleted last.
-  const rest =
-    test && !isPartner(backup)
-      ? [...isolationPolicies(set, profile), ...others.filter(({ kind }) => kind !== 'NetworkPolicy')]
-      : others;
+  const confining = isPartner(backup) ? [] : isolationPolicies(set, profile);
+  // Drop the source's NetworkPolicies: policies are additive, so they would allow traffic that the test blocks.
+  const rest = test ? [...confining, ...others.filter(({ kind }) => kind !== 'NetworkPolicy')] : others;
   const fieldManagers = recordedManagers(manifests);
   return {
     ...chosen,
