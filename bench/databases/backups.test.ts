@@ -1,4 +1,5 @@
 // Times `perdure backup` beside each database's own tool. It runs under Vitest, because it starts the servers with the test rig.
+
 import { createWriteStream, mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -6,7 +7,9 @@ import { finished } from 'node:stream/promises';
 import { expect, it, onTestFinished } from 'vitest';
 import { imagesFile, startCluster } from '../../tests/rig/cluster.ts';
 import { connect, Database, readManifests } from '../../tests/rig/database.ts';
+import { cassandraBackupTrial } from '../../tests/rig/databases/cassandra-backup.ts';
 import { backUp } from '../../tests/rig/databases/commands.ts';
+import { kafkaBackupTrial } from '../../tests/rig/databases/kafka-backup.ts';
 import { adaptToHost, mariadbImage, mysqlImage } from '../../tests/rig/databases/mysql.ts';
 import { searchBackupTrial } from '../../tests/rig/databases/search-backup.ts';
 import { ZOOKEEPER_CLIENT, zookeeperImage } from '../../tests/rig/databases/zookeeper.ts';
@@ -61,6 +64,19 @@ const SUBJECTS = {
     prepare: `mysql -S /tmp/mysql.sock -uroot -pchange-me -e "INSTALL PLUGIN clone SONAME 'mysql_clone.so'"`,
     tool: `mysql -S /tmp/mysql.sock -uroot -pchange-me -e "CLONE LOCAL DATA DIRECTORY = '/var/lib/mysql/copy'"
       tar -C /var/lib/mysql -c copy; rm -r /var/lib/mysql/copy`,
+  }),
+  kafka: () => ({
+    ...ofTrial(kafkaBackupTrial('4.1.2', 1)),
+    fill: 'kafka',
+    tool: `printf '%s\\n' security.protocol=SASL_PLAINTEXT sasl.mechanism=PLAIN "sasl.jaas.config=$KAFKA_LISTENER_NAME_PLAINTEXT_PLAIN_SASL_JAAS_CONFIG" >/tmp/login
+      kafka-run-class.sh org.apache.kafka.tools.consumer.ConsoleConsumer --bootstrap-server localhost:9092 --consumer.config /tmp/login \\
+        --topic filler --from-beginning --max-messages ${COUNT}`,
+  }),
+  cassandra: () => ({
+    ...ofTrial(cassandraBackupTrial('5.0.8')),
+    fill: 'cassandra',
+    tool: `nodetool snapshot -t own >&2; cd /var/lib/cassandra/data
+      tar -c */*/snapshots/own; nodetool clearsnapshot -t own >&2`,
   }),
   opensearch: () => ({
     ...ofTrial(searchBackupTrial('opensearch', '3.5.0')),

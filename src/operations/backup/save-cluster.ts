@@ -110,7 +110,9 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     ahead.manifests(manifests);
     const references = sets.map(({ set }) => referenceTo(set)).join(', ');
     context.report({ kind: 'step', step: 'copy', description: `copy the data of ${references}` });
-    const { saved, data, files } = await runDriver(context, cluster, partners, order, write);
+    const { saved, data, files } = await runDriver(context, cluster, partners, order, (file, from) =>
+      write(file, from).finally(ahead.readBack),
+    );
     const { file: _, ...index } = await write(
       'data',
       streamSource(Readable.from([Buffer.from(JSON.stringify(saved.index))])),

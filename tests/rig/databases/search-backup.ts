@@ -111,3 +111,16 @@ export function searchBackupTrial(profile: 'elasticsearch' | 'opensearch', versi
     },
   };
 }
+
+/** The two nodes of the OpenSearch trial as two StatefulSets: a cluster manager that holds data, and a data node. */
+export function inTwoSets(objects) {
+  const first = objects.find(({ kind }) => kind === 'StatefulSet');
+  const second = structuredClone(first);
+  second.metadata.name += '-data';
+  second.spec.template.spec.containers[0].env.push({ name: 'node.roles', value: 'data' });
+  for (const { metadata, spec } of [first, second]) {
+    spec.replicas = 1;
+    for (const labels of [spec.selector.matchLabels, spec.template.metadata.labels]) labels.set = metadata.name;
+  }
+  return [...objects, second];
+}

@@ -1,12 +1,14 @@
 // The trial of a backup driver on its real server. PERDURE_TRIAL=short stops after the restore test, and records nothing.
+
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../cluster.ts';
 import { connect, Database } from '../database.ts';
 import { backUp, restore } from '../databases/commands.ts';
 import { soon } from '../soon.ts';
+import { steps } from '../steps.ts';
 import { retry } from '../waiting.ts';
 import type { WriterClient } from '../writer.ts';
 import { recordIfPassed } from './result.ts';
@@ -57,21 +59,14 @@ export function describeBackup(trial: BackupTrial): void {
   const isShort = process.env.PERDURE_TRIAL === 'short';
   describe.skipIf(!kubectl || trial.image === null)(`the backup of ${profile} ${version}`, () => {
     let [cluster, source] = [undefined as Cluster, undefined as Source];
-    let [store, path, failed] = ['', '', false];
+    let [store, path] = ['', ''];
     let [seeded, acknowledged] = [undefined, [] as number[]];
     if (!isShort)
       recordIfPassed({ profile, variant: variant ?? 'backup', folder, versions: [version], tested: ['backup'] });
 
     const call = (name: string, ...args: unknown[]) =>
       retry(`${name} succeeds`, () => source.writer.call(name, ...args), 90_000);
-    /** Each test builds on the one before it, so a failure skips the rest. */
-    const step = (title: string, run: () => Promise<unknown>) =>
-      it(title, async ({ skip }) => {
-        if (failed) skip();
-        failed = true;
-        await run();
-        failed = false;
-      });
+    const step = steps();
     const stored = () => readdirSync(store, { recursive: true }).filter((name) => `${name}`.endsWith('backup.yaml'));
 
     beforeAll(async () => {

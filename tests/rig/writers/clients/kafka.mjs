@@ -4,6 +4,7 @@ import kafkajs from 'kafkajs';
 const TOPIC = 'orders';
 const kafka = new kafkajs.Kafka({
   brokers: process.env.BROKERS.split(','),
+  sasl: process.env.PASSWORD && { mechanism: 'plain', username: 'user', password: process.env.PASSWORD },
   logLevel: kafkajs.logLevel.NOTHING,
   connectionTimeout: 3000,
   requestTimeout: 10_000,
@@ -13,7 +14,10 @@ let producer;
 export async function write(n, topic = TOPIC, bytes = 0) {
   try {
     if (producer === undefined) {
-      producer = kafka.producer({ allowAutoTopicCreation: false, retry: { retries: 2 } });
+      producer = kafka.producer({
+        allowAutoTopicCreation: process.env.CREATES_TOPIC === 'true',
+        retry: { retries: 2 },
+      });
       await producer.connect();
     }
     await producer.send({

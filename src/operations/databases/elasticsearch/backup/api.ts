@@ -14,7 +14,7 @@ const POLLS_PER_ROUND = 20;
 export class Api {
   readonly state: ClusterState;
   readonly via: Peer;
-  /** The names of the cluster's nodes that are not members of the StatefulSet. */
+  /** The names of the cluster's nodes that are not members of its StatefulSets. */
   readonly outsiders: readonly string[];
   readonly #send: Send;
 

@@ -16,7 +16,7 @@ describe('a snapshot', () => {
     expect(repositoryRoot([node('/a'), {}])).toBeUndefined();
   });
 
-  it('is refused for a cluster of several StatefulSets', () => {
+  it('is refused if the cluster has other nodes', () => {
     const state = { shards: [] } as unknown as ClusterState;
     expect(whyNoSnapshot(state, [])).toBeNull();
     expect(whyNoSnapshot(state, ['manager-0'])).toContain('manager-0');

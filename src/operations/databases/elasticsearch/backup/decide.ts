@@ -62,7 +62,7 @@ const unavailable = ({ shards }: Pick<ClusterState, 'shards'>) =>
 
 export function whyNoSnapshot(state: ClusterState, outsiders: readonly string[]): string | null {
   if (outsiders.length > 0)
-    return `the cluster has nodes outside this StatefulSet (${listed(outsiders)}), and a restore creates only one StatefulSet. Use the snapshot API directly`;
+    return `the cluster has nodes outside this backup (${listed(outsiders)}). List all its StatefulSets in one DataPolicy, or use the snapshot API directly`;
   const lost = unavailable(state).filter(({ copies }) => copies.every(({ node }) => node === null));
   return lost.length === 0
     ? null

@@ -15,5 +15,5 @@ export function searchBackup(user: string): ClusterBackup {
     restore: (access) => restore(access, user),
     count: async (access) => countRestored(await Api.of(access, user), access.index),
   };
-  return { driver, survey: shell([ROWS, survey]), verbatim: true, keepsPosition: false };
+  return { driver, survey: shell([ROWS, survey]), spansSets: true, verbatim: true, keepsPosition: false };
 }
