@@ -88,6 +88,26 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
     expect(readdirSync(rig.store())).toEqual([basename(path)]);
   });
 
+  it("is refused while a master has keys of another's slot, and lists the users of every master", async () => {
+    const { source } = rig;
+    const slot = await cli(source, 0, 'CLUSTER KEYSLOT {b}stray');
+    const importing = `CLUSTER SETSLOT ${slot} IMPORTING ${await cli(source, 0, 'CLUSTER MYID')}`;
+    const inSlot = (command: string) =>
+      source.exec(
+        'redis-cluster-2',
+        ['valkey-cli'],
+        `${importing}\nASKING\n${command}\nCLUSTER SETSLOT ${slot} STABLE\n`,
+      );
+    await inSlot('SET {b}stray 1');
+    await expect(rig.backUp()).rejects.toThrow(`redis-cluster-2 has keys in slot ${slot}`);
+    await inSlot('DEL {b}stray');
+    await cli(source, 2, 'ACL SETUSER app');
+    expect((await rig.backUp()).status.inventory.notSaved).toContainEqual(
+      expect.objectContaining({ name: 'ACL user app' }),
+    );
+    await cli(source, 2, 'ACL DELUSER app');
+  });
+
   it('is encrypted, and verified by its values', async () => {
     // A master's pings advance its offset, as writes do.
     for (const ordinal of [0, 1, 2, 3, 4, 5])

@@ -72,6 +72,12 @@ describe.skipIf(!kubectl || images.includes(null))('the backup of ZooKeeper', ()
     await expectData('default');
   });
 
+  it('is refused if the snapshots are truncated', async () => {
+    for (const ordinal of [0, 1, 2])
+      await rig.source.exec(`zookeeper-${ordinal}`, ['sh', '-c', 'truncate -s 200 /data/version-2/snapshot.*']);
+    await expect(rig.backUp()).rejects.toThrow('are truncated');
+  });
+
   it('is restored with the next version after the loss of its source', async () => {
     await destroy(rig.source);
     const manifests = join(path, 'manifests.yaml');

@@ -4,16 +4,17 @@ import { whyDataLost } from '../members/history.ts';
 import { isEmpty, whyDiverged } from '../members/lineage.ts';
 
 type Choice =
-  | { readonly leader: MemberFacts; readonly warning?: string }
+  | { readonly leader: MemberFacts; readonly warning?: string; readonly mayLackData?: true }
   /** `mayPass`: a member did not answer or may be resyncing, so another attempt may succeed. */
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
 /**
- * The reason codes with which a driver reports that a replica has transactions that its primary lacks. A single stray
- * write to the replica is enough to cause them.
+ * The reason codes with which a driver reports that a replica may have transactions that its primary lacks. They do not
+ * prevent a backup, because a single stray write to the replica can cause them.
  */
-const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource'];
+const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource', 'GaleraLeftOut'];
 
+const hasMore = ({ healthy }: MemberFacts): boolean => HAS_MORE.includes(healthy?.why?.reason ?? '');
 const firstLine = (text: string): string => text.trim().split('\n')[0] ?? '';
 const stateOf = ({ name, role, silent }: MemberFacts): string =>
   role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;
@@ -47,9 +48,8 @@ export function chooseSource(data: SetDataFacts): Choice {
     };
   const doubts: string[] = [];
   for (const follower of members.filter(({ role }) => role === 'follower')) {
-    const verdict = follower.healthy?.why;
-    if (verdict !== undefined && HAS_MORE.includes(verdict.reason))
-      doubts.push(`${leader.name} may not hold the current data (${follower.name}: ${verdict.message})`);
+    if (hasMore(follower))
+      doubts.push(`${leader.name} may not hold the current data (${follower.name}: ${follower.healthy?.why?.message})`);
     else if (follower.soleCopies?.known && follower.soleCopies.value.errant && follower.soleCopies.value.count > 0)
       doubts.push(`this backup lacks what only a replica has: ${whyUnique(follower)?.message}`);
     const why = whyDiverged(follower, data);
@@ -62,9 +62,11 @@ export function chooseSource(data: SetDataFacts): Choice {
   }
   const lost = whyDataLost(data);
   if (lost !== null) doubts.push(`this backup may lack data that earlier ones have: ${lost.message}`);
+  // A member that is merely down does not suggest a loss.
+  const loss = (lost !== null || members.some(hasMore)) && { mayLackData: true as const };
   if (unknown.length > 0)
     doubts.push(
       `cannot rule out that another member has replaced ${leader.name} as leader (${unknown.map(stateOf).join('; ')})`,
     );
-  return doubts.length === 0 ? { leader } : { leader, warning: [...new Set(doubts)].join('; ') };
+  return doubts.length === 0 ? { leader } : { leader, ...loss, warning: [...new Set(doubts)].join('; ') };
 }

@@ -77,6 +77,8 @@ export interface BackupStatus extends Measured {
   readonly partners?: readonly Partner[];
   /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
+  /** Set if the source had lost data, or might have. Such a backup does not replace the backups from before the loss. */
+  readonly mayLackData?: true;
   /** Set if the backup, or a part of it, leaves out a database's main data. */
   readonly partial?: PartialScope;
   readonly volumes?: readonly SavedVolume[];

@@ -12,6 +12,7 @@ export interface Leader {
   /** All running members. */
   readonly pods: readonly Pod[];
   readonly warning?: string | undefined;
+  readonly mayLackData?: true | undefined;
 }
 
 /** Every member replicates from somewhere else. */
@@ -54,7 +55,7 @@ export async function findLeader(
     const choice = chooseSource(withHistory(data, history, [set]));
     if ('leader' in choice) {
       const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;
-      return { facts: choice.leader, pod, pods, warning: choice.warning };
+      return { facts: choice.leader, pod, pods, warning: choice.warning, mayLackData: choice.mayLackData };
     }
     if (!choice.mayPass || attempt >= attempts)
       throw new (choice.areFollowers ? OnlyFollowers : OperationError)(

@@ -135,6 +135,7 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     const { volumes, ...joint } = joinSets(savedSets);
     const backup = describe(name, cluster, {
       ...{ holdsUntil, endedAt: endOf(context), position: null, ...index, files, guarantee: saved.guarantee },
+      ...(whyDataLost(data) !== null && { mayLackData: true }),
       ...(commands.partial && { partial: commands.partial }),
       contents: {
         ...surveyedContents(context, survey),

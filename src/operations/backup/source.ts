@@ -137,7 +137,7 @@ export function describe(
       profile: from.profile?.name ?? '',
       member,
     },
-    status: { ...status, version, format },
+    status: { ...status, version, format, ...('leader' in from && from.leader.mayLackData && { mayLackData: true }) },
   };
 }
 

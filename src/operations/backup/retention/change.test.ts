@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { changeBetween } from './change.ts';
 
-function described(files, consistency = 'application-consistent') {
-  const status = { files, consistency, contents: { total: 5 }, inventory: { saved: [], notSaved: [] } };
+function described(files, more = {}) {
+  const status = { files, ...more, contents: { total: 5 }, inventory: { saved: [], notSaved: [] } };
   const backup = { metadata: {}, spec: { statefulSet: 'db', uid: '1' }, status };
   return { backup, workloads: [backup] };
 }
@@ -14,7 +14,18 @@ it('does not replace stored data with a reference to an external repository', ()
 });
 
 it('does not replace a consistent backup with a live copy', () => {
-  const [consistent, live] = [described(undefined), described(undefined, 'live')];
+  const [consistent, live] = [described(undefined), described(undefined, { consistency: 'live' })];
   expect(changeBetween(live, consistent)?.reason).toBe('SmallerScope');
   expect([changeBetween(consistent, live), changeBetween(live, live)]).toEqual([undefined, undefined]);
+});
+
+it('does not replace a backup from before a loss', () => {
+  const [whole, lossy] = [described(undefined), described(undefined, { mayLackData: true })];
+  expect([changeBetween(lossy, whole)?.reason, changeBetween(lossy, lossy)]).toEqual(['Shrank', undefined]);
+});
+
+it('notices one empty shard, but not a change in the number of shards', () => {
+  const shards = (...sizes) => described(sizes.map((bytes, n) => ({ file: `shard-${n}`, source: { bytes } })));
+  expect(changeBetween(shards(90, 1, 90), shards(90, 90, 90))?.message).toContain('shard-1');
+  expect(changeBetween(shards(90, 40, 90, 50), shards(90, 90, 90))).toBeUndefined();
 });

@@ -68,13 +68,28 @@ function sizeChange(newer: Backup, older: Backup): Change | undefined {
     : shrinkage(what, 'rows or keys', now, before);
 }
 
+/** Detects the loss of one shard or node, which the total can hide. Files are compared only if both backups have the same ones. */
+function shardChange(newer: Backup, older: Backup): Change | undefined {
+  const now = new Map(newer.status.files?.map(({ file, source }) => [file, source]));
+  const { files = [] } = older.status;
+  if (files.length < 2 || files.length !== now.size || !files.every(({ file }) => now.has(file))) return undefined;
+  return firstOf(files, ({ file, source }) => shrinkage(file, 'bytes', now.get(file)!.bytes, source.bytes));
+}
+
+const lossChange = (newer: Backup, older: Backup): Change | undefined =>
+  newer.status.mayLackData && !older.status.mayLackData
+    ? { reason: 'Shrank', message: `database ${older.spec.statefulSet} may have lost data` }
+    : undefined;
+
 function databaseChange(newer: Backup, older: Backup): Change | undefined {
   if (older.spec.method !== undefined) return undefined;
   if (newer.spec.method !== undefined) return lacks(`the database's own backup of ${older.spec.statefulSet}`);
   // A driver stores no file if the data stays in the database's own repository.
   if (older.status.files?.length && newer.status.files?.length === 0)
     return lacks(`the data files of ${older.spec.statefulSet}`);
-  return identityChange(newer, older) ?? sizeChange(newer, older);
+  return (
+    identityChange(newer, older) ?? sizeChange(newer, older) ?? shardChange(newer, older) ?? lossChange(newer, older)
+  );
 }
 
 function volumeChange(newer: Backup, older: Backup, before: SavedVolume): Change | undefined {

@@ -10,6 +10,8 @@ export const galera = reasons({
   GaleraViewsDiffer: (_: None) => 'the members report different clusters. If that lasts, they hold different writes',
   GaleraMajority: (p: { remaining: number; members: number }) =>
     `without it ${p.remaining} of ${counted(p.members, 'member')} would be Synced, which is no majority`,
+  GaleraLeftOut: (_: None) =>
+    'the primary component is no majority, as after a forced bootstrap, so this member may have writes that it lacks. Back up its volume before it rejoins',
   GaleraLastCopy: (_: None) => 'no member that stays is Synced',
   GaleraLocalTables: (p: { count: number }) =>
     `it may have the only copy of rows in ${counted(p.count, 'table')}, because Galera replicates only InnoDB tables`,

@@ -73,3 +73,13 @@ it('does not take a paused member with an old view for a second cluster', () => 
   const beside = (size) => reports([paused, up(0, { wsrep_cluster_conf_id: 4, wsrep_cluster_size: size })]).a;
   expect([2, 1].map((size) => beside(size).healthy.why.reason)).toEqual(['GaleraMemberState', 'GaleraViewsDiffer']);
 });
+
+it('doubts a primary component without a majority, even after it has overtaken the other members', () => {
+  const primary = (wsrep_cluster_size, index = 0) => up(index, { wsrep_cluster_size, wsrep_last_committed: 20 });
+  expect(reports([primary(1), cutOff(), cutOff()]).b).toMatchObject({
+    role: 'follower',
+    healthy: { why: { reason: 'GaleraLeftOut' } },
+    mayStop: { value: false },
+  });
+  expect(reports([primary(2), primary(2, 1), cutOff()]).c.healthy.why.reason).toBe('GaleraMemberState');
+});

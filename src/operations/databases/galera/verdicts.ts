@@ -77,16 +77,18 @@ const refusals = (why: Reason): Report => ({ healthy: unless(why), mayStop: unle
 function verdictsOf(node: Node, component: readonly Node[], pods: number, leaving: readonly string[]): Report {
   const { state, history, server } = node;
   const synced = component.filter(isSynced);
-  const unsynced = synced.includes(node) ? null : galera.GaleraMemberState({ state });
   const others = synced.filter((each) => each !== node);
   const voters = component[0]?.server?.size ?? null;
   const members = Math.max(pods, voters ?? 0);
+  // Positions do not reveal this once the component has given the same numbers to new transactions.
+  const leftOut = state === 'non-Primary' && (voters ?? 0) <= pods / 2 ? galera.GaleraLeftOut({}) : null;
+  const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =
     members === 1 || others.length > members / 2 ? null : galera.GaleraMajority({ remaining: others.length, members });
   const lastCopy = others.some(({ name }) => !leaving.includes(name)) ? null : galera.GaleraLastCopy({});
   const localTables = server?.localTables ? galera.GaleraLocalTables({ count: server.localTables }) : null;
   const ahead = surplusOf(node, component);
-  const hasOtherData = ahead > 0 || (history !== undefined && history !== component[0]?.history);
+  const hasOtherData = ahead > 0 || leftOut !== null || (history !== undefined && history !== component[0]?.history);
   return {
     voters,
     // Report a member with different data as a follower even while it is stopped, because backups and restarts compare

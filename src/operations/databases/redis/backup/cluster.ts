@@ -4,9 +4,18 @@ import { counted } from '../../../base/text.ts';
 import type { BackupDriver, ClusterAccess, ClusterBackup, CountRow, RestoreAccess } from '../../cluster-backup.ts';
 import { inServer, onFiles, redisBackup } from '../backup.ts';
 import { addressOf, run, survey } from '../cluster/client.ts';
-import { knows, type Node } from '../cluster/nodes.ts';
+import { knows, type Node, SLOTS } from '../cluster/nodes.ts';
 import { whyUnhealthy } from '../cluster/verdicts.ts';
-import { copyRounds, type Index, inSlotOrder, nodesFile, shardOf, whyChanged, whyNotWhole } from './shards.ts';
+import {
+  copyRounds,
+  type Index,
+  inSlotOrder,
+  nodesFile,
+  shardOf,
+  whyChanged,
+  whyNotWhole,
+  whyStrayKeys,
+} from './shards.ts';
 
 type Driver = BackupDriver<Index>;
 
@@ -21,6 +30,8 @@ if cli CLUSTER INFO | grep -q '^cluster_slot_migration_active_[a-z_]*:[1-9]' ||
   echo 'slots are migrating. Try again when that has ended' >&2; exit 1
 fi
 cli ROLE | sed -n 2p`);
+
+const KEYS_BY_SLOT = inServer(`seq 0 ${SLOTS - 1} | sed 's/^/CLUSTER COUNTKEYSINSLOT /' | cli`);
 
 const WRITE_NODES = [
   ...onFiles(`nodes=$(location nodes)
@@ -48,6 +59,16 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
   return text.split('\n').flatMap((line): CountRow[] => (line ? [`shard ${shard}: ${line}`.split('\t')] : []));
 }
 
+/** Users are local to each server, and the backup's own survey covers only the first master. */
+async function missingOnOthers(access: ClusterAccess, masters: readonly Node[]) {
+  const surveys = await Promise.all(masters.map(({ name }) => access.text(name, redisBackup.survey!)));
+  const [first = [], ...others] = surveys.map((text): readonly string[] => text.match(/^missing\t.*/gm) ?? []);
+  return [...new Set(others.flat())]
+    .filter((row) => !first.includes(row))
+    .map((row) => row.split('\t'))
+    .map(([, name = '', reason = '']) => ({ name, reason }));
+}
+
 const save: Driver['save'] = async (access) => {
   const { session, nodes, silent } = await nodesOf(access);
   const refusal = whyNotWhole(nodes);
@@ -58,6 +79,8 @@ const save: Driver['save'] = async (access) => {
   const copy = async (name: string, shard: number): Promise<readonly CountRow[]> => {
     access.progress(`copying shard ${shard + 1} of ${masters.length} from ${name}`);
     const offset = (await access.text(name, BEFORE_COPY)).trim();
+    const strays = whyStrayKeys(masters[shard]!, await access.text(name, KEYS_BY_SLOT));
+    if (strays !== undefined) throw new Error(strays);
     await access.save(shards[shard]!.file, name, redisBackup.save);
     return access.wants.counts ? countShard(access, shard, name, offset, access.wants.checksums) : [];
   };
@@ -77,9 +100,12 @@ const save: Driver['save'] = async (access) => {
     ...{ index: { shards }, member: masters[0]!.name, isConsistent: true },
     guarantee: 'Each shard is a snapshot of one moment; different shards are from different moments.',
     counts: access.wants.counts ? counts.flat() : undefined,
-    missing: nodes
-      .filter(({ masterId, slots, keys }) => masterId === null && slots === 0 && keys > 0)
-      .map(({ name, keys }) => ({ name: `${counted(keys, 'key')} on ${name}`, reason: 'it serves no slot' })),
+    missing: [
+      ...nodes
+        .filter(({ masterId, slots, keys }) => masterId === null && slots === 0 && keys > 0)
+        .map(({ name, keys }) => ({ name: `${counted(keys, 'key')} on ${name}`, reason: 'it serves no slot' })),
+      ...(await missingOnOthers(access, masters)),
+    ],
   };
 };
 

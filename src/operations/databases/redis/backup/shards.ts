@@ -41,6 +41,22 @@ export function whyNotWhole(nodes: readonly Node[]): string | undefined {
 }
 
 /**
+ * Detects keys in a slot that the master does not serve, as after an abandoned migration. A server that starts with such keys claims
+ * their slot, and the slot's owner then deletes its own keys. `counts` has one line for each slot.
+ */
+export function whyStrayKeys({ name, ranges }: Node, counts: string): string | undefined {
+  const lines = counts.trim().split('\n');
+  if (lines.length !== SLOTS || !lines.every((line) => /^\d+$/.test(line)))
+    return `${name} did not count the keys of its slots: ${lines[0]}`;
+  for (const [first = 0, last = first] of ranges.map((range) => range.split('-').map(Number)))
+    lines.fill('0', first, last + 1);
+  const slot = lines.findIndex((line) => line !== '0');
+  return slot < 0
+    ? undefined
+    : `${name} has keys in slot ${slot}, which it does not serve. Run redis-cli --cluster fix with --cluster-search-multiple-owners`;
+}
+
+/**
  * Detects slot moves during the backup, after which a key may be in no shard's copy or in two copies. A master raises
  * its epoch whenever it imports a slot, even a slot that it owned before.
  */

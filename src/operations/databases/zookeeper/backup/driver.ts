@@ -30,6 +30,15 @@ row data myid "$data/myid"
 [ -z "$dynamic" ] || row missing 'dynamic configuration' 'a restored ensemble has the members that its manifests name'`);
 const LIST = inServer('ls "$data/version-2" "$log/version-2"');
 const SAVE_SNAPSHOT = inServer('cat "$data/version-2/$1"', '{file}');
+/** A finished snapshot ends with the string "/". The images have no program that reads Snappy, so only a restore checks those files. */
+const IS_FINISHED = inServer(
+  `cd "$data/version-2" && case $1 in
+  *.snappy) ;;
+  *.gz) gzip -t "$1" 2>/dev/null ;;
+  *) [ "$(tail -c 5 "$1" | od -An -tx1)" = ' 00 00 00 01 2f' ] ;;
+esac && echo finished || :`,
+  '{file}',
+);
 const SAVE_LOG = inServer(`set -e; cd "$log/version-2"\n${LOG}`, '{file}');
 /**
  * Searches the log $1 for the bytes $2. grep cannot match a newline, so newlines in both the log and the pattern are
@@ -107,6 +116,9 @@ const save: Driver['save'] = async (access) => {
   const before = await filesOf(access, member);
   const snapshots = snapshotsIn(before);
   if (snapshots[0] === undefined) throw new Error(`${member} has no snapshot`);
+  const answers = await Promise.all(snapshots.map((file) => access.text(member, IS_FINISHED, { file })));
+  if (answers.every((answer) => answer === ''))
+    throw new Error(`the latest snapshots of ${member} are truncated or unreadable (${snapshots.join(', ')})`);
   for (const file of snapshots) await access.save(file, member, SAVE_SNAPSHOT, { file });
   // A snapshot includes some writes that were made while it was being taken. It is consistent only together with the
   // log up to the time when it was finished.
