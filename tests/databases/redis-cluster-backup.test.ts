@@ -90,7 +90,7 @@ describe.skipIf(!kubectl || !image || !has('restic'))('the backup of a Redis Clu
 
   it("is refused while a master has keys of another's slot, and lists the users of every master", async () => {
     const { source } = rig;
-    const slot = await cli(source, 0, 'CLUSTER KEYSLOT {b}stray');
+    const slot = 3300;
     const importing = `CLUSTER SETSLOT ${slot} IMPORTING ${await cli(source, 0, 'CLUSTER MYID')}`;
     const inSlot = (command: string) =>
       source.exec(

@@ -27,13 +27,15 @@ describe('a backup of several StatefulSets', () => {
     expect(partnersAmong(all[0], all, ['a', 'idle', 'stranger']).map(nameOf)).toEqual(['idle', 'stranger']);
   });
 
-  it("does not open a restore test with a partner's own NetworkPolicy", async () => {
+  it("leaves a test's NetworkPolicy to the first set, and drops a partner's own", async () => {
     const open = { kind: 'NetworkPolicy', metadata: { name: 'open' }, spec: { podSelector: {}, egress: [{}] } };
     const status = { bytes: 0, files: [], partners: [{ name: 'b' }] };
     const backup = { metadata: { namespace: 'shop' }, spec: { statefulSet: 'b', profile: 'kafka' }, status };
     const context = contextOf({ client: { list: async () => ({ items: [] }) } });
     const objectsOf = async (test) =>
-      (await targetOf(context, { backup, manifests: [open, all[1]] }, { namespace: 'copy', test })).objects.map(nameOf);
+      (
+        await targetOf(context, { backup, manifests: [open, all[1]] }, { namespace: 'copy', test, isLaterPart: true })
+      ).objects.map(nameOf);
     expect([await objectsOf(true), await objectsOf(false)]).toEqual([[], ['open']]);
   });
 

@@ -19,6 +19,15 @@ export const HOST_ADDRESS = new RegExp(String.raw`(?<=//|@)${PRIVATE}|(?<![\w.])
 export const SERVICE_DOMAIN = /\.([a-z0-9-]+)\.svc(?:\.[a-z0-9.-]*[a-z])?(?![\w-])/g;
 const LOOKS_UP = /\b(getent +a?hosts|nslookup|dig +[+"$]|wait_for_dns_lookup|peer-finder)/;
 
+/**
+ * A pattern for the source's namespace after a dot in a host name. If a Service has the same name as the namespace, `db-0.shop` is
+ * a pod behind that Service, and does not match.
+ */
+export function namespacePattern(namespace: string, objects: readonly KubeObject[]): string {
+  const isAlsoService = objects.some(({ kind, metadata }) => kind === 'Service' && metadata.name === namespace);
+  return isAlsoService ? String.raw`(?<!-\d+\.(?!${namespace}\.svc\b))${namespace}` : namespace;
+}
+
 interface Offline {
   readonly set: StatefulSet;
   /** The ConfigMaps and Secrets that have changed. */
@@ -45,9 +54,10 @@ export function offline(
   profile: DataProfile,
   sourceNamespace: string,
 ): Offline {
+  const source = namespacePattern(sourceNamespace, objects);
   // A name like `queue.shop` is treated as a host only before a port, or after a keyword that introduces a host.
   const shortName = new RegExp(
-    String.raw`(?<=(?://|@|-h |host[=: ] ?)[\w.-]+\.)${sourceNamespace}(?![\w.-])|(?<=\w\.)${sourceNamespace}(?=:\d)`,
+    String.raw`(?<=(?://|@|-h |host[=: ] ?)[\w.-]+\.)${source}(?![\w.-])|(?<=\w\.)${source}(?=:\d)`,
     'g',
   );
   let keepsDns = profile.votes === true || profile.clusterBackup !== undefined;

@@ -33,3 +33,17 @@ it.each([
 ])('takes %s for a use of Sentinel: %s', (line, expected) => {
   expect(redisBackup.namesPeers(line)).toBe(expected);
 });
+
+it.each([
+  ['kafka-0.kafka:9093', 0],
+  ['kafka-0.kafka.kafka:9093', 1],
+  ['other.kafka:9093', 1],
+])('tells a Service from a namespace of the same name in %s', (text, count) => {
+  const objects = ['ConfigMap', 'Service'].map((kind) => ({
+    kind,
+    metadata: { name: 'kafka' },
+    data: { text },
+    spec: {},
+  }));
+  expect(sharedPeers(objects, () => true, { from: 'kafka', to: 'copy', isRenamed: false })).toHaveLength(count);
+});

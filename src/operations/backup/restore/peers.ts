@@ -1,7 +1,7 @@
 // Checks whether a restored copy would try to connect to the source's members as its peers.
 import type { KubeObject } from '../../../schema/object.ts';
 import { withTexts } from '../apart.ts';
-import { HOST_ADDRESS, SERVICE_DOMAIN } from './offline.ts';
+import { HOST_ADDRESS, namespacePattern, SERVICE_DOMAIN } from './offline.ts';
 
 interface Move {
   readonly from: string;
@@ -35,7 +35,7 @@ export function sharedPeers(
   if (first === undefined) return [];
   if (from === to)
     return isRenamed ? [`its members find their peers by name (${first.where}), so it needs another namespace`] : [];
-  const inSource = new RegExp(String.raw`\w\.${from}(?=\.svc\b|[: ]\d|["']?$| -p )`);
+  const inSource = new RegExp(String.raw`\w\.${namespacePattern(from, objects)}(?=\.svc\b|[: ]\d|["']?$| -p )`);
   const isOutside = (line: string): boolean =>
     line.search(HOST_ADDRESS) >= 0 || [...line.matchAll(SERVICE_DOMAIN)].some(([, namespace]) => namespace !== to);
   const stray = settings.filter(({ line }) => inSource.test(line) || (namesPeers(line) && isOutside(line)));

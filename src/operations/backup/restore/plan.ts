@@ -207,7 +207,14 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     keyFile,
   } = options;
   const isTemporary = test && testIn === undefined;
-  const choices = { ...options, namespace, test, withLog: pieces.length > 0, peers: part?.peers };
+  const choices = {
+    ...options,
+    namespace,
+    test,
+    withLog: pieces.length > 0,
+    peers: part?.peers,
+    isLaterPart: part?.isFirst === false,
+  };
   const target = await targetOf(context, stored, choices);
   if (queries.length > 0 && target.commands?.query === undefined)
     throw new OperationError(

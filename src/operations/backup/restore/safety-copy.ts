@@ -106,6 +106,13 @@ export async function saveRunningDatabase(
     return { databaseCopy, filesSuffice: source.commands.save === redisBackup.save ? 'after-shutdown' : 'always' };
   } catch (error) {
     context.signal.throwIfAborted();
+    // A driver refuses some set-ups that work, such as Kafka with ZooKeeper. Their stopped claims are a complete copy.
+    if (workload.profile?.clusterBackup && (await keepsDataOnClaims(run, workload))) {
+      context.warn(
+        `only the files of the running database are saved, because its own backup failed: ${(error as Error).message}`,
+      );
+      return {};
+    }
     throw new OperationError(
       `nothing was changed, because the running database could not be saved: ${(error as Error).message}. To restore and keep only its files, stop it first: kubectl scale ${referenceTo(set)} -n ${target.namespace} --replicas=0`,
       { cause: error },

@@ -16,7 +16,6 @@ import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.t
 import { uidsOf } from '../claims.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
-import { isPartner } from '../joint.ts';
 import { isLeaderRecord } from '../leader-records.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
@@ -26,7 +25,7 @@ import { claimsIn } from '../swap/rebind.ts';
 import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
-import { databaseOnly, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
+import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
 import { sharedPeers } from './peers.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
@@ -59,6 +58,8 @@ interface Choices extends TargetOptions {
   readonly namespace: string;
   readonly test: boolean;
   readonly withLog?: boolean;
+  /** True if the same restore has an earlier workload. */
+  readonly isLaterPart?: boolean;
   /** When restoring one part of an application, this holds the objects of all parts. */
   readonly peers?: readonly KubeObject[] | undefined;
 }
@@ -271,8 +272,10 @@ export async function targetOf(
     context.warn(
       "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
     );
-  // The policy of a cluster's first set also confines its partners, and is deleted last.
-  const confining = isPartner(backup) ? [] : isolationPolicies(set, profile);
+  // One policy confines all workloads of a test. It belongs to the first workload, which is cleaned up last.
+  const confining = isolationPolicies(set, profile).filter(
+    (each) => !(choices.isLaterPart && each.metadata.name === ISOLATION),
+  );
   // Drop the source's NetworkPolicies: policies are additive, so they would allow traffic that the test blocks.
   const rest = test ? [...confining, ...others.filter(({ kind }) => kind !== 'NetworkPolicy')] : others;
   const fieldManagers = recordedManagers(manifests);
