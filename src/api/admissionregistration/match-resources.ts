@@ -47,8 +47,8 @@ function validateResourceList(resources: readonly string[], field: string, error
   });
   if (resources.length > 1 && resources.includes('*/*'))
     errors.invalid(field, resources, "if '*/*' is present, must not specify other resources");
-  // `*` is rejected only if the last entry without a subresource is something else. So `['*', 'pods']` fails, but
-  // `['pods', '*']` passes.
+  // Consider only the entries that name no subresource. Among these entries, `*` is rejected unless the last entry is
+  // `*`. For example, `['*', 'pods']` fails, but `['pods', '*']` passes.
   const plain = resources.filter((entry) => entry !== '' && !entry.includes('/'));
   if (plain.includes('*') && plain.at(-1) !== '*')
     errors.invalid(field, resources, "if '*' is present, must not specify other resources without subresources");

@@ -38,7 +38,10 @@ function validateKeywords(schema: Json, field: string, errors: FieldErrors): voi
 interface Around {
   /** Whether the node is, or is inside, the `apiVersion`, `kind` or `metadata` of a resource. */
   readonly inMeta: boolean;
-  /** If defaults are forbidden here, the location for the error message; otherwise empty. */
+  /**
+   * The empty string if this node may have a default. Otherwise, the text that describes the node's location in the
+   * error message.
+   */
   readonly noDefault: string;
 }
 

@@ -138,7 +138,8 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
   const selectable = version.selectableFields === undefined ? null : once('selectableFields');
   if (selectable !== null) {
     const at = `${selectable}.selectableFields`;
-    // Upstream looks for the schema only at the same level (shared or per version) as the selectable fields.
+    // The schema and the selectable fields can each be shared by all versions or set per version. Upstream finds the
+    // schema only if both are set in the same way.
     if (schema !== undefined && selectable === fieldOf(versions, 'schema', i))
       validateSelectable(version.selectableFields, schema, at, errors);
     else if (selectable === 'spec') errors.invalid(at, '', 'may only be set when validations.schema is included');

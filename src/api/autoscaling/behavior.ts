@@ -13,7 +13,10 @@ function fill(rules: Json, window: number | undefined, policies: readonly Json[]
   return out;
 }
 
-/** Defaults `behavior` only if it is set. Without it, the controller uses its built-in behaviour. */
+/**
+ * Fills in the defaults within `spec.behavior`. If the whole field is absent, it stays absent and the controller uses
+ * its built-in behaviour.
+ */
 export function defaultBehavior(spec: Json): void {
   const behavior = spec.behavior;
   if (behavior === undefined) return;

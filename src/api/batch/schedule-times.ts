@@ -46,7 +46,9 @@ function dayMatches([, , days, months, weekdays]: Fields, midnight: number): boo
   return days.any || weekdays.any ? day && weekday : day || weekday;
 }
 
-/** The first matching instant on a given day that is later than `after`; null if there is none. */
+/**
+ * Returns the first time after `after` at which the schedule fires on the given day, or null if there is no such time.
+ */
 function inDay([minutes, hours]: Fields, midnight: number, after: number, zone: string): number | null {
   const offsets = new Set([midnight - DAY, midnight + 2 * DAY].map((at) => wallTime(at, zone) - at));
   let first: number | null = null;
@@ -66,8 +68,9 @@ function inDay([minutes, hours]: Fields, midnight: number, after: number, zone: 
 }
 
 /**
- * The next time after `after` at which a schedule fires, both in ms: the next minute whose wall-clock time matches. Null if there is none
- * within five years. `zone` applies if the schedule specifies no time zone.
+ * Returns the first time after `after` at which the schedule fires, which is the next minute whose wall-clock time
+ * matches. Times are in milliseconds since the epoch. Returns null if the schedule does not fire within five years.
+ * `zone` applies if the schedule specifies no time zone.
  */
 export function nextTime(schedule: Schedule, after: number, zone = 'UTC'): number | null {
   if ('everyMs' in schedule) return Math.floor(after / 1000) * 1000 + schedule.everyMs;

@@ -25,7 +25,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   if (size > MAX_DATA_BYTES) errors.tooLong('[]', MAX_DATA_BYTES);
 }
 
-/** Rejects changes to the data, and to the flag itself, once `immutable` is true. Used for ConfigMaps and Secrets. */
+/** Once a ConfigMap or Secret has `immutable: true`, neither its data nor the `immutable` field may change. */
 export function validateImmutableFlag(
   object: KubeObject,
   old: KubeObject,

@@ -78,7 +78,7 @@ function fixedSource(spec: Json, old: Json): Json {
   return { ...source, csi };
 }
 
-/** Node affinity may only change from a beta label to the label that replaces it. */
+/** Compares two node affinities. Replacing a beta label with its stable equivalent does not count as a change. */
 function isSameAffinity(now: Json, old: Json): boolean {
   if (typeof now !== 'object' || typeof old !== 'object' || now === null || old === null) return now === old;
   const renamed = (key: string): boolean => key === 'key' && RENAMED_LABELS.get(old.key)?.to === now.key;

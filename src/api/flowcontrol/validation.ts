@@ -31,7 +31,8 @@ function validateSubject(subject: Json, field: string, errors: FieldErrors): voi
 }
 
 /**
- * Validates that a list is `["*"]` or has no wildcard, and returns its items in the latter case. `missing` is the error for an empty list.
+ * Validates that a list either is `["*"]` or contains no wildcard. If the list has no wildcard, its items are returned.
+ * `missing` is the error message for an empty list.
  */
 function literalItems(
   list: Json,

@@ -54,7 +54,10 @@ export const integer = (name: string, cell: (object: KubeObject) => number): Col
 });
 export const flag = (name: string, cell: (object: KubeObject) => boolean): Column => ({ name, type: 'boolean', cell });
 
-/** The first `max` items joined by commas, then how many more there are; `none` for an empty list. */
+/**
+ * Joins the first `max` items with commas and appends the number of omitted items. Returns the text in `none` if the
+ * list is empty.
+ */
 export function listWithMore(items: readonly string[], max: number, none: string): string {
   const shown = items.slice(0, max).join(',');
   if (items.length > max) return `${shown} + ${items.length - max} more...`;

@@ -25,7 +25,10 @@ function raise(target: ResourceList, list: ResourceList): void {
   }
 }
 
-/** The containers' total requests or limits: the sum for those that run together, or the init containers' peak if that is greater. */
+/**
+ * Sums the requests or limits of the containers that run together. For each resource, the result is that sum or the
+ * peak during the init phase, whichever is greater.
+ */
 export function aggregateResources(spec: Json, list: 'requests' | 'limits'): ResourceList {
   const total: ResourceList = {};
   for (const container of spec.containers ?? []) add(total, container.resources?.[list]);

@@ -10,7 +10,8 @@ interface SeenPort {
 function clash(port: SeenPort, other: SeenPort): string | null {
   if (port.hostIP === other.hostIP && port.hostPort === other.hostPort) return 'duplicate';
   if (port.hostPort === 0 || other.hostPort === 0) return 'overlapping';
-  // With one port bound to all addresses and the other to a specific one, it is unclear which receives a connection.
+  // If one port is bound to all addresses and the other port to a specific address, it is unclear which port receives a
+  // connection.
   const ambiguous = port.hostPort === other.hostPort && (port.hostIP === '') !== (other.hostIP === '');
   return ambiguous ? 'dangerously ambiguous' : null;
 }

@@ -45,7 +45,7 @@ function isWholePages(name: string, amount: string): boolean {
   }
 }
 
-// Matches common quantities that are valid without parsing.
+// Matches common quantities that are known to be valid, so that they do not have to be parsed.
 const PLAIN_AMOUNT = /^[1-9][0-9]*(m|Ki|Mi|Gi|k|M|G)?$/;
 
 function validateEntry(name: string, amount: string, checkName: NameCheck, field: string, errors: FieldErrors): void {

@@ -12,7 +12,7 @@ export const SELF_FENCING = 'perdure.dev/self-fencing';
  * removes the annotation, after those pods have stopped.
  */
 export const GIVEN_UP = 'perdure.dev/given-up';
-/** The taint on a node whose fenced pods are being replaced, until the node returns. */
+/** This taint marks a node whose fenced pods are being replaced. The taint is removed when the node returns. */
 export const SELF_FENCED = 'perdure.dev/self-fenced';
 
 /** Matches the name of a StatefulSet pod. */

@@ -28,7 +28,7 @@ export function isWholeQuantity(value: string): boolean {
   return quantityMilli(value) % 1000 === 0;
 }
 
-/** Resource names of limits and quotas that need no domain. */
+/** The resource names that limits and quotas may use without a domain prefix. */
 export const STANDARD_RESOURCES: ReadonlySet<string> = new Set(
   (
     'cpu memory ephemeral-storage requests.cpu requests.memory requests.ephemeral-storage limits.cpu limits.memory ' +

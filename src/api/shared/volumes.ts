@@ -110,7 +110,10 @@ const PROJECTIONS = [
   'podCertificate',
 ];
 
-/** The paths of one projection, each with the value that a duplicate-path error reports. */
+/**
+ * Returns a pair for each file of one projected volume source: the file's path, and the value to report if that path is
+ * a duplicate.
+ */
 function projectedPaths(type: string, part: Json): readonly (readonly [string, string])[] {
   if (type === 'clusterTrustBundle') return part.path ? [[part.path, part.path]] : [];
   return (part.items ?? []).map((item: Json) => [item.path ?? '', type === 'downwardAPI' ? item.path : part.name]);

@@ -21,7 +21,10 @@ function hostPorts(containers: readonly Json[] | undefined | null): void {
   }
 }
 
-/** Defaults pod-level requests if pod-level limits are set: to the containers' total requests, or otherwise to the pod's limit. */
+/**
+ * Fills in missing pod-level requests if pod-level limits are set. Each request defaults to the containers' total, or
+ * to the pod's limit if no container requests the resource.
+ */
 function defaultPodResources(spec: Json): void {
   const { resources } = spec;
   if (resources.limits === undefined && resources.requests === undefined) return;

@@ -12,7 +12,7 @@ import { validatePod } from './create.ts';
 const LISTS = ['containers', 'initContainers'] as const;
 const AMOUNTS = ['requests', 'limits'] as const;
 
-/** The stored container with the resources and resize policy of the request. */
+/** Returns a copy of the stored container, with `resources` and `resizePolicy` taken from the resize request. */
 function resized(old: Json, { resources, resizePolicy }: Json): Json {
   const { resizePolicy: _, ...rest } = old;
   return { ...rest, resources, ...(resizePolicy && { resizePolicy }) };
@@ -92,8 +92,8 @@ function validate(object: KubeObject, old: KubeObject, errors: FieldErrors): voi
   }
   const running = old.status?.containerStatuses?.find(({ state }: Json) => state?.running !== undefined);
   const requested = old.spec.containers.find(({ name }: Json) => name === running?.name)?.resources;
-  // A running container without `resources` in its status indicates a node that cannot resize. This applies only if the
-  // container has requests or limits, because Perdure's nodes otherwise omit the field.
+  // If a running container has no `resources` in its status, the node does not support resizing. Skip this check for
+  // containers without requests or limits, because Perdure's nodes omit the status field for those containers.
   if (running?.resources === undefined && (requested?.requests ?? requested?.limits) !== undefined)
     errors.forbidden('spec', 'Pod running on node without support for resize');
   validatePodLevel(spec.resources, old.spec.resources, errors);

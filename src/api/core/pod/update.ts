@@ -66,7 +66,7 @@ function validateGates(gates: readonly Json[], old: readonly Json[], errors: Fie
 
 /** Whether a term only gains requirements, with none changed or removed. */
 function narrows(term: Json, old: Json): boolean {
-  // An empty term matches no node, so any requirement would widen it.
+  // An empty term matches no node, so adding any requirement would let the term match more nodes.
   if (Object.keys(old).length === 0) return Object.keys(term).length === 0;
   for (const list of ['matchExpressions', 'matchFields'] as const) {
     const before: readonly Json[] = old[list] ?? [];
