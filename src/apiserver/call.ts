@@ -23,7 +23,10 @@ export interface Call {
   readonly fieldValidation: FieldValidation;
   /** Adds a `Warning` header to the response. */
   warn(text: string): void;
-  /** Checks an additional permission that the request needs, such as create on update; throws Forbidden. If absent, all is allowed. */
+  /**
+   * Checks an additional permission that the request needs, such as `create` for an update that creates the object.
+   * Throws Forbidden if the permission is denied. If this function is not set, everything is allowed.
+   */
   readonly authorize?: (
     verb: string,
     resource: { group: string; resource: string; subresource: string; name: string },

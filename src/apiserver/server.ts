@@ -234,7 +234,7 @@ export class ApiServer {
     return this.#aggregator.read(path, user);
   }
 
-  /** Adds metrics of another part of the process to those of the server. */
+  /** Registers a function that adds another component's metrics to the API server's metrics. */
   alsoExpose(write: (text: MetricsText) => void): void {
     this.#otherMetrics.push(write);
   }

@@ -7,7 +7,10 @@ import type { AdmissionPlugin, Attributes } from './plugin.ts';
 
 const ANNOTATION = 'kubernetes.io/limit-ranger';
 
-/** The items of each LimitRange that applies. Ordinary pod updates and terminating objects are exempt. */
+/**
+ * Returns `spec.limits` of each LimitRange that applies to the request. Ordinary pod updates and terminating objects
+ * are exempt.
+ */
 function rangesOf({ core, kind, namespace, subresource, old }: Attributes): readonly (readonly LimitItem[])[] {
   if (old !== null && kind.definition.kind === 'Pod' && subresource === '') return [];
   if (old?.metadata.deletionTimestamp !== undefined) return [];

@@ -54,7 +54,10 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
   );
 }
 
-/** Returns the quota's usage with `requested` added, or null if the quota tracks none of it. Throws Forbidden if it exceeds the quota. */
+/**
+ * Returns the quota's usage with `requested` added, or null if the quota tracks none of the requested resources. Throws
+ * Forbidden if the new usage exceeds the quota.
+ */
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};

@@ -68,7 +68,10 @@ const DROPPED = new Set([
   'upgrade',
 ]);
 
-/** The user's identity, in headers that extension API servers trust only from this server (requestheader authentication). */
+/**
+ * Builds the headers that carry the user's identity (requestheader authentication). An extension API server trusts
+ * these headers only if this API server sent them.
+ */
 function userHeaders({ name, uid, groups, extra = {} }: UserInfo): Record<string, string | string[]> {
   const out: Record<string, string | string[]> = { 'x-remote-user': name, 'x-remote-group': [...groups] };
   if (uid !== undefined && uid !== '') out['x-remote-uid'] = uid;

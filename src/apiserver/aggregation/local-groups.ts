@@ -10,7 +10,7 @@ const RESOURCE = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'ap
 const PREFIX = `${RESOURCE.group}/${RESOURCE.resource}/`;
 /**
  * Marks the APIServices that this server manages. With the value `onstart`, the APIService is created at startup and
- * then left to the administrator. With `true`, it exists as long as its CRD does.
+ * then left to the administrator. With `true`, the APIService exists as long as the corresponding CRD exists.
  */
 const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const CUSTOM = { groupPriorityMinimum: 1000, versionPriority: 100 };

@@ -13,7 +13,10 @@ const passedOn = (authority: string): Record<string, string> => ({
   'requestheader-extra-headers-prefix': '["X-Remote-Extra-"]',
 });
 
-/** The ConfigMap from which extension API servers and webhooks read this server's client CA (PEM), and the Role for reading it. */
+/**
+ * Returns the ConfigMap that publishes this server's client CA (PEM) to extension API servers and webhooks. Also
+ * returns the Role that grants read access to the ConfigMap.
+ */
 export function clientTrust(authority: string, proxyAuthority?: string): BootstrapObject[] {
   const configMap = {
     apiVersion: 'v1',

@@ -13,7 +13,7 @@ export interface CustomKind {
   ): { readonly object: Draft; readonly unknown: readonly string[] };
   /** Converts a stored object of any version to this version, applying the current defaults. */
   read(object: KubeObject): KubeObject;
-  /** Marks an object as written under the current schema, so that `read` returns it unchanged. */
+  /** Records that an object was written under the current schema, so that `read` returns the object unchanged. */
   trust(object: KubeObject): void;
   /** The conversion webhook; null if the versions differ only in apiVersion. */
   readonly webhook: ConversionWebhook | null;

@@ -11,7 +11,10 @@ export interface Flushable {
 const FEW = 32;
 /** If a flush to more than FEW watchers takes longer than this, the next flush is delayed. */
 const CHEAP_MS = 2;
-/** A delayed flush runs once no event has arrived for this fraction of the previous flush's duration. */
+/**
+ * A delayed flush runs after a quiet period without events. That period is the previous flush's duration multiplied by
+ * this factor.
+ */
 const QUIET_FACTOR = 0.5;
 /** The longest delay, as a multiple of the last flush's duration. */
 const PAUSE_FACTOR = 3;

@@ -162,7 +162,10 @@ export class NonResourceHandler {
     sendBody(exchange, headers, 200, body);
   }
 
-  /** An unserved version of a served group gets a NotFound Status; any other path gets a plain-text 404. */
+  /**
+   * If the API group is served but the version is not, the response is a NotFound Status. Other unknown paths get a
+   * plain-text 404.
+   */
   #unknown(request: ApiRequest): void {
     const [root, group = ''] = request.info.path.split('/').filter((part) => part !== '');
     if (root === 'api' || root === 'version' || (root === 'apis' && group !== '' && this.#kinds.hasGroup(group))) {

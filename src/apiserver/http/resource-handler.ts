@@ -298,7 +298,10 @@ const isRead = ({ definition }: ServedKind): boolean =>
 const TABLE_ENDPOINTS: ReadonlySet<string> = new Set(['', 'status', 'scale']);
 const STATUS_WITHOUT_TABLE = /^(CustomResourceDefinition|APIService|ResourceClaim)$/;
 
-/** Negotiates the response format. Protobuf requests for the metadata of custom kinds get JSON, which all known clients accept. */
+/**
+ * Negotiates the response format. If a client requests the metadata of a custom resource as protobuf, the server sends
+ * JSON instead, which all known clients accept.
+ */
 function formatFor(kind: ServedKind, { exchange, query, info }: ApiRequest): Format {
   // Kinds that are neither stored nor readable, such as reviews, have no Table form.
   const tables =

@@ -87,7 +87,7 @@ export class WatchStream implements Flushable {
   /** True while waiting for the connection to drain. */
   #waiting = false;
   #watch: Watch | null = null;
-  /** Resolves when the latest changes that needed webhook conversion have been queued. */
+  /** Resolves once the conversion webhook has converted the pending changes and the results have been queued. */
   #converting: Promise<void> | null = null;
   #closed = false;
   #ending = false;

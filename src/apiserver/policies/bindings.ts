@@ -63,8 +63,8 @@ const BINDINGS = {
 type Policies = keyof typeof BINDINGS;
 
 /**
- * Whether any policy of this type has a binding. If there are no policies, this check is all that policy admission
- * costs a write.
+ * Whether any policy of this type has a binding. If there are no policies, policy admission does no work beyond this
+ * check.
  */
 export const anyPolicies = (plural: Policies, { core, kind }: Attributes): boolean =>
   core.store.count(BINDINGS[plural].prefix) > 0 && kind.definition.group !== GROUP;

@@ -28,7 +28,10 @@ interface Spec extends PolicySpec {
 
 type Json = Record<string, unknown>;
 
-/** The atomic paths in an apply configuration. Applying part of an atomic value would drop the rest. */
+/**
+ * Returns the paths of the atomic values in an apply configuration. Applying part of an atomic value would drop the
+ * rest of that value.
+ */
 function atomicPaths(type: TypeRef, value: unknown, path: string): readonly string[] {
   if (type.kind === 'scalar' || value === null || typeof value !== 'object') return [];
   const own = isAtomic(type) ? [path] : [];

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Store } from '../../store/store.ts';
 import { type ServedKind, storePrefix } from '../registry.ts';
 
-/** The allocation of a write that allocates nothing. */
+/** A no-op Allocation for writes that need no cluster IP or node port. */
 export const NO_ALLOCATION: Allocation = { commit() {}, rollback() {} };
 
 const isService = (kind: ServedKind): boolean => kind.definition.kind === 'Service' && kind.definition.group === '';

@@ -154,7 +154,10 @@ function cleanupOf(core: Core, call: Call, old: KubeObject): readonly string[] {
   return core.store.count(storePrefix(old.spec.group, old.spec.names.plural)) === 0 ? [] : [CLEANUP_FINALIZER];
 }
 
-/** The grace period for this request in seconds, or null if there is none to start or shorten. */
+/**
+ * Returns the grace period for this request in seconds. Returns null if the request neither starts nor shortens a grace
+ * period.
+ */
 function graceOf(call: Call, old: KubeObject, deletion: Deletion): number | null {
   const grace = call.kind.stored.definition.graceSeconds;
   if (grace === undefined) return null;
@@ -341,7 +344,7 @@ function deletedStatus(call: Call, old: KubeObject): Status {
  */
 function terminate(core: Core, call: Call, key: string, entry: Entry<KubeObject>, deletion: Deletion): Promise<Answer> {
   const old = entry.value;
-  // Only for namespaces, `orphanDependents: false` means foreground deletion.
+  // For a namespace, unlike any other kind, `orphanDependents: false` means foreground deletion.
   const requested: Deletion = deletion.orphanDependents === false ? { propagationPolicy: 'Foreground' } : deletion;
   const marked: KubeObject = { ...old, status: { ...old.status, phase: 'Terminating' } };
   return markDeleted(

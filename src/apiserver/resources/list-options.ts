@@ -13,7 +13,10 @@ export interface ListQuery {
   readonly sendInitialEvents?: boolean | undefined;
   readonly allowWatchBookmarks?: boolean | undefined;
   readonly timeoutSeconds?: number | undefined;
-  /** A watch by the deprecated `/watch/` path, whose options follow the rules of a list. */
+  /**
+   * True if the watch uses the deprecated `/watch/` path. The options of such a watch are validated like those of a
+   * list.
+   */
   readonly legacyPath?: boolean;
 }
 
@@ -27,7 +30,7 @@ function throwIfAny(query: ListQuery, errors: FieldErrors): void {
   throw invalidStatus({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', errors.list);
 }
 
-/** The options of a watch by the deprecated `/watch/` path, which may name one object. */
+/** Returns the options for a watch that uses the deprecated `/watch/` path. That path may include an object name. */
 export function legacyWatchQuery(query: ListQuery, name: string): ListQuery {
   if (name === '') return { ...query, legacyPath: true };
   checkListQuery(query);
@@ -104,7 +107,10 @@ export function listRevision(text: string | undefined): number {
   return revision;
 }
 
-/** Like `listRevision`, but a watch responds with 500 to an invalid value. */
+/**
+ * Parses the resourceVersion parameter of a watch. Unlike `listRevision`, this function throws a 500 error for an
+ * invalid value.
+ */
 export function watchRevision(text: string | undefined): number {
   if (text === undefined || text === '') return 0;
   const revision = parse(text);

@@ -7,7 +7,10 @@ interface Condition {
   readonly lastTransitionTime?: string;
 }
 
-/** Returns the pod's conditions with `type` set to True. The condition keeps its position, and its timestamp if it was already True. */
+/**
+ * Returns the pod's conditions with `type` set to True. The condition keeps its position in the list. If the condition
+ * was already True, its lastTransitionTime is also kept.
+ */
 export function withTrueCondition(pod: KubeObject, type: string, why: object, now: number): readonly Condition[] {
   const conditions: readonly Condition[] = pod.status?.conditions ?? [];
   const old = conditions.find((each) => each.type === type);

@@ -59,8 +59,9 @@ export class Resources {
   }
 
   /**
-   * An error may be caused by a write that is not yet durable. Delays the error until that write is durable, so that clients neither learn
-   * of the write early nor retry in a tight loop before it is visible.
+   * Runs `write`. If the call fails, the cause may be an earlier write that is not yet durable, so the error is delayed
+   * until all pending writes are durable. Otherwise the client could learn of the earlier write too soon, or retry in a
+   * tight loop until that write became visible.
    */
   async #settledRefusal<T>(write: () => Promise<T>): Promise<T> {
     try {

@@ -3,7 +3,7 @@ import type { ManagedFieldsEntry } from '../../schema/object.ts';
 
 type Fields = Record<string, unknown>;
 
-/** The field set that owns the replicas of a Scale. */
+/** The field set of a manager that owns `spec.replicas` of a Scale. */
 const SCALE_FIELDS: Fields = { 'f:spec': { 'f:replicas': {} } };
 const SCALE_VERSION = 'autoscaling/v1';
 

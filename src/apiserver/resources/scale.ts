@@ -45,7 +45,7 @@ function mappingOf(call: Call): ScaleMapping {
   return scale;
 }
 
-/** The placeholder that a patch sees when a custom resource has no replicas field. */
+/** If a custom resource has no replicas field, its Scale holds this placeholder value while a patch is applied. */
 const UNSET = -(2 ** 31);
 
 const lacksReplicas = (object: KubeObject, { path }: ScaleMapping): boolean =>

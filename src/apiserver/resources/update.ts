@@ -31,7 +31,10 @@ export type Change = (live: KubeObject) => Draft;
 /** Records the change in managedFields. Apply supplies its own implementation. */
 export type Book = (draft: Draft, live: KubeObject) => void;
 
-/** The maximum attempts for a write without a resourceVersion, which can conflict while it waits for admission. */
+/**
+ * The maximum number of attempts for a write that specifies no resourceVersion. Such a write can still conflict if the
+ * object changes during admission.
+ */
 const MAX_TRIES = 8;
 
 /** Handles a PUT of the main resource, or of a subresource such as `status` that updates the same object. */
@@ -181,7 +184,7 @@ function checkVersion(call: Call, draft: Draft, live: KubeObject): void {
   }
 }
 
-/** Kinds whose key in upstream's storage is not their plural. */
+/** Upstream's storage keys normally contain the plural resource name. The kinds below use a different name. */
 const REGISTRY_NAMES: Readonly<Record<string, string>> = {
   ReplicationController: 'controllers',
   Node: 'minions',

@@ -13,7 +13,7 @@ export const PORT_FORWARD_TUNNEL = 'SPDY/3.1+portforward.k8s.io';
 export const PORT_FORWARD_CHANNELS = ['v4.channel.k8s.io', 'v4.base64.channel.k8s.io'] as const;
 
 const PAIR_TIMEOUT_MS = 30_000;
-/** How long input is still forwarded to the pod after its output has ended, as in containerd. */
+/** After the pod has stopped sending, the client's data is still forwarded for this long, as in containerd. */
 const LISTEN_MS = 1_000;
 
 /** The pod whose ports are forwarded. Error messages from `connect` are passed to the client unchanged. */
@@ -97,7 +97,8 @@ async function forward(
   const sent = passOn(data, remote);
   try {
     await pipeline(remote, data);
-    // End the error stream as soon as the pod's output ends: clients up to 1.30 wait for that before closing their side.
+    // End the error stream as soon as the pod's output ends. Clients up to Kubernetes 1.30 do not close their side
+    // until the error stream has ended.
     error.end();
   } catch (failure) {
     // A reset of the client's connection ends both directions. Report only a reset by the pod.
@@ -140,7 +141,10 @@ export function portsOf(query: URLSearchParams): number[] {
   });
 }
 
-/** Serves the older WebSocket form. Port i uses data channel 2i and error channel 2i+1; each starts with the port number. */
+/**
+ * Serves the older WebSocket form. Port i uses data channel 2i and error channel 2i+1; the first message on each
+ * channel is the port number.
+ */
 export async function servePortForwardChannels(
   ws: WebSocket,
   protocol: string,

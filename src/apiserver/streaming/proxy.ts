@@ -64,7 +64,7 @@ export function splitPath(path: string): readonly [prefix: string, rest: string]
   return [prefix, path.slice(prefix.length)];
 }
 
-/** The pod's node and IP address. Throws 400 if it has none. */
+/** Returns the pod's node and IP address. Throws 400 if either is missing. */
 export function placeOf(pod: KubeObject): { readonly node: string; readonly address: string } {
   const node = nodeOf(pod);
   const address = (pod.status as { readonly podIP?: string } | undefined)?.podIP ?? '';

@@ -178,7 +178,8 @@ function overSpdy(
 }
 
 /**
- * Returns the client's first supported protocol version. Throws 400 if it lists none, or 403 with the supported versions if none matches.
+ * Returns the first protocol version in the client's list that the server supports. Throws 400 if the client lists no
+ * versions. If no listed version is supported, throws a 403 error that names the supported versions.
  */
 function negotiateSpdy(request: IncomingMessage, supported: readonly string[]): string {
   const header = request.headers['x-stream-protocol-version'];

@@ -115,7 +115,7 @@ export function websocketChannels(
   const closed = new Promise<void>((resolve) => ws.once('close', () => resolve()));
   void closed.then(endStdin);
   if (!protocol.startsWith('v5.')) {
-    // Older clients wait for a first message to know that the command runs.
+    // Send an empty message, because older clients wait for the first message as a sign that the command has started.
     socket.send(options.stdout ? STDOUT : options.stderr ? STDERR : ERROR, Buffer.alloc(0));
   }
   const status = protocol.startsWith('v4.') || protocol.startsWith('v5.');

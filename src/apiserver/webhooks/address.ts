@@ -17,7 +17,10 @@ interface Slice {
     | null;
 }
 
-/** The IP of a simulated pod, or of a pod on an unknown node, may belong to an unrelated host, so it must not be dialed. */
+/**
+ * Classifies the node that a pod runs on. The server must not connect to a pod on a simulated or unknown node, because
+ * the pod's IP may belong to an unrelated host.
+ */
 function kindOfNode(core: Core, nodeName: string | undefined): 'real' | 'simulated' | 'unknown' {
   if (nodeName === undefined) return 'real';
   const info = lookup(core, 'nodes', '', '', nodeName)?.status?.nodeInfo;
@@ -53,7 +56,8 @@ const joined = (path: string): string =>
     .join('/')}`;
 
 /**
- * Resolves a webhook's current address. Throws CallFailed if its Service has no ready endpoints, or OnlySimulated if they are simulated.
+ * Resolves a webhook's current address. Throws CallFailed if its Service has no ready endpoints, or OnlySimulated if
+ * all ready endpoints are simulated pods.
  */
 export function addressOf(core: Core, { clientConfig, timeoutSeconds = 10 }: Hook): Address {
   const { url, service, caBundle } = clientConfig;

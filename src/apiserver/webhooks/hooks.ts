@@ -133,8 +133,8 @@ const PREFIXES: Readonly<Record<Phase, string>> = {
 };
 
 /**
- * Whether any webhook is configured for the phase. If there are no webhooks, this check is all that webhook admission
- * costs a write.
+ * Whether any webhook is configured for the phase. If there are no webhooks, webhook admission does no work beyond this
+ * check.
  */
 export const anyHooks = (core: Core, phase: Phase): boolean => core.store.count(PREFIXES[phase]) > 0;
 

@@ -17,7 +17,9 @@ export interface StreamOwner {
  */
 const MAX_UNREAD_BYTES = 4 << 20;
 
-/** One SPDY stream. Ending it half-closes; destroying it before both sides ended resets it. */
+/**
+ * One SPDY stream. `end()` half-closes the stream. `destroy()` resets the stream unless both sides have already ended.
+ */
 export class SpdyStream extends Duplex {
   readonly streamId: number;
   readonly headers: SpdyHeaders;
