@@ -10,7 +10,10 @@ export interface Timer {
 export interface Clock {
   now(): number;
   monotonic(): number;
-  /** Runs `callback` once after `delayMs`; never before the current turn ends. Does not keep the process alive. */
+  /**
+   * Runs `callback` once after `delayMs`, but never in the current event loop turn. The timer does not keep the process
+   * alive.
+   */
   setTimer(delayMs: number, callback: () => void): Timer;
   /** Runs `callback` after this turn's pending I/O. Use it to batch the work of one turn. */
   defer(callback: () => void): void;

@@ -109,7 +109,7 @@ export function wildcardDns1123Subdomain(name: string): Messages {
   return check(name, 253, maxLength(253), wildcardPattern, message);
 }
 
-/** Validates a name for use as a URL path segment. Set `prefix` if more will be appended to it. */
+/** Validates a name for use as a URL path segment. Set `prefix` if a suffix will be appended to the name. */
 export function pathSegment(name: string, prefix = false): Messages {
   if (!prefix && (name === '.' || name === '..')) return [`may not be '${name}'`];
   const found = ['/', '%'].filter((text) => name.includes(text));

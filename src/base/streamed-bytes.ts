@@ -9,8 +9,9 @@ let uncollectedBytes = 0;
 let collect: Collect | undefined;
 
 /**
- * Call for each chunk of a stream that may be large. Streaming hardly touches the JavaScript heap, so V8 would let 40 MiB
- * and more of dead buffers pile up before it collects. Collecting the young generation is cheap, and frees them.
+ * Call this function for each chunk of a stream that may be large. Streaming hardly touches the JavaScript heap, so V8
+ * would let 40 MiB or more of unreachable buffers pile up between garbage collections. This function frees those
+ * buffers by periodically collecting the young generation, which is cheap.
  */
 export function noteStreamed(bytes: number): void {
   uncollectedBytes += bytes;
