@@ -38,7 +38,10 @@ export type WatchEvent<T> =
 export interface WatchHandlers<T> {
   /** Events in revision order, possibly several at once. */
   onEvents(events: readonly WatchEvent<T>[]): void;
-  /** Called when the stream ends: with null if the server closed it normally, otherwise with the error (on 410 Expired, relist). */
+  /**
+   * Called when the stream ends. `error` is null if the server closed the stream normally. After a 410 Expired error,
+   * the caller must list again.
+   */
   onEnd(error: Error | null): void;
 }
 

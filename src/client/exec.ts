@@ -8,11 +8,14 @@ export interface ExecRequest {
 }
 
 export interface ExecStreams {
-  /** Sent to stdin. The stream need not end. Only Kubernetes 1.30 and later can forward EOF to the command. */
+  /**
+   * This stream is sent to the command's stdin, and does not have to end. Only Kubernetes 1.30 and later can forward
+   * EOF to the command.
+   */
   readonly input?: Readable;
-  /** Receives stdout, and is never ended. */
+  /** Receives the command's stdout. The client never calls `end()` on this stream. */
   readonly output?: Writable;
-  /** Receives stderr, and is never ended. */
+  /** Receives the command's stderr. The client never calls `end()` on this stream. */
   readonly errors?: Writable;
   /** Closes the connection; the call rejects with the signal's reason. */
   readonly signal?: AbortSignal;
@@ -30,8 +33,8 @@ export interface PodExec {
 /** Reads container logs (`pods/log`). */
 export interface PodLogs {
   /**
-   * Returns the last log lines of a container's current run, or of its last run while it waits to restart. With `previous`, reads the run
-   * before the last restart.
+   * Returns the last log lines of a container's current run. If the container is waiting to restart, the lines come
+   * from the run that just ended. If `previous` is set, they come from the run before the last restart.
    */
   logs(
     request: Omit<ExecRequest, 'command'> & {

@@ -25,7 +25,7 @@ export class Heartbeat {
   #transport: Socket | undefined;
   #bytesRead = 0;
   #inputSent = 0;
-  /** The number of input bytes sent before the last answered ping. */
+  /** The number of input bytes that were sent ahead of the latest ping that the server has answered. */
   #inputConfirmed = 0;
   /**
    * How long the server has been silent. The time is counted in ping intervals rather than read from the clock, so that

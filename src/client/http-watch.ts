@@ -72,8 +72,8 @@ export class HttpWatch<T extends KubeObject> {
       const began = this.#clock.monotonic();
       this.#lastWasBookmark = false;
       await this.#request(pathOf(target) + queryOf(query), periodMs);
-      // Continue only if the request ran until its timeout, which the server precedes with a bookmark. If the request
-      // ended earlier, end the watch, so that the caller reconnects with backoff.
+      // Continue only if the request ran until its timeout. (The server sends a bookmark just before the timeout.) If
+      // the request ended earlier, end the watch, so that the caller reconnects with backoff.
       const ranOut = this.#lastWasBookmark || this.#clock.monotonic() - began >= periodMs - 1000;
       if (!ranOut || this.#resumeAt === null) return;
     }

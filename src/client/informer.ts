@@ -61,7 +61,7 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
     this.#backoff = new ReconnectBackoff(clock);
   }
 
-  /** The highest resourceVersion seen. The store reflects all changes to this resource up to it. */
+  /** The highest resourceVersion seen. The store reflects all changes to this resource up to that version. */
   get revision(): number {
     return this.#revision;
   }

@@ -44,7 +44,10 @@ export class Interner {
   /** The hash of the value that `intern` returned last. */
   #hash = 0;
 
-  /** Returns an equal, frozen value. It modifies the JSON value passed in, except for frozen parts, which are already shared. */
+  /**
+   * Returns a frozen value that equals `value`. The argument is modified in place, except for its frozen parts, which
+   * are already shared.
+   */
   intern<T>(value: T): T {
     if (typeof value === 'string') return this.#shared(value, hashOfText(value), value.length);
     if (typeof value !== 'object' || value === null || Object.isFrozen(value)) {

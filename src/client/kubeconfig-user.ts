@@ -77,7 +77,10 @@ async function certificateOf(user: Section, { readFile }: KubeconfigOptions): Pr
   return { clientCertificate, clientKey, currentCertificate };
 }
 
-/** Accepts only an unexpired token: refreshing it would consume the refresh token that kubectl has stored. */
+/**
+ * Returns the stored OIDC token, and throws if the token has expired. The token is not refreshed here, because that
+ * would consume the refresh token that kubectl has stored.
+ */
 function oidcTokenOf(provider: Section): string {
   const name = provider.text('name');
   if (name !== 'oidc') throw provider.error(`"${name}" is not supported; use a credential plug-in (exec)`);

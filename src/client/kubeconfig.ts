@@ -41,9 +41,12 @@ export interface KubeconfigOptions {
   readonly readFile?: ReadFile;
   /** Runs the user's credential plug-in. If this option is unset, a user entry that needs a plug-in is rejected. */
   readonly runPlugin?: (plugin: CredentialPlugin) => Promise<PluginCredential>;
-  /** The environment to read `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` from. Without it, only `proxy-url` is used. */
+  /**
+   * The environment to read `HTTPS_PROXY`, `HTTP_PROXY` and `NO_PROXY` from. If this option is unset, only `proxy-url`
+   * is used.
+   */
   readonly env?: Environment;
-  /** False: like kubectl, send no credentials to an `http:` server. Default: true. */
+  /** If false, the client sends no credentials to an `http:` server, which is how kubectl behaves. Default: true. */
   readonly credentialsOverHttp?: boolean;
 }
 

@@ -35,8 +35,9 @@ interface Lease extends KubeObject {
 }
 
 /**
- * Elects at most one leader among several processes, using a Lease (coordination.k8s.io/v1). Another holder's lease expires relative to
- * when this process last saw it change, so clocks of different hosts are never compared.
+ * Elects at most one leader among several processes, using a Lease (coordination.k8s.io/v1). If another process holds
+ * the Lease, the expiry is measured from the moment at which this process last saw the Lease change, so clocks of
+ * different hosts are never compared.
  */
 export class LeaderElection {
   readonly #o: Required<LeaderElectionOptions>;

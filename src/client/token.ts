@@ -32,7 +32,10 @@ export function renewedToken(clock: Clock, first: Token, fetch: () => Promise<To
   };
 }
 
-/** A token source for a file that is rotated before the token expires, as the kubelet does. */
+/**
+ * Returns a token source that rereads a file. The file must be updated before the token expires, as the kubelet does
+ * for service account tokens.
+ */
 export function tokenOfFile(clock: Clock, first: string, read: () => Promise<string> | string): TokenSource {
   const token = (text: string): Token => ({ text: text.trim(), staleAt: clock.now() + FILE_MS });
   return renewedToken(clock, token(first), async () => token(await read()));

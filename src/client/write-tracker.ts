@@ -3,7 +3,7 @@ import type { AnyInformer } from './informer.ts';
 import { keyOf, revisionOf } from './meta.ts';
 import { resourceName } from './resources.ts';
 
-/** Objects that a controller has deleted but that its cache still shows unchanged, by uid. */
+/** Holds, by UID, the objects that a controller has deleted. Each entry stays until the cache shows the deletion. */
 type Deleted = Map<string, { readonly informer: AnyInformer; readonly object: KubeObject }>;
 
 /**

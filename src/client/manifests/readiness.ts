@@ -19,7 +19,10 @@ const observed: Judge = ({ metadata, status }) =>
     ? null
     : { text: 'not yet observed by its controller' };
 
-/** Ready when all replicas of the observed generation are Ready and none of an older revision remains. */
+/**
+ * A StatefulSet is ready when all replicas of its observed generation are Ready and no pod of an older revision
+ * remains.
+ */
 const statefulSet: Judge = (set) => {
   const { replicas = 1, updateStrategy } = set.spec;
   const { status = {} } = set;

@@ -59,7 +59,10 @@ function isEveryClusters({ kind, metadata: { name, namespace, uid } }: KubeObjec
 const isTaken = ({ kind, metadata, spec }: KubeObject): boolean =>
   kind === 'PersistentVolume' && metadata.uid !== undefined && spec?.claimRef?.uid !== undefined;
 
-/** Whether the object's controller owner is among the manifests, and will therefore recreate it. */
+/**
+ * Whether the manifests include the object's controlling owner. If so, that owner's controller will recreate the
+ * object.
+ */
 function hasOwnerInManifests(object: KubeObject, uids: ReadonlySet<string>): boolean {
   return (object.metadata.ownerReferences ?? []).some(({ controller, uid }) => controller === true && uids.has(uid));
 }
