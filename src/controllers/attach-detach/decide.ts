@@ -14,7 +14,10 @@ interface VolumeView {
   readonly wanted: ReadonlyMap<string, readonly Pod[]>;
   readonly attachments: readonly VolumeAttachment[];
   readonly node: (name: string) => Node | undefined;
-  /** The time since which no pod on the node has needed the volume. Undefined means now. */
+  /**
+   * Returns the time at which the pods on the node stopped needing the volume. Undefined is treated as the current
+   * time.
+   */
   readonly unwantedSince: (node: string) => number | undefined;
 }
 

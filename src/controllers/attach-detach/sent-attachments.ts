@@ -12,7 +12,10 @@ import type { VolumeAttachment } from '../framework/volumes.ts';
 export class SentAttachments {
   readonly #client: Client;
   readonly #informer: Informer<VolumeAttachment>;
-  /** By volume, then by attachment name. Null means that the request was sent and its outcome is unknown. */
+  /**
+   * The attachments that were sent to the server, keyed by volume and then by attachment name. Null means that the
+   * request was sent and its outcome is unknown.
+   */
   readonly #sent = new Map<string, Map<string, VolumeAttachment | null>>();
 
   constructor(client: Client, informer: Informer<VolumeAttachment>) {
@@ -31,7 +34,7 @@ export class SentAttachments {
     }
   }
 
-  /** Returns the volume's cached attachments plus those created that the cache does not show yet. */
+  /** Returns the volume's cached attachments, plus any newly created attachments that are not in the cache yet. */
   async known(volume: string, cached: readonly VolumeAttachment[]): Promise<readonly VolumeAttachment[]> {
     const sent = this.#sent.get(volume);
     if (sent === undefined) return cached;

@@ -3,13 +3,13 @@ import { nextTime } from '../../api/batch/schedule-times.ts';
 import { parseTime } from '../../base/time.ts';
 import type { CronJob } from './types.ts';
 
-/** More missed starts than this cause a warning event. */
+/** The controller records a warning event if a CronJob misses more than this many starts. */
 const MANY = 100;
 /** Requeue slightly after the scheduled time, so that small clock skew does not cause a miss. */
 const LATER_MS = 100;
 
 export interface Starts {
-  /** No run scheduled before this time is started. */
+  /** The controller does not start runs that were scheduled before this time. */
   readonly earliest: number;
   /** The most recent scheduled time that has passed, or null if there is none. */
   readonly latest: number | null;

@@ -10,7 +10,10 @@ export interface Observed {
   /** Hash of the current template. */
   readonly hash: string;
   readonly places: Places;
-  /** Remaining backoff before a node's failed pod may be deleted and replaced; 0 if it has expired. */
+  /**
+   * Returns how long to wait before a node's failed pod may be deleted and replaced. Returns 0 if the backoff has
+   * expired.
+   */
   readonly failureWaitMs: (node: string) => number;
 }
 

@@ -104,7 +104,10 @@ function countsOf(deployment: Deployment, sets: Sets): DeploymentStatus {
   };
 }
 
-/** Updates Progressing for a pause, a resume, or a new ReplicaSet that was created or found. */
+/**
+ * Updates the Progressing condition when the Deployment is paused or resumed, or when its new ReplicaSet is created or
+ * found.
+ */
 function announced(deployment: Deployment, { sets: { newest }, created }: Outcome, now: number): Conditions {
   const conditions = deployment.status?.conditions ?? [];
   if (progressDeadline(deployment) === null) return conditions;

@@ -44,8 +44,8 @@ export function planSlices(
 }
 
 /**
- * If the plan deletes one slice and creates another, updates the existing slice instead. This keeps the name and takes
- * one write instead of two.
+ * Merges the deletion of one slice and the creation of another into an update of the existing slice. The update keeps
+ * the slice's name and takes one write instead of two.
  */
 function recycle({ create, update, remove }: SlicePlan): SlicePlan {
   const left = [...remove];

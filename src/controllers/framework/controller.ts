@@ -41,7 +41,7 @@ interface ReconcilerOptions {
 /** Thrown by a pass whose caches do not show its own last writes yet. The pass is retried and does not count as a failure. */
 export class StaleCache extends Error {}
 
-/** A level-triggered controller: events enqueue keys, and `reconcile` brings each to its desired state. */
+/** A level-triggered controller: events enqueue keys, and `reconcile` brings each key's object to its desired state. */
 export class Reconciler implements Controller {
   readonly name: string;
   readonly queue: WorkQueue;

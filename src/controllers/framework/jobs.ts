@@ -46,7 +46,7 @@ export interface JobStatus {
   readonly failed?: number;
   readonly completedIndexes?: string;
   readonly failedIndexes?: string;
-  /** Terminated pods that may still have the tracking finalizer. They are counted once it is removed. */
+  /** Terminated pods that may still have the tracking finalizer. Each pod is counted once its finalizer is removed. */
   readonly uncountedTerminatedPods?: { readonly succeeded?: readonly string[]; readonly failed?: readonly string[] };
 }
 

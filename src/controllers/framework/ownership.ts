@@ -127,7 +127,10 @@ export class Ownership<T extends KubeObject> {
     return patched;
   }
 
-  /** Returns a check that the owner still exists on the server and is not terminating. Each check sends at most one request. */
+  /**
+   * Returns a function that checks that the owner still exists on the server and is not terminating. That function
+   * sends at most one request, however often it is called.
+   */
   liveCheck(owner: KubeObject): () => Promise<void> {
     const { client, owner: kind } = this.#o;
     let answer: Promise<void> | null = null;

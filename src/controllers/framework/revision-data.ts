@@ -14,9 +14,9 @@ export const REVISION_LABEL = 'controller-revision-hash';
 const encoded = new WeakMap<object, string>();
 
 /**
- * A revision's data: a strategic merge patch that replaces the whole template. Only the template is versioned. Keys are sorted,
- * because clients compare it byte for byte with their own encoding of the template (upstream: pkg/controller/daemon/update.go,
- * Match).
+ * A revision's data: a strategic merge patch that replaces the whole template. Only the template is versioned. Keys are
+ * sorted, because clients compare the data byte for byte with their own encoding of the template (upstream:
+ * pkg/controller/daemon/update.go, Match).
  */
 export function revisionData(template: PodTemplate): object {
   return JSON.parse(templateBytes(template));

@@ -7,8 +7,9 @@ const compiled = new WeakMap<LabelSelector, Matcher>();
 const NO_LABELS: Labels = {};
 
 /**
- * Whether a LabelSelector matches these labels. Nil matches nothing and `{}` matches everything (metav1.LabelSelector). Compiled
- * once per selector object. Stored objects are shared, so that is once per resourceVersion.
+ * Whether a LabelSelector matches these labels. An absent selector matches nothing and `{}` matches everything
+ * (metav1.LabelSelector). Each selector object is compiled once. Because stored objects are shared, a selector is
+ * recompiled only when its object has a new resourceVersion.
  */
 export function selects(selector: LabelSelector | undefined, labels: Labels | undefined): boolean {
   if (selector === undefined) return false;

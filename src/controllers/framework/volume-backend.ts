@@ -44,8 +44,8 @@ export type Enforcement = 'quota' | 'loop';
 export type SizeLimit = 'none' | 'project-quota' | 'file-system';
 
 /**
- * The storage behind volumes. Every call is idempotent, so it can be retried after a crash or a lost response. Calls may be slow,
- * and fail with VolumeFault.
+ * The storage behind volumes. Every call is idempotent, so it can be retried after a crash or a lost response. Calls
+ * may be slow. A call that fails throws VolumeFault.
  */
 export interface VolumeBackend {
   create(volume: NewVolume): Promise<{ readonly path: string; readonly limit?: SizeLimit }>;

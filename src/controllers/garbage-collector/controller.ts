@@ -212,7 +212,10 @@ class GarbageCollector implements Controller {
     if (verdict.kind === 'delete') await this.#delete(monitor, object, verdict.policy);
   }
 
-  /** Breaks a possible cycle: if a dependent is itself in foreground deletion, clears blockOwnerDeletion on this object's owners. */
+  /**
+   * Breaks a possible ownership cycle. If one of the object's dependents is in foreground deletion, this method clears
+   * blockOwnerDeletion in the object's owner references.
+   */
   async #breakCycle(monitor: Monitor, object: KubeObject): Promise<void> {
     const circular = this.#graph.dependentsOf(object.metadata.uid ?? '').some((item) => {
       const dependent = item.monitor.informer.byKey(item.key);

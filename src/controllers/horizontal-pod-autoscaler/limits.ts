@@ -13,7 +13,7 @@ interface Moment {
 /** An autoscaler's recent history. Kept in memory only, as upstream does. */
 export interface Memory {
   readonly recommendations: readonly Moment[];
-  /** Number of pods added by each scale-up; `downs` has the number removed by each scale-down. */
+  /** `ups` records how many pods each scale-up added, and `downs` how many pods each scale-down removed. */
   readonly ups: readonly Moment[];
   readonly downs: readonly Moment[];
 }

@@ -4,7 +4,10 @@ import type { Pod } from '../framework/objects.ts';
 
 /** During this period after a pod starts, its CPU usage may reflect startup, not load. */
 const CPU_INITIALIZATION_MS = 300_000;
-/** A pod whose last readiness transition was within this time of its start is considered never to have been ready. */
+/**
+ * If a pod's readiness last changed within this period after the pod started, the pod is treated as never having been
+ * ready.
+ */
 const INITIAL_READINESS_MS = 30_000;
 
 /** One pod's usage, in thousandths of the unit. */

@@ -82,8 +82,8 @@ function isSettled({ job, indexes }: Survey, verdict: Verdict | null, pod: Pod):
 }
 
 /**
- * Records newly terminated pods in the status. In `before`, previously recorded pods that have lost their finalizers
- * must already be counted (see `counted`).
+ * Records newly terminated pods in the status. The caller must first pass `before` through `counted`, which counts the
+ * previously recorded pods that have lost their finalizers.
  */
 export function account(
   survey: Survey,

@@ -42,7 +42,7 @@ const LONGEST_WAIT_MS = 1000;
 const OPEN = 'job-open-pods';
 const CONTROLLER_UID = 'batch.kubernetes.io/controller-uid';
 
-/** Indexes a pod by its Job's UID while it is running, is uncounted, or may no longer belong to the Job. */
+/** Indexes a pod by its Job's UID while the pod is running, is uncounted, or may no longer belong to the Job. */
 function openPodIndex(pod: Pod): readonly string[] {
   const owner = controllerOf(pod);
   if (owner?.kind !== 'Job') return [];

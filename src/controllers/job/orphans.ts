@@ -15,7 +15,7 @@ export function createOrphanedJobPods({ client, informers, clock, hooks }: Contr
   const pods = informers.informer<Pod>(PODS);
   pods.addIndex(BY_CONTROLLER, controllerUidIndex);
 
-  /** The pod's controlling Job, if it is in the cache. */
+  /** Returns the Job that controls the pod, or undefined if that Job is not in the cache. */
   const jobOf = (pod: Pod): Job | undefined => {
     const owner = controllerOf(pod);
     const job = jobs.byKey(objectKey(pod.metadata.namespace, owner?.name ?? ''));

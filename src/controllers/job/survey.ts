@@ -18,7 +18,10 @@ export interface IndexSurvey {
   readonly succeeded: Intervals;
   /** Failed indexes, or null if backoffLimitPerIndex is not set. */
   readonly failed: Intervals | null;
-  /** The last failed pod of each index that awaits a replacement. It is kept until the replacement inherits its failure count. */
+  /**
+   * For each index that is waiting for a replacement pod, this map holds the last failed pod. The failed pod is kept
+   * until the replacement has inherited the failure count.
+   */
   readonly replaced: ReadonlyMap<number, Pod>;
 }
 

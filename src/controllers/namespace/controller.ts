@@ -10,7 +10,10 @@ import type { ControllerOptions } from '../framework/options.ts';
 import { type Remaining, terminationConditions } from './conditions.ts';
 
 const WORKERS = 10;
-/** Delay before rechecking remaining content. It doubles up to the cap, which is half the default grace period, as upstream. */
+/**
+ * The initial delay before a namespace's remaining content is checked again. The delay doubles up to RECHECK_CAP_MS. As
+ * in upstream, that cap is half the default grace period.
+ */
 const RECHECK_MS = 250;
 const RECHECK_CAP_MS = 15_000;
 

@@ -175,7 +175,10 @@ class NodeLifecycle implements Controller {
     if (execute !== null) await this.#setTaints(node, execute);
   }
 
-  /** The NoExecute taint key that the node should have, null for none, or undefined while the zone's rate limit defers it. */
+  /**
+   * Returns the key of the NoExecute taint that the node should have, or null if the node should have none. Returns
+   * undefined if tainting must wait because of the zone's rate limit.
+   */
   #wantedEviction(node: Node): string | null | undefined {
     const key = evictionTaint(node);
     if (key === null) return null;

@@ -51,7 +51,10 @@ export function unknownConditions(node: Node, now: string): readonly Condition[]
   return changed ? [...old.filter(({ type }) => !WATCHED.includes(type)), ...next] : null;
 }
 
-/** The node's taints with NoSchedule taints that match its conditions, or null if no change is needed. */
+/**
+ * Updates the node's NoSchedule taints to match its conditions. Returns the full list of taints, or null if no change
+ * is needed.
+ */
 export function scheduleTaints(node: Node): readonly Taint[] | null {
   const wanted = new Set<string>();
   for (const { type, status } of node.status?.conditions ?? []) {
@@ -74,7 +77,10 @@ export function evictionTaint(node: Node): string | null {
   return status === 'Unknown' ? UNREACHABLE : null;
 }
 
-/** The node's taints with `key` as the only not-ready or unreachable NoExecute taint, or null if no change is needed. */
+/**
+ * Replaces the node's not-ready and unreachable NoExecute taints with the taint `key`, or removes them if `key` is
+ * null. Returns the full list of taints, or null if no change is needed.
+ */
 export function executeTaints(node: Node, key: string | null, now: string): readonly Taint[] | null {
   const taints = node.spec.taints ?? [];
   const isOurs = (taint: Taint) =>

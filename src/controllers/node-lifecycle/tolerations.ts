@@ -6,7 +6,10 @@ function tolerates(toleration: Toleration, taint: Taint): boolean {
   return toleration.operator === 'Exists' || (toleration.value ?? '') === (taint.value ?? '');
 }
 
-/** How long a pod tolerates these NoExecute taints from when they are first seen, in ms: 0 for not at all, Infinity for forever. */
+/**
+ * Returns how many milliseconds the pod may stay after these NoExecute taints are first seen. The result is 0 if the
+ * pod does not tolerate one of the taints, and Infinity if there is no time limit.
+ */
 export function toleratedMs(pod: Pod, taints: readonly Taint[]): number {
   let least = Number.POSITIVE_INFINITY;
   for (const taint of taints) {

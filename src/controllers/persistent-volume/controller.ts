@@ -43,7 +43,7 @@ export function createPersistentVolumeController({
   claims.addIndex(PENDING, (claim) => (claim.status?.phase === 'Bound' ? [] : [classOf(claim) ?? '']));
   const recorder = events.recorder({ component: 'persistentvolume-controller' });
   const writer = new VolumeWriter(client, clock);
-  /** Maps each volume being bound to its claim, so that no other claim selects it. */
+  /** Maps volumes to claims while their binding is in progress, so that no other claim selects the same volume. */
   const binding = new Map<string, string>();
   /** Volumes whose sync was deferred because they were being bound. */
   const postponed = new Set<string>();

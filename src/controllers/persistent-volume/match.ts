@@ -8,7 +8,10 @@ const capacityOf = (volume: PersistentVolume): string => volume.spec.capacity?.s
 export const modeOf = (object: { readonly spec: { readonly volumeMode?: string } }): string =>
   object.spec.volumeMode ?? 'Filesystem';
 
-/** Why a volume cannot satisfy a claim that names it, or null if it can (wording of upstream's VolumeMismatch event). */
+/**
+ * Checks a volume that the claim requests by name. Returns null if the volume fits the claim. Otherwise returns the
+ * reason, worded like upstream's VolumeMismatch event.
+ */
 export function unfitReason(volume: PersistentVolume, claim: PersistentVolumeClaim): string | null {
   if (volume.metadata.deletionTimestamp !== undefined)
     return `the volume is marked for deletion "${volume.metadata.name}"`;

@@ -5,7 +5,10 @@ import type { ReplicaSet, ReplicaSetStatus } from './types.ts';
 
 const FAILURE = 'ReplicaFailure';
 
-/** The status after a pass. In `failure`, `error` is the create or delete error and `missing` is desired minus actual pods. */
+/**
+ * Computes the status after a pass. `failure.error` is the error from creating or deleting pods. `failure.missing` is
+ * the desired number of pods minus the actual number.
+ */
 export function statusOf(
   set: ReplicaSet,
   active: readonly Pod[],

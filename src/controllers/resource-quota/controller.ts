@@ -51,8 +51,8 @@ function countUsage(
 
 /**
  * Keeps ResourceQuota status accurate. Admission charges new objects; this controller recalculates usage after a
- * deletion or a quota change. It lists from the API server, not from caches, because only the server shows a new object
- * and its quota charge at the same moment.
+ * deletion or a quota change. The controller lists objects from the API server, not from caches, because only the
+ * server shows a new object and its quota charge at the same moment.
  */
 export function createResourceQuotaController({
   client,

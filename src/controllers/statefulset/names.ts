@@ -6,7 +6,7 @@ const MAX_INT32 = 2 ** 31 - 1;
 
 export interface Member {
   readonly parent: string;
-  /** -1 if the name has no ordinal or it exceeds int32. */
+  /** The ordinal is -1 if the name has no numeric suffix, or if the number does not fit in an int32. */
   readonly ordinal: number;
 }
 

@@ -203,8 +203,9 @@ export class MemberWriter {
   }
 
   /**
-   * Deletes the pod with a UID precondition, so that a stale cache cannot delete a newer pod of the same name. Uses the pod's own
-   * grace period. `unchanged` adds a resourceVersion precondition, for when any change to the pod may invalidate the decision.
+   * Deletes the pod, using the pod's own grace period. A UID precondition protects a newer pod of the same name in case
+   * the cache is stale. Set `unchanged` to add a resourceVersion precondition if any change to the pod could invalidate
+   * the decision to delete it.
    */
   async delete(set: StatefulSet, pod: Pod, unchanged = false): Promise<void> {
     const { namespace, name = '', uid, resourceVersion } = pod.metadata;

@@ -133,7 +133,7 @@ export function createAttributesClassProtectionController(options: ControllerOpt
   return reconciler;
 }
 
-/** True if the object is terminating and has the finalizer, or is not terminating and lacks it. */
+/** Whether the finalizer must be removed from a terminating object, or added to an object that is not terminating. */
 function needsWork(object: KubeObject, finalizer: string): boolean {
   const terminating = object.metadata.deletionTimestamp !== undefined;
   return terminating === (object.metadata.finalizers?.includes(finalizer) === true);

@@ -12,8 +12,8 @@ type ResizeDecision =
 const NOTHING: ResizeDecision = { kind: 'nothing' };
 
 /**
- * Decides the controller's next step in expanding a PVC (KEP-1790). An expansion in progress finishes before the next starts. An
- * infeasible one is restarted once the PVC requests a different size. Pure.
+ * Decides the controller's next step in expanding a PVC (KEP-1790). An expansion in progress finishes before the next
+ * expansion starts. An infeasible expansion is restarted once the PVC requests a different size. Pure.
  */
 export function decideResize(claim: PersistentVolumeClaim, volume: PersistentVolume): ResizeDecision {
   if (claim.status?.phase !== 'Bound' || claim.metadata.deletionTimestamp !== undefined) return NOTHING;

@@ -209,7 +209,10 @@ export class VolumeSnapshots {
     ]);
   }
 
-  /** Removes a PVC's snapshot finalizer once no snapshot of it is in progress, regardless of which snapshot added it. */
+  /**
+   * Removes a PVC's snapshot finalizer once the PVC has no snapshot in progress. It does not matter which snapshot
+   * caused the finalizer to be added.
+   */
   async #syncClaim(key: string): Promise<void> {
     const claim = this.#claims.byKey(key);
     if (claim === undefined || !isHeld(claim)) return;

@@ -10,7 +10,7 @@ const NANOSECONDS = 1_000_000;
 const SOURCE_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshot-as-source-protection';
 const BOUND_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshot-bound-protection';
 export const CONTENT_FINALIZER = 'snapshot.storage.kubernetes.io/volumesnapshotcontent-bound-protection';
-/** Finalizer on a PVC while a snapshot of it is being taken. */
+/** This finalizer protects a PVC while a snapshot of the PVC is being taken. */
 export const CLAIM_FINALIZER = 'snapshot.storage.kubernetes.io/pvc-as-source-protection';
 
 /** The next step for a VolumeSnapshot. */

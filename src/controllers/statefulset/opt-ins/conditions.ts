@@ -98,8 +98,8 @@ function ordinals(pods: readonly Pod[]): string {
 /** Whether the conditions need a write. Order is ignored, and so are timestamps, which follow from the other fields. */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // Conditions are disabled, so any that this controller wrote earlier must be removed before they go stale. A Blocked
-  // condition shows that there are some, because no other controller sets that type.
+  // Conditions are disabled, so the conditions that this controller wrote earlier must be removed before they go stale.
+  // Detect them by looking for the Blocked type, which no other controller sets.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||

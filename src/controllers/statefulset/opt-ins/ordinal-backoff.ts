@@ -23,7 +23,10 @@ export function failuresWith(set: StatefulSet, pod: Pod): number {
   return (Number.isSafeInteger(before) && before > 0 ? before : 0) + 1;
 }
 
-/** Remaining delay before a finished pod is recreated: none after the first failure, then doubling with each further one. */
+/**
+ * Returns how much longer to wait before recreating a finished pod. There is no delay after the first failure. The
+ * delay starts with the second failure and doubles with each further failure.
+ */
 export function recreationWaitMs(set: StatefulSet, pod: Pod, now: number): number {
   const range = optInsOf(set).ordinalBackoff;
   if (range === null || !isFinished(pod) || isTerminating(pod)) return 0;
@@ -52,7 +55,10 @@ interface Ended {
   readonly state?: { readonly terminated?: { readonly finishedAt?: string } };
 }
 
-/** When the pod finished: the last container exit, else the last condition transition (evicted before it started), else its creation. */
+/**
+ * Returns the time at which the pod's last container exited. If no container exited (the pod was evicted before it
+ * started), the time of the last condition transition is used. The final fallback is the pod's creation time.
+ */
 function finishedAt(pod: Pod): number {
   const { containerStatuses = [], conditions = [] } = (pod.status ?? {}) as {
     readonly containerStatuses?: readonly Ended[];

@@ -38,7 +38,10 @@ interface Rollout {
   readonly generation: number;
   readonly revision: string;
   readonly best: Reached;
-  /** Time of the last progress. -Infinity for a rollout that had already exceeded its deadline at startup. */
+  /**
+   * The time at which the rollout last made progress. The value is -Infinity if the rollout had already exceeded its
+   * deadline when the controller started.
+   */
   readonly sinceMs: number;
   readonly complete: boolean;
 }

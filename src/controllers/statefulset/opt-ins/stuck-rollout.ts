@@ -45,8 +45,9 @@ export function isReplaceable(observed: Observed, slot: Slot, index: number): bo
 }
 
 /**
- * The pod to replace when an OrderedReady pass stops at index `stopAt`. If the blocking pod is replaceable, returns the highest
- * replaceable pod, one at a time. Otherwise returns undefined.
+ * Chooses a pod to replace when an OrderedReady pass is blocked at index `stopAt`. Returns the replaceable pod with the
+ * highest ordinal. Returns undefined if the blocking pod is not replaceable. Pods are replaced one at a time, so the
+ * result is also undefined while any replica is terminating.
  */
 export function stuckMember(observed: Observed, slots: readonly Slot[], stopAt: number): Pod | undefined {
   const blocker = slots[stopAt];

@@ -1,9 +1,12 @@
 /** The state of one desired replica, for the maxUnavailable budget of a rolling update. */
 export interface BudgetMember {
   readonly unavailable: boolean;
-  /** Unavailable and being updated: already at the new revision, terminating, or missing. */
+  /**
+   * True if the pod is unavailable and being updated, which means that it is already at the new revision, is
+   * terminating, or is missing.
+   */
   readonly underway: boolean;
-  /** At an old revision, not terminating, and at or above the partition. */
+  /** True if the pod is at an old revision, is not terminating, and is at or above the partition. */
   readonly replaceable: boolean;
   /**
    * Whether the pod is already unavailable and can be replaced without reducing availability. Upstream does not make
