@@ -30,7 +30,7 @@ export class SchedulerCache implements World {
   readonly listers: Listers;
   readonly assumedVolumes = new Map<string, string>();
   readonly #nodes = new Map<string, NodeInfo>();
-  /** Preempting pods, by nominated node. */
+  /** The pods that are waiting for a preemption, keyed by the node that each pod is nominated to. */
   readonly #nominated = new Map<string, Map<string, PodInfo>>();
   readonly #placed = new Map<string, { info: PodInfo; node: string; assumed: boolean }>();
   readonly #byLabel = new LabelIndex();

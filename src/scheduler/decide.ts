@@ -45,7 +45,8 @@ export function prepareFilters(
 }
 
 /**
- * The number of feasible nodes to find before scoring: all of them up to 100, then a decreasing percentage
+ * Returns how many feasible nodes to find before scoring. A cluster of up to 100 nodes is searched completely. In a
+ * larger cluster, the result is a percentage of the nodes, and that percentage falls as the cluster grows
  * (pkg/scheduler/apis/config/v1/default_plugins.go).
  */
 function enough(count: number): number {

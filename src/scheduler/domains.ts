@@ -1,6 +1,9 @@
 /** The topology domain (value of the topology key) of each node that is eligible for a constraint, by node name. */
 export interface Domains {
-  /** Encodes the constraint's node requirements. Equal keys have equal domains until a node changes. */
+  /**
+   * Encodes the constraint's node requirements. Constraints with the same key have the same domains as long as no node
+   * changes.
+   */
   readonly key: string;
   readonly of: ReadonlyMap<string, string>;
   /** The number of distinct domains. */

@@ -15,9 +15,11 @@ export interface PodInfo {
   readonly uid: string;
   readonly namespace: string;
   readonly name: string;
-  /** The latest version of the pod that has the same scheduling properties. */
+  /** The pod object. A newer version replaces this object only if the pod's scheduling properties are unchanged. */
   pod: KubeObject;
-  /** Only the cache may change this, because it must also update its label indexes. */
+  /**
+   * Only the scheduler cache may change the labels, because the cache's label indexes must be updated at the same time.
+   */
   labels: Readonly<Record<string, string>>;
   readonly priority: number;
   readonly createdAt: number;

@@ -30,11 +30,17 @@ export function preferredTerms(
 
 interface TermMatcher {
   matches(pod: PodInfo): boolean;
-  /** The scheduled pods that could match. If the term lists namespaces, only pods from those. */
+  /**
+   * Returns the scheduled pods that could match. If the term lists namespaces, only pods in those namespaces are
+   * returned.
+   */
   candidates(): Iterable<PodInfo>;
 }
 
-/** Matches pods against a term of `owner`: first by namespace (listed or selected, default the owner's), then by labels. */
+/**
+ * Matches pods against an affinity term of the pod `owner`, first by namespace and then by labels. If the term neither
+ * lists nor selects namespaces, the namespace of `owner` is used.
+ */
 export function termMatcher(term: AffinityTerm, owner: PodInfo, world: World): TermMatcher {
   const labels = term.labelSelector ? labelSelectorMatcher(term.labelSelector) : null;
   const selector = term.namespaceSelector ? labelSelectorMatcher(term.namespaceSelector) : null;

@@ -53,7 +53,8 @@ function worldWith(world: World, node: NodeInfo, gone: ReadonlyMap<string, PodIn
     podsLabelled: (namespace, labels) => [...world.podsLabelled(namespace, labels)].filter(stays),
     allPods: () => [...world.allPods()].filter(stays),
     tally: (namespace, selector) => without(world.tally(namespace, selector), gone.values()),
-    // Only the node's pods differ. Its labels and taints are the same, and so are the domains.
+    // This view changes only which pods are on the node. The node's labels and taints are unchanged, so the domains can
+    // be reused.
     domains: (key, domainOf) => world.domains(key, domainOf),
     apart: (labels) => stayingTerms(world.apart(labels), node.name, gone),
     drawing: (labels) => stayingTerms(world.drawing(labels), node.name, gone),

@@ -16,7 +16,7 @@ export interface Queued {
   /** The filters that rejected the pod in its last attempt. Empty if the attempt failed with an error. */
   plugins: ReadonlySet<string>;
   readyAt: number;
-  /** The pod is not retried before this time, unless no other pod is waiting. */
+  /** The end of the pod's backoff. The pod is retried earlier only if no other pod is waiting. */
   backoffUntil: number;
 }
 
@@ -93,7 +93,7 @@ export class SchedulingQueue {
     return this.#pods.has(key);
   }
 
-  /** Adds or updates an unscheduled pod. `retry` requeues it if it is marked unschedulable. */
+  /** Adds or updates an unscheduled pod. If `retry` is true, a pod that is marked unschedulable is requeued. */
   add(info: PodInfo, retry: boolean): void {
     const known = this.#pods.get(info.key);
     if (known !== undefined && known.info.uid === info.uid) {
@@ -200,7 +200,10 @@ export class SchedulingQueue {
     return this.#order;
   }
 
-  /** Reports a change relevant to these filters (null for all) and requeues the pods they rejected. */
+  /**
+   * Reports a cluster change that affects the filters in `plugins`, and requeues the pods that those filters rejected.
+   * Null means all filters.
+   */
   event(plugins: ReadonlySet<string> | null): void {
     if (this.#taken > 0) this.#events.push({ at: ++this.#order, plugins });
     let any = false;

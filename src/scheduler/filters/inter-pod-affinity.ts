@@ -79,7 +79,10 @@ function refusedByExisting(pod: PodInfo, world: World): ((node: NodeInfo) => boo
   };
 }
 
-/** Required pod affinity and anti-affinity, the latter in both directions (pkg/scheduler/framework/plugins). */
+/**
+ * Enforces the incoming pod's required affinity and anti-affinity, and the required anti-affinity of existing pods
+ * (pkg/scheduler/framework/plugins).
+ */
 export const interPodAffinity: Filter = {
   name: 'InterPodAffinity',
   prepare(pod, world): NodeFilter | null {

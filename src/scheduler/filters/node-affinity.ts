@@ -4,7 +4,7 @@ import { unresolvable } from './verdict.ts';
 
 const MISMATCH = unresolvable("node(s) didn't match Pod's node affinity/selector");
 
-/** Whether every term has `metadata.name` requirements with no name in common, so that no node can ever match. */
+/** Whether no node can ever match, because the `metadata.name` requirements within each term contradict each other. */
 function conflicting(terms: readonly NodeTerm[]): boolean {
   if (terms.length === 0) return false;
   return terms.every((term) => {

@@ -41,7 +41,10 @@ export function spreadOf(constraint: SpreadConstraint, keys: readonly string[], 
   return { constraint, counts, own: tally.matcher.matches(pod.labels) ? 1 : 0 };
 }
 
-/** The domains of the nodes that are eligible for the constraint, whether or not the pod fits on them. */
+/**
+ * Returns the topology domains of all nodes that are eligible for the constraint, including nodes on which the pod does
+ * not fit.
+ */
 function domainsOf(constraint: SpreadConstraint, keys: readonly string[], pod: PodInfo, world: World): Domains {
   const { topologyKey } = constraint;
   const { spec } = pod.pod;

@@ -31,7 +31,7 @@ export class VolumeBinder {
   readonly #clock: Clock;
   readonly #listers: Listers;
   readonly #waiters = new Set<Waiter>();
-  /** Waiters by the claims they wait for. */
+  /** Maps each claim key to the waiters that need the claim to be bound. */
   readonly #byClaim = new Map<string, Set<Waiter>>();
 
   constructor(options: { client: Client; clock: Clock; listers: Listers }) {
@@ -68,7 +68,10 @@ export class VolumeBinder {
     if (spec.claimRef) this.#recheck(`${spec.claimRef.namespace}/${spec.claimRef.name}`);
   }
 
-  /** Fails the waits of a deleted pod. Matches by UID, because a new pod with the same name may still need the volumes. */
+  /**
+   * Stops waiting for the volumes of a deleted pod, and rejects the pending binding. The pod is matched by UID, because
+   * a new pod with the same name may still need the volumes.
+   */
   podGone(uid: string): void {
     for (const waiter of [...this.#waiters]) {
       if (waiter.pod.uid === uid)
