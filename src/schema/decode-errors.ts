@@ -160,7 +160,10 @@ function toDecodeError(error: Mismatch | RangeError, place: Place): DecodeError 
   return new DecodeError(`json: cannot unmarshal ${error.was} into Go struct field ${field} of type ${error.goType}`);
 }
 
-/** The error Go would report for the body, or null, and the unknown fields. */
+/**
+ * Returns the decoding error that Go would report for the body (null if there is no error), and the paths of unknown
+ * fields.
+ */
 export function explain(
   struct: StructInfo,
   json: unknown,

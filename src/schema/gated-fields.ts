@@ -14,7 +14,7 @@ export const gated = (gate: string, ...paths: readonly string[]): GatedFields =>
   paths: paths.map((path) => path.split('.')),
 });
 
-/** Whether the path is set anywhere below the value; with `drop`, it is removed there. */
+/** Returns whether any field in `value` matches the path. If `drop` is set, the matching fields are also removed. */
 function visit(value: unknown, path: readonly string[], depth: number, drop: false | 'field' | 'parent'): boolean {
   if (value === undefined || value === null) return false;
   const key = path[depth]!;
@@ -35,7 +35,10 @@ function visit(value: unknown, path: readonly string[], depth: number, drop: fal
   return found;
 }
 
-/** Removes the fields of gates that are off, unless the stored object already uses that gate. */
+/**
+ * Removes the fields that belong to disabled feature gates. A gate's fields are kept if the stored object already sets
+ * any of them.
+ */
 export function dropGatedFields(
   fields: readonly GatedFields[],
   gates: FeatureGates,

@@ -144,13 +144,19 @@ export interface KindDefinition {
   readonly gatedFields?: readonly GatedFields[];
   readonly create?: CreateStrategy;
   readonly update?: UpdateStrategy;
-  /** If set, the kind has a `/status` subresource. `{}` takes only the status from the request and keeps the spec. */
+  /**
+   * If set, the kind has a `/status` subresource. With the empty strategy `{}`, an update takes only the status from
+   * the request and keeps the spec.
+   */
   readonly status?: UpdateStrategy;
   readonly scale?: ScaleMapping;
   /** Additional subresources, which the API server implements (log, exec, binding, eviction, token ...). */
   readonly subresources?: Readonly<Record<string, SubresourceInfo>>;
   readonly columns?: readonly Column[];
-  /** Annotations that are derived from fields when an object is served. The metadata in Table rows omits them. */
+  /**
+   * Annotations that are derived from fields when an object is served. The metadata in Table rows omits these
+   * annotations.
+   */
   readonly derivedAnnotations?: readonly string[];
   readonly rowConditions?: (object: KubeObject) => readonly RowCondition[];
   /** The field selector keys besides metadata.name and metadata.namespace, with their accessors. */
@@ -182,6 +188,6 @@ export interface SubresourceInfo {
   readonly verbs: readonly string[];
   /** The structure of the request body, if its kind differs from the parent's. */
   readonly struct?: StructInfo;
-  /** An UpdateStrategy where the subresource is an update of the parent (ephemeralcontainers, resize, finalize, approval). */
+  /** Set only for subresources that update the parent object (ephemeralcontainers, resize, finalize, approval). */
   readonly strategy?: UpdateStrategy;
 }

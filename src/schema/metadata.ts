@@ -11,7 +11,10 @@ const IMMUTABLE = 'field is immutable';
 
 type Texts = Readonly<Record<string, string>>;
 
-/** A generateName prefix may end in a dash, so mask its end as upstream does. */
+/**
+ * A generateName prefix may end in a dash, but a name may not. As upstream does, replace such an ending with a letter
+ * before validation.
+ */
 function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, Math.max(0, name.length - 2))}a` : name;
 }
@@ -122,7 +125,10 @@ function validateEntry(entry: ManagedFieldsEntry, at: string, errors: FieldError
   if (byteLength(subresource) > MAX_SUBRESOURCE) errors.tooLong(`${at}.subresource`, MAX_SUBRESOURCE);
 }
 
-/** Skips the entries of managers that are already in `old`, because earlier releases stored any manager name. */
+/**
+ * Validates the managedFields entries. Managers that already appear in `old` are skipped, because earlier Perdure
+ * releases did not validate manager names.
+ */
 function validateManagedFields({ metadata }: KubeObject, old: KubeObject | null, errors: FieldErrors): void {
   if (metadata.managedFields === undefined || metadata.managedFields === old?.metadata.managedFields) return;
   const stored = new Set(old?.metadata.managedFields?.map(({ manager }) => manager));
@@ -224,9 +230,9 @@ function suspicious(object: KubeObject, old: KubeObject, kind: MetadataRules): b
 }
 
 /**
- * Validates updated metadata against the stored object. The generic create and update checks run first, and then the kind repeats them
- * (`metadataOnUpdate`). A repeated error appears once in the message, but each time in the causes. resourceVersion is checked where the
- * update is committed.
+ * Validates updated metadata against the stored object. The generic create and update checks run first, and then the
+ * kind repeats them (`metadataOnUpdate`). An error that is found more than once appears only once in the Status
+ * message, but every occurrence is listed in the causes. resourceVersion is checked where the update is committed.
  */
 export function validateMetadataUpdate(
   object: KubeObject,

@@ -49,7 +49,10 @@ export interface ParsedBody {
 interface ParseOptions {
   /** The structure of the expected kind. Required for protobuf; for JSON, it determines which duplicate keys are reported. */
   readonly struct?: StructInfo;
-  /** Looks up the structure if a protobuf body holds another kind. Without it, only that body's apiVersion and kind are read. */
+  /**
+   * Looks up the structure for a protobuf body that holds an unexpected kind. If this option is not set, only the
+   * apiVersion and kind of such a body are read.
+   */
   readonly structFor?: (apiVersion: string, kind: string) => StructInfo | undefined;
 }
 

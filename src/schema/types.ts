@@ -35,7 +35,10 @@ export type TypeRef =
       readonly value: TypeRef;
       readonly mapType: 'granular' | 'atomic';
       readonly go: string;
-      /** The value is schemaless: it may not be a map at all, in which case it is a leaf. */
+      /**
+       * True if the value has no schema. Such a value does not have to be a map. If it is not a map, it is treated as a
+       * leaf.
+       */
       readonly deduced?: true;
     };
 

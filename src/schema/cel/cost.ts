@@ -16,7 +16,10 @@ interface Known {
   /** The size of a loop variable, derived from the items of its range. Used only if no other size is known. */
   readonly item?: Size;
   readonly entry?: { readonly list: boolean; readonly key: Size; readonly value: Size };
-  /** The value's declaration, if it is read from a variable. Null if it is read from a variable but has no declaration. */
+  /**
+   * The declaration of the value. This field is set only for values that are read from a variable, and is null if such
+   * a value has no declaration.
+   */
   readonly place?: Declaration | null;
 }
 
@@ -25,7 +28,7 @@ const MOST = 2 ** 64;
 const UNKNOWN: Size = { min: 0, max: MOST };
 const ONE: Size = { min: 1, max: 1 };
 
-/** The cost per character of scanning a string and of a regular expression. */
+/** TEXT is the cost per character of a scanned string. REGEX is the cost per character of a regular expression. */
 const TEXT = 0.1;
 const REGEX = 0.25;
 const NEW_LIST = 10;
@@ -342,7 +345,10 @@ class Estimator {
     return Object.hasOwn(COSTS, name) ? COSTS[name]!(parts, form) : nominal();
   }
 
-  /** The declaration and size of an indexed element, or the element sizes of a concatenation. */
+  /**
+   * For an index operation, returns the declaration and size of the selected element. For a concatenation, returns the
+   * sizes of the result's elements.
+   */
   #inside(name: string, [container, other]: readonly Part[]): Omit<Known, 'cost'> {
     if (name === '_+_') return entryIf(container!.known, other!.known);
     if (name !== '_[_]') return {};
@@ -405,7 +411,10 @@ function entryIf({ entry: a }: Known, { entry: b }: Known): Pick<Known, 'entry'>
   return { entry: { list: a.list, key: union(a.key, b.key), value: union(a.value, b.value) } };
 }
 
-/** The maximum cost of a checked expression for values of `root`, in upstream's units. */
+/**
+ * Estimates the maximum cost of evaluating a type-checked expression on a value that `root` describes. The result is in
+ * upstream's cost units.
+ */
 export function estimateCost(node: Node, root: Declaration): number {
   return new Estimator(root).known(node).cost;
 }

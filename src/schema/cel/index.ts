@@ -15,11 +15,14 @@ export type { Program } from './run.ts';
 export interface Compiled {
   readonly type: CelType;
   readonly program: Program;
-  /** Why the expression always fails even though it compiles; otherwise null. */
+  /**
+   * Some expressions compile but always fail when evaluated. This field holds the reason, and is null for all other
+   * expressions.
+   */
   readonly problem: string | null;
   /** Whether the expression refers to the variable `name`. */
   uses(name: string): boolean;
-  /** The maximum estimated cost for a value of `root`. */
+  /** Estimates the maximum cost of evaluating the expression on a value that `root` describes. */
   cost(root: Declaration): number;
 }
 

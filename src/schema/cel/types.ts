@@ -90,7 +90,10 @@ export class Bindings {
     return { ...type, of: type.of.map((part) => this.resolve(part, open)) };
   }
 
-  /** Whether each `actual` type is assignable to its `wanted` type. New bindings are kept only if all are. */
+  /**
+   * Whether each `actual` type is assignable to its `wanted` type. New bindings are kept only if every type is
+   * assignable.
+   */
   accept(wanted: readonly CelType[], actual: readonly CelType[]): boolean {
     if (wanted.length !== actual.length) return false;
     const before = this.#order.length;

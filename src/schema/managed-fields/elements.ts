@@ -3,7 +3,7 @@ import type { FieldInfo, StructInfo, TypeRef } from '../types.ts';
 
 export type ListType = Extract<TypeRef, { kind: 'list' }>;
 
-/** A field with its path element, in the order of path elements. */
+/** A struct field together with its path element. Lists of these fields are sorted by path element. */
 interface OrderedField {
   readonly name: string;
   readonly element: string;

@@ -19,7 +19,7 @@ export function isEmpty(set: FieldSet): boolean {
   return true;
 }
 
-/** Whether the node's own path is in the set (not for the root). */
+/** Whether the node's own path is in the set. Do not call this function on the root node. */
 export function isMember(node: FieldSet): boolean {
   if ('.' in node) return true;
   return isEmpty(node);
@@ -87,7 +87,10 @@ function unionNodes(a: FieldSet, b: FieldSet, root: boolean): FieldSet {
   return children === 0 ? LEAF : sorted(out);
 }
 
-/** True when `a` has all keys of `b` and is a member if `b` is. */
+/**
+ * Whether node `a` covers node `b`. `a` must have every key of `b`, and if `b` is a member of its set, `a` must be a
+ * member too.
+ */
 function containsAll(a: FieldSet, b: FieldSet, root: boolean): boolean {
   for (const key in b) if (!(key in a)) return false;
   return root || isMember(a) || !isMember(b);

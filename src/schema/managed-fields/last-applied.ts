@@ -15,7 +15,10 @@ function annotationsOf(object: JsonRecord): JsonRecord {
   return isRecord(annotations) ? annotations : {};
 }
 
-/** The paths from kubectl's last client-side apply that are unchanged since. kubectl's server-side apply may take them over. */
+/**
+ * Returns the paths that kubectl's last client-side apply set and that have not changed since then. A server-side apply
+ * from kubectl may take ownership of these paths.
+ */
 export function takeoverPaths(struct: StructInfo, live: JsonRecord): FieldSet {
   const text = getOwn(annotationsOf(live), LAST_APPLIED);
   if (typeof text !== 'string' || text === '') return EMPTY;

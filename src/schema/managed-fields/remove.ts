@@ -53,7 +53,9 @@ function named(type: TypeRef | null, node: FieldSet, member: boolean): FieldSet 
   return out;
 }
 
-/** Returns the set with every struct field that has children added as a member. */
+/**
+ * Returns an extended set, in which a struct field is also a member whenever the set contains paths below that field.
+ */
 export function withNamedFields(struct: StructInfo, set: FieldSet): FieldSet {
   return named({ kind: 'struct', struct }, set, false);
 }

@@ -1,9 +1,14 @@
 import type { FieldSet } from './field-set.ts';
 
-/** The cache is cleared at this many states; those still in use are rebuilt on demand. */
+/**
+ * The cache is cleared when it holds this many NodeState objects. States that are still needed are rebuilt on demand.
+ */
 const MOST = 8_192;
 
-/** A partially built node: the last child added, and the state before it. Equal prefixes share one object. */
+/**
+ * A partially built node, which consists of the most recently added child and the previous state. Nodes that begin with
+ * the same children share the same states.
+ */
 export class NodeState {
   readonly #before: NodeState | null;
   readonly #element: string;

@@ -17,7 +17,10 @@ const META = 'io.k8s.apimachinery.pkg.apis.meta.v1';
 const COMMON = [`${META}.DeleteOptions`, `${META}.Status`];
 const LIST_META = `${META}.ListMeta`;
 
-/** Definition name of a kind: the struct's, or the group reversed for custom kinds (`com.example.v1.Widget`). */
+/**
+ * Returns a kind's OpenAPI definition name. A built-in kind uses the name of its struct. For a custom kind, the name
+ * starts with the reversed API group, as in `com.example.v1.Widget`.
+ */
 export function definitionName(kind: OpenApiKind): string {
   const { definition } = kind;
   if (kind.schema === undefined) return definition.struct.name;

@@ -92,7 +92,10 @@ export function checkOrder(patch: List, order: List, mergeKey: string): void {
 
 interface Prepared {
   readonly original: List;
-  /** Null if a `$patch: replace` element made the rest of the patch replace the whole list. */
+  /**
+   * The patch elements that remain to be merged. Null if the patch contains `$patch: replace`, because its other
+   * elements then replace the whole list.
+   */
   readonly patch: readonly JsonRecord[] | null;
 }
 

@@ -30,7 +30,10 @@ function memberOf(type: TypeRef, key: string): Member {
   return { type: field.type, strategy, mergeKey: field.patchMergeKey ?? '' };
 }
 
-/** Prepares a value that is new to the live object: removes nulls and maps that contain `$patch`. Other directives remain as fields. */
+/**
+ * Prepares a patch value that the live object does not have yet. Nulls are removed, and so is any map that contains
+ * `$patch`. Other directives are kept as ordinary fields.
+ */
 function added(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(added).filter((element) => element !== undefined);
   if (!isRecord(value)) return value;

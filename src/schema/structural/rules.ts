@@ -26,7 +26,10 @@ interface Place {
   readonly value: unknown;
   readonly old: unknown;
   readonly path: string;
-  /** The value or an ancestor is unchanged, so rule failures are ignored (ratcheting). */
+  /**
+   * True if the update leaves this value or one of its ancestors unchanged. Rule failures are then ignored
+   * (ratcheting).
+   */
   readonly unchanged: boolean;
 }
 

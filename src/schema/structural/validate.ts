@@ -19,7 +19,10 @@ function fits(type: string, schema: Schema): boolean {
 /** Adds an error that has no field path. Upstream prints such a path as `<nil>`. */
 const nowhere = (errors: FieldErrors, message: string): void => errors.invalid('<nil>', '', message);
 
-/** Reports the first failure among length and pattern, and checks the format independently. Returns the number of checks. */
+/**
+ * Validates a string. Of the length and pattern checks, only the first failure is reported. The format is always
+ * checked. Returns the number of checks performed.
+ */
 function checkString(value: string, schema: Schema, path: string, errors: FieldErrors): number {
   const length = schema.maxLength === undefined && schema.minLength === undefined ? 0 : [...value].length;
   const pattern = schema.pattern === undefined ? '' : re2(schema.pattern);
@@ -168,7 +171,10 @@ function validateBranch(value: unknown, schema: Schema, path: string, errors: Fi
   return { errors: errors.list.splice(before), checks };
 }
 
-/** Among failed alternatives, the one with the most checks is assumed to be the intended one. */
+/**
+ * Picks the failed alternative that the user most likely intended, which is the alternative on which the most checks
+ * ran.
+ */
 const closest = (found: readonly BranchResult[]): BranchResult =>
   found.reduce((best, one) => (one.checks > best.checks ? one : best));
 
