@@ -27,7 +27,10 @@ interface PendingWrite {
 interface StoreOptions {
   readonly backend: Backend;
   readonly history?: HistoryLimits;
-  /** Schedules a commit. Defaults to the end of the turn; a cluster waits longer to batch more writes. */
+  /**
+   * Schedules a commit. By default, the commit runs at the end of the current event loop turn. A cluster passes a
+   * function that waits longer, to batch more writes.
+   */
   readonly schedule?: (commit: () => void) => void;
   /** Called once when the backend fails permanently. Every later write is rejected. */
   readonly onFailure?: (error: Error) => void;

@@ -1,6 +1,6 @@
 import type { Entry } from './store.ts';
 
-/** A key's position in the order. Updating an existing key needs no search. */
+/** Holds a key's position in the sorted index, so that the key's entry can be replaced without a search. */
 interface Slot {
   readonly key: string;
   entry: Entry;
@@ -97,7 +97,10 @@ export class OrderedIndex {
     return this.#collections.get(collectionOf(key)) ?? [];
   }
 
-  /** Calls `part`, in order, for each page range whose keys start with `prefix` and are not below `from`. */
+  /**
+   * Visits, in order, the keys that start with `prefix` and do not sort before `from`. `part` is called once per page
+   * with the range of matching slots.
+   */
   #visit(prefix: string, from: string, part: (page: readonly Slot[], start: number, end: number) => void): void {
     const pages = this.#pages(prefix);
     if (pages.length === 0) return;

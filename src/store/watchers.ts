@@ -30,8 +30,8 @@ function prefixesOf(key: string): readonly string[] {
 }
 
 /**
- * Watchers grouped by prefix: everything (''), a collection, one namespace of it, or one key. All watchers of a prefix
- * receive the same array, so they can share anything derived from a batch.
+ * Groups watchers by prefix. A prefix covers everything (''), a collection, one namespace of a collection, or one key.
+ * All watchers of a prefix receive the same array of events, so they can share anything derived from a batch.
  */
 export class Watchers {
   readonly #byPrefix = new Map<string, Set<Watcher>>();

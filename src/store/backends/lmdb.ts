@@ -18,7 +18,10 @@ interface LmdbOptions {
   readonly sync?: boolean;
 }
 
-/** A revision still in the history, with the details needed to remove records when it is trimmed. */
+/**
+ * Describes a revision that is still in the history. These details identify the records to remove when the revision
+ * leaves the history.
+ */
 interface Kept {
   readonly revision: number;
   readonly previous: number;
@@ -169,8 +172,9 @@ export class LmdbBackend implements Backend {
   }
 
   /**
-   * On a fast disk, commits on the main thread: the writer thread needs the main thread for each step, so using it
-   * takes several event loop turns. A slow disk or a large batch goes to the writer thread to keep the event loop free.
+   * Commits a batch. If the disk is fast, the commit runs on the main thread. The writer thread would take several
+   * event loop turns, because each of its steps waits for the main thread. If the disk is slow or the batch is large,
+   * the commit runs on the writer thread to keep the event loop free.
    */
   async commit(batch: readonly BackendWrite[], revision: number): Promise<void> {
     const before = { head: this.#head, length: this.#kept.length, bytes: this.#keptBytes, oldest: this.#oldest };
