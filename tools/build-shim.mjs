@@ -1,4 +1,4 @@
-// Compiles the program beside every container (src/node/runtimes/process/native) for all platforms. The results are
+// Compiles the container shim (src/node/runtimes/process/native) for all platforms. The results are
 // committed: nobody needs a compiler to install Perdure. Needs Python with the package ziglang, which brings compiler and C library:
 //   pip install ziglang==0.17.1 && node tools/build-shim.mjs [x64]
 import { execFileSync } from 'node:child_process';

@@ -8,7 +8,7 @@ export const SHIM_SOURCES = join(
   ...['src', 'node', 'runtimes', 'process', 'native'],
 );
 
-/** What the sources of the shim are; the binaries hold it, so that a test finds a stale one. */
+/** A hash of the shim's sources. The binaries embed it, so that a test can detect a stale binary. */
 export function shimSourceHash() {
   const hash = createHash('sha256');
   for (const name of readdirSync(SHIM_SOURCES).sort())

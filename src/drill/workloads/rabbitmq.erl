@@ -8,7 +8,7 @@ Connect = fun() ->
   {ok, Channel} = amqp_connection:open_channel(Connection),
   Channel
 end,
-% Each reading counts as a delivery, and must not use up the limit.
+% RabbitMQ counts each read of a message as a delivery. The reads of a drill must not exhaust the delivery limit.
 Declare = fun(Channel, Passive) ->
   Arguments = [{<<"x-queue-type">>, longstr, <<"quorum">>}, {<<"x-delivery-limit">>, long, 1000000}],
   {'queue.declare_ok', _, Ready, _} = amqp_channel:call(Channel, {'queue.declare', 0, Queue, Passive, true, false, false, false, Arguments}),
@@ -37,7 +37,7 @@ Take = fun Next(Channel, Count) ->
     {_, {amqp_msg, _, Payload}} -> io:format("~s~n", [Payload]), Next(Channel, Count + 1)
   end
 end,
-% Each basic.get costs a Raft commit, so it only takes what a consumer's prefetch has left.
+% Each basic.get costs a Raft commit, so it is used only for the messages beyond the consumer's prefetch limit.
 Consume = fun
   (_, 0) -> 0;
   (Channel, Count) ->

@@ -76,7 +76,7 @@ export function kafkaBackupTrial(version: string, replicas: number): BackupTrial
     manifests: () => manifestsOf(image, replicas),
     client: {
       adapter: adapterOf('kafka-values'),
-      packages: ['kafkajs@2.2.4', 'lz4js@0.2.0'],
+      packages: ['kafkajs@2.2.4'],
       env: { NODES: `${replicas}` },
     },
     async prepare(source) {

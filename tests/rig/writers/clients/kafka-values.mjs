@@ -1,10 +1,5 @@
 import { createHash, randomUUID } from 'node:crypto';
 import kafkajs from 'kafkajs';
-import lz4 from 'lz4js';
-
-kafkajs.CompressionCodecs[kafkajs.CompressionTypes.LZ4] = () => ({
-  decompress: (bytes) => Buffer.from(lz4.decompress(bytes)),
-});
 
 const [ANY, TOPIC, GROUP] = [1, 2, 'billing ä/1'];
 const BYTES = Buffer.from(Array.from({ length: 256 }, (_, n) => n));

@@ -24,6 +24,8 @@ function healthyBroker({ data }: SaveAccess, client: Client): string {
   const found = data.members.find(({ name, healthy }) => healthy?.value === true && client.nodes.get(name)?.isBroker);
   if (found !== undefined) return found.name;
   const reasons = data.members.flatMap(({ healthy, silent }) => healthy?.why?.message ?? silent ?? []);
+  if (reasons.some((reason) => /describeMetadataQuorum.*timed out/s.test(reason)))
+    throw new OperationError('no active controller responds, so the leaders of the partitions are unknown');
   throw new OperationError(`no broker is healthy: ${listed([...new Set(reasons)])}`);
 }
 

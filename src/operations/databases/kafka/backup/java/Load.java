@@ -52,7 +52,9 @@ final class Load {
     var settings = Map.of(
         "enable.idempotence", "true",
         "max.in.flight.requests.per.connection", "1",
-        "compression.type", "lz4",
+        // Consumers receive the batches as they were written, and gzip is the only codec that every client library has.
+        "compression.type", "gzip",
+        "compression.gzip.level", "1",
         "batch.size", "524288",
         "linger.ms", "20",
         "max.request.size", MAX_BYTES,
