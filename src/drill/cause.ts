@@ -11,7 +11,7 @@ export interface Cause {
   readonly chain: Chain;
 }
 
-/** What `perdure why` finds wrong with the database, if anything. */
+/** Returns the problem that `perdure why` finds with the database, or undefined if there is none. */
 export async function causeOf(context: Context, database: Database): Promise<Cause | undefined> {
   const weakest = database.setsWithProfile.find((set) => whyPodsAreWeak([set], database.pods.list()) !== undefined);
   const subject = `sts/${weakest?.metadata.name ?? database.name}`;

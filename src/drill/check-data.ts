@@ -15,12 +15,12 @@ export interface Reading {
   readonly error?: string;
 }
 
-/** What earlier checks of the same drill established. */
+/** The results that earlier data checks of the same drill pass on to the next check. */
 export interface Established {
-  /** Values that clients could read, whatever the outcome of their writes. */
+  /** Values that an earlier check found readable by clients, even if the write was never acknowledged. */
   readonly seen: ReadonlySet<number>;
   readonly lost: ReadonlySet<number>;
-  /** Resurrected, duplicated and unexpected values, which are reported once. */
+  /** The resurrected, duplicated and unexpected values that were already reported. No value is reported twice. */
   readonly reported: ReadonlySet<number>;
 }
 

@@ -9,8 +9,8 @@ export interface Span {
 export const lengthOf = ({ fromMs, toMs }: Span): number => toMs - fromMs;
 
 /**
- * The acknowledged writes of the client pods. Clients on the nodes in `hit` are excluded, unless that would exclude
- * every client.
+ * Returns the acknowledged writes of the client pods. Clients on the disrupted nodes (`hit`) are left out, unless all
+ * clients are on such nodes.
  */
 export function servedWrites(writes: readonly Write[], hit: readonly string[]): readonly Acknowledged[] {
   const clients = writes.filter(({ writer }) => writer.via === 'service');

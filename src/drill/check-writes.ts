@@ -1,4 +1,5 @@
-// Whether the database accepts writes steadily. One acknowledgement does not show that: a shard or a client may still fail.
+// Decides whether the database accepts writes steadily. A single acknowledged write is not enough, because writes to
+// another shard or from another client may still fail.
 import type { MemberFacts } from '../operations/base/member-facts.ts';
 import type { Reason } from '../operations/base/reason.ts';
 import { isAcknowledged, type Write } from './history.ts';
@@ -8,18 +9,24 @@ import { OTHER_SHARD } from './workloads/shared.ts';
 /** The minimum number of consecutive acknowledged writes that counts as steady. */
 export const MIN_WRITES = 10;
 const MIN_STREAK_MS = 1000;
-/** Each failure after a success lengthens the required streak by this much, so a flaky database cannot pass by luck. */
+/**
+ * Each time a write fails after an earlier success, this many more consecutive writes must be acknowledged. A flaky
+ * database therefore cannot pass by luck.
+ */
 const WRITES_PER_RELAPSE = 4;
 const MAX_WRITES = 100;
 
 interface Streak {
-  /** The first acknowledgement after the last failure. */
+  /** The time at which the streak began, which is the first acknowledgement after the last failed write. */
   readonly fromMs: number | undefined;
-  /** Why the streak does not suffice yet. */
+  /** The reason why the writes do not count as steady yet. */
   readonly weakness: Reason | undefined;
 }
 
-/** Judges the writes that client pods began since `sinceMs`. It counts outcomes, not speed, so a slow host only takes longer. */
+/**
+ * Decides whether the writes that client pods began since `sinceMs` succeed steadily. The decision depends on the
+ * number of successes and not on their rate, so a slow host delays the result but does not change it.
+ */
 export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
   const all = writes.filter(({ writer }) => writer.via === 'service');
   const ended = all.filter(({ startMs, endMs }) => startMs >= sinceMs && endMs !== null);

@@ -29,8 +29,8 @@ const writableMounts = ({ volumeMounts = [] }: Container, { spec }: StatefulSet)
   });
 
 /**
- * The mounts that hold the data; undefined means the container's own file system. If the data's location is unknown,
- * every writable mount counts.
+ * Returns the mounts that hold the database's data. An undefined entry stands for the container's own file system. If
+ * the data's location is unknown, all writable mounts are returned.
  */
 function dataMounts(
   container: Container,

@@ -1,4 +1,4 @@
-// The database under test, as the API and its members show it.
+// Tracks the database under test, by watching the Kubernetes API and querying the database's members.
 import { Informer } from '../client/informer.ts';
 import { PODS, STATEFUL_SETS } from '../client/resources.ts';
 import { type Context, OperationError } from '../operations/base/context.ts';
@@ -28,7 +28,10 @@ const QUERY_TIMEOUT_SECONDS = 60;
 
 const keyOf = ({ metadata }: StatefulSet): string => `${metadata.namespace}/${metadata.name}`;
 
-/** The StatefulSet that the user named, or else the only database. Throws OperationError. */
+/**
+ * Returns the StatefulSet that the user named. Without a name, returns the StatefulSet of the cluster's only database.
+ * Throws OperationError.
+ */
 function chooseSet(
   sets: readonly StatefulSet[],
   profiles: readonly DataProfile[],
@@ -90,7 +93,7 @@ export class Database {
   readonly #profiles: readonly DataProfile[];
   #names: readonly string[];
 
-  /** Throws OperationError unless the cluster has the wanted database, or exactly one. */
+  /** Finds the database named by `wanted` or, without a name, the only database. Throws OperationError on failure. */
   static async find(context: Context, wanted: string | undefined): Promise<Database> {
     const { client } = context;
     const [{ items: sets }, { items: policies }, profiles] = await Promise.all([
@@ -173,7 +176,10 @@ export class Database {
     return { session: await openSession({ ...access, profile: detected }, 'action'), profile, facts: members, data };
   }
 
-  /** Drops StatefulSets that turned out not to belong to the database. Pass a `look()` taken while it was healthy. */
+  /**
+   * Stops tracking StatefulSets that turned out not to belong to the database. Pass a result of `look()` from a time
+   * when the database was healthy.
+   */
   keepOnly({ facts }: Look): void {
     const reports = (set: StatefulSet): boolean =>
       this.members.some((pod) => isOwnedBy(pod, set) && facts.some(({ name }) => name === pod.metadata.name));

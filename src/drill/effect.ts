@@ -3,7 +3,7 @@ import type { Evidence } from '../cluster/faults/fault.ts';
 import type { Disruption } from './disrupt.ts';
 import type { RoundReport, UnsafeSetting } from './report.ts';
 
-/** The faults that act on volumes, and what must be observed on each. */
+/** Maps each kind of volume fault to the evidence that proves its effect on a volume. */
 export const VOLUME_EVIDENCE: Readonly<Record<string, Evidence['code']>> = {
   'power-off': 'FileSystemShutDown',
   'disk-full': 'WriteRefused',
@@ -54,7 +54,8 @@ export function unexercisedIn(
     const failedOver = twoLeaders.length > 0 || leaders.some((leader) => !former.includes(leader));
     for (const each of result === 'inconclusive' ? [] : disruptions) {
       const { kind, pods, evidence, dataVolumes = {} } = each;
-      // Count only faults, which have evidence. An API operation causes a clean switchover, not a failover.
+      // Skip API operations, because they cause a clean switchover instead of a failover. Only faults have evidence,
+      // which tells the two kinds of step apart.
       if (failedOver && evidence.length > 0 && pods.some((pod) => former.includes(pod))) risks.add('failover');
       // The power cut must hit every member, because a surviving member can supply the writes that the others lose.
       const hitAll = Object.keys(dataVolumes).every((member) => pods.includes(member));

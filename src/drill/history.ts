@@ -3,7 +3,7 @@ export type Outcome = 'acknowledged' | 'refused' | 'unknown';
 
 export interface Reply {
   readonly outcome: Outcome;
-  /** What the client printed, unless the write was acknowledged. */
+  /** The client's output. It is absent if the write was acknowledged. */
   readonly error?: string;
 }
 

@@ -9,7 +9,7 @@ import type { Database } from './database.ts';
 import type { OperationStep } from './scenario.ts';
 import { after, waitOut } from './wait.ts';
 
-/** A DataPolicy refuses to delete a leader until its switchover is done. */
+/** The time allowed for deleting a pod. A DataPolicy blocks the deletion of a leader until the switchover is done. */
 const DELETE_TIMEOUT_MS = 60_000;
 
 async function previousRevision({ client }: Context, set: StatefulSet): Promise<unknown> {

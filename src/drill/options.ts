@@ -16,9 +16,9 @@ export interface DrillOptions {
   readonly manifests: readonly Manifest[];
   readonly rounds: readonly Round[];
   readonly thresholds: Thresholds;
-  /** `NAME` or `NAMESPACE/NAME`. Needed if there are several databases. */
+  /** The StatefulSet to drill, as `NAME` or `NAMESPACE/NAME`. It is required if there are several databases. */
   readonly set?: string | undefined;
-  /** `NAME` or `NAME:PORT`. */
+  /** The Service that the client pods write to, as `NAME` or `NAME:PORT`. */
   readonly service?: string | undefined;
   readonly workload?: WorkloadFile | undefined;
   readonly clientLabels: Readonly<Record<string, string>>;

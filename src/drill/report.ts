@@ -27,7 +27,7 @@ export interface Measured extends Span {
   readonly cause?: Cause;
   /** The leaders at the end of the round. */
   readonly leaders: readonly string[];
-  /** The time during which the drill's own process got no CPU. */
+  /** How long the drill's own process got no CPU during the pause in writes, and during the recovery. */
   readonly stalledMs: { readonly inPause: number; readonly inRecovery: number };
 }
 

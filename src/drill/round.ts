@@ -120,7 +120,8 @@ async function verify(scene: Scene, recovered: Look | undefined, before: Establi
     const previous = result?.check.lost.length;
     result = checkData(history.writes, readings, readAtMs, before);
     const { differences, unreadable, lost } = result.check;
-    // A loss is confirmed by a second reading, for databases whose reads trail their writes.
+    // Accept a loss only if two consecutive readings miss the same number of values. In some databases, a write becomes
+    // readable only after a delay.
     const isSettled = differences.length + unreadable.length === 0 && (lost.length === 0 || lost.length === previous);
     return isSettled ? undefined : true;
   });

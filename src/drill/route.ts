@@ -18,7 +18,7 @@ export interface RouteInput {
   readonly leader: string | undefined;
   /** The port on which the members serve clients. */
   readonly port: number;
-  /** `NAME` or `NAME:PORT`, from the user. */
+  /** The Service that the user asked for, as `NAME` or `NAME:PORT`. */
   readonly wanted: string | undefined;
 }
 
@@ -67,7 +67,10 @@ function wantedRoute(wanted: string, input: RouteInput): Route {
   return byMember(input, name) ?? direct(service, found ?? input.port);
 }
 
-/** Prefers a Service that selects only the leader, then one with a ClusterIP that includes the leader, then the members' names. */
+/**
+ * Chooses the hosts that client pods write to. The first choice is a Service that selects only the leader. The second
+ * is a ClusterIP Service whose pods include the leader. The last is the members' own DNS names.
+ */
 export function chooseRoute(input: RouteInput): Route {
   const { services, leader, wanted, port } = input;
   if (wanted !== undefined) return wantedRoute(wanted, input);

@@ -28,8 +28,8 @@ export const WEAK = reasons({
 });
 
 /**
- * Returns why the pods are not all healthy, if there is a reason. `isRolling` means that a step has changed the pod
- * template, so all pods must also be updated.
+ * Returns the reason why the pods are unhealthy, or undefined if all are healthy. `isRolling` means that a step has
+ * changed the pod template, so all pods must also be updated.
  */
 export function whyPodsAreWeak(
   sets: readonly StatefulSet[],
@@ -64,8 +64,9 @@ export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: b
 }
 
 /**
- * Problems to ignore, because they come from the configuration and no recovery clears them. A throwaway cluster rarely
- * has the WAL archive, and the drill itself detects data lost outside a volume.
+ * The problems listed here are ignored, because they come from the configuration and no recovery clears them. Archiving
+ * often fails because a throwaway cluster rarely has a WAL archive. If data outside a volume is lost, the drill's own
+ * data check reports the loss.
  */
 const OF_THE_SET_UP = ['PostgresArchiveFailing', 'DataOutsideVolume'];
 

@@ -104,7 +104,10 @@ function timingFindings(
   return findings;
 }
 
-/** A write must be acknowledged within this time before the first fault. Long enough for the slowest --rate. */
+/**
+ * Clients count as active at the first fault if a write was acknowledged at most this long before the fault. The period
+ * is long enough for the slowest --rate.
+ */
 const MAX_IDLE_MS = 10_000;
 
 /**

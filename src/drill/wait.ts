@@ -1,6 +1,8 @@
 import { type Context, pause, unlessCancelled } from '../operations/base/context.ts';
 
-/** Polls until there is no obstacle, or time is up. Resolves with the last obstacle, or with undefined. */
+/**
+ * Calls `obstacle` until it returns undefined or `isOver` returns true. Resolves with the last result of `obstacle`.
+ */
 export async function waitOut<T>(
   context: Pick<Context, 'clock' | 'signal'>,
   { isOver, everyMs = 100 }: { readonly isOver: () => boolean; readonly everyMs?: number },

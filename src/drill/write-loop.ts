@@ -175,7 +175,8 @@ export class WriteLoop {
       const { outcome } = await this.#using(attachment, client.command(value), (process) => {
         const ended = () =>
           process.ended.then((error) => (error === null ? ACKNOWLEDGED : unknown(shortened(error, 300))));
-        // Cap the timeout's growth: a hung write ends with its process, so it leaves no connection behind.
+        // Stop the write timeout from growing further. Longer timeouts only serve to avoid leaked server connections,
+        // and this kind of client closes its connection when its process is ended.
         this.#writeTimeouts = Math.min(this.#writeTimeouts, 1);
         return this.#write(process, ended, value);
       });

@@ -30,7 +30,7 @@ const isRunning = ({ status }: Pod, container: string): boolean =>
  * of the writes.
  */
 export class Writers {
-  /** The last error of a client pod. */
+  /** The most recent error from any client pod. */
   lastError = 'no client has started';
   readonly #context: Context;
   readonly #options: WritersOptions;
@@ -45,7 +45,7 @@ export class Writers {
     setMaxListeners(0, this.#stopped.signal);
   }
 
-  /** Also starts writers for members that were added. */
+  /** Lets the writers continue after `suspend`, and starts a writer for each new member. */
   resume(): void {
     const { database, workload, nodes, peers, singleLeader, writesPerSecond } = this.#options;
     this.#resume?.();

@@ -24,7 +24,10 @@ export function totalsOf({ writes, durationMs }: DrillReport): string {
 const settingText = ({ setting, value, fix }: UnsafeSetting): string =>
   `${setting} is ${value === '' ? 'empty' : value}: ${fix}`;
 
-/** The minimum duration of a fault that gives the database time to fail over. */
+/**
+ * A database is expected to fail over within this time. If writes were paused for at least this long and resumed only
+ * after the fault was healed, the summary points that out.
+ */
 const LONG_FAULT_MS = 10_000;
 
 export function figuresOf({ data, pause, recoveryMs, healedMs, fromMs, disruptions, twoLeaders }: Measured): string {
@@ -52,8 +55,7 @@ export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport)
 const TEST_FOR = { crash: 'a power cut of all members', failover: 'a fault that causes a failover' };
 
 /**
- * Returns one line for each unsafe setting that was not tested by any round, or was not listed as the cause of a
- * finding.
+ * Returns lines for the unsafe settings that no round tested, and for those that no round lists in `settingsToChange`.
  */
 export const otherSettings = ({ unsafeSettings, unexercisedSettings, rounds }: DrillReport): readonly string[] =>
   unsafeSettings.flatMap((unsafe) => {

@@ -15,7 +15,7 @@ const PREFIX = 'perdure-drill/';
  */
 const FLAGS = 'PERDURE_ETCDCTL_FLAGS';
 
-/** etcdctl needs a shell only to get a password. */
+/** Reads the etcd user name and password in a member. Only this step needs a shell; etcdctl itself runs without one. */
 const loginOf = (session: Session, member: Peer) =>
   session
     .exec(

@@ -19,7 +19,10 @@ const run = (session: Session, member: Peer, args: readonly string[], after = ''
 const LOGIN = `properties=$(properties '' | tr '\\n' '\\037') bin=\${tool%/*} port=\${target##*:}
 ${printVariables('properties', 'bin', 'port', 'KAFKA_HEAP_OPTS', 'KAFKA_JMX_OPTS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'KAFKA_LOG4J_OPTS', 'LOG_DIR')}`;
 
-/** The producer replaces the shell so that it exits with the exec session. Otherwise it would keep writing. */
+/**
+ * The script starts the producer with `exec`, so that the producer exits when the exec session ends. As a child of the
+ * shell, the producer would keep writing.
+ */
 const PRODUCER = `${READ_ENV}
 unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 tool=$(PATH=$bin:$PATH; command -v kafka-verifiable-producer.sh || command -v kafka-verifiable-producer) ||

@@ -45,7 +45,8 @@ const statements = (sql: string, reply: (output: readonly string[]) => Reply): E
 });
 
 /**
- * Checks the replica status as well as read_only, because many charts leave replicas writable but never write to them.
+ * Tests whether the server is the leader. `read_only` alone cannot tell, because many charts leave replicas writable,
+ * so the replica status is checked too.
  */
 const hello = statements(`SELECT CONCAT('@read_only=', @@read_only + 0); SHOW REPLICA STATUS`, (output) =>
   output.includes('@read_only=0') && !output.some((line) => /\t(Yes|No|Connecting|Preparing)\tYes\t/.test(line))

@@ -15,7 +15,10 @@ import {
 } from './shared.ts';
 import type { Exchange, SettingRule, Workload } from './workload.ts';
 
-/** Each value gets its own key. This spreads writes over all shards, and makes a retry by an old redis-cli harmless. */
+/**
+ * The prefix of the drill's keys. Each value is stored under a separate key, which spreads the writes over all shards.
+ * Separate keys also make it harmless if an old redis-cli sends a write twice.
+ */
 const PREFIX = 'perdure-drill:';
 
 const VARIABLES = [

@@ -16,7 +16,10 @@ export const OTHER_SHARD: Reply = refused('the key belongs to another shard');
 /** Exports the NAME=VALUE lines on standard input, up to an empty line. */
 export const READ_ENV = 'while IFS= read -r line && [ -n "$line" ]; do export "$line"; done';
 
-/** A command that gets the login's variables, PERDURE_HOST and PERDURE_PORT. Its input must begin with `envInput`. */
+/**
+ * Builds a command that runs `script` with PERDURE_HOST, PERDURE_PORT and the login's environment variables set. The
+ * login's variables are read from stdin, so the command's input must begin with the result of `envInput`.
+ */
 export const clientScript = (
   script: string,
   { host, port }: Pick<Endpoint, 'host' | 'port'>,
@@ -64,7 +67,10 @@ export function numbersIn(output: string, prefix = ''): readonly number[] {
   });
 }
 
-/** The protocol of our own scripts and of users' commands: the answer to `WORD` is `ok WORD`, `refused WORD …` or `unknown WORD …`. */
+/**
+ * Builds one request of the line protocol that the drill's scripts and custom workloads use. The client answers `WORD`
+ * with `ok WORD`, `refused WORD …` or `unknown WORD …`.
+ */
 export const lineExchange = (word: string | number): Exchange => ({
   send: `${word}\n`,
   reply(lines) {

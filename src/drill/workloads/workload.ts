@@ -1,7 +1,7 @@
 import type { Peer, Session } from '../../operations/databases/driver.ts';
 import type { Reply } from '../history.ts';
 
-/** How a client logs in, as discovered in a member. */
+/** The port and credentials that a client logs in with. They are discovered inside a member's container. */
 export interface Login {
   /** The port on which members serve clients. */
   readonly port: number;
@@ -14,7 +14,7 @@ export interface Endpoint {
   readonly port: number;
   /** Every host of the route, for clients that find the leader themselves. */
   readonly hosts: readonly string[];
-  /** The client runs inside `member` and must write to that member only. */
+  /** True if the client runs inside `member`. Such a client must write to that member only. */
   readonly isBeside: boolean;
   /** The member that the client runs in or, for a client pod, the member from which the pod's settings were copied. */
   readonly member: Peer;
@@ -38,7 +38,7 @@ export interface DialogClient {
   /** A probe that writes nothing. It is acknowledged if the server accepts writes, and refused by a follower. */
   readonly hello?: Exchange;
   readonly write: (value: number) => Exchange;
-  /** The client reconnects by itself, so an error does not end it. */
+  /** True if the client reconnects by itself. Such a client is kept running after an error. */
   readonly reconnects?: boolean;
 }
 
@@ -74,7 +74,7 @@ export interface SettingRule {
 
 /** Adds unique numbers to a database and reads them back, with the client in the database's own image. */
 export interface Workload {
-  /** Only a leader acknowledges writes, and followers do not forward them. */
+  /** True if only a leader acknowledges writes. False if followers accept writes too, or forward them to the leader. */
   readonly singleLeader: boolean | ((settings: Settings) => boolean);
   /** The combined rate of all writers. */
   readonly writesPerSecond: number;

@@ -5,7 +5,10 @@ import type { Exchange, Login, Workload } from './workload.ts';
 
 const ROOT = '/perdure-drill';
 
-/** Clears the server's JVM options, with which the client would reserve a full heap and reopen the agents' ports. */
+/**
+ * Clears the JVM options that are meant for the server. With those options, the client would reserve as much heap as
+ * the server, and would try to open the ports of the server's Java agents.
+ */
 const CLI = `JVMFLAGS='' CLIENT_JVMFLAGS='-Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ZOO_LOG_DIR=/tmp zkCli.sh -server "$PERDURE_HOST:$PERDURE_PORT" "$@" 2>&1`;
 
 const SETTINGS = `cat /proc/[0-9]*/cmdline "\${ZOO_CONF_DIR:-/conf}/zoo.cfg" 2>/dev/null | tr '\\0' '\\n' |
@@ -23,7 +26,10 @@ const command = (line: string, done: RegExp): Exchange => ({
 const settings = async (session: Session, member: Peer) =>
   variablesIn(await session.exec(member, shell([SETTINGS]), SLOW));
 
-/** zkCli's exit status does not tell a missing node from a lost connection; its output does. */
+/**
+ * Runs zkCli. Its exit status is the same for a missing znode and a lost connection, so only its output tells the two
+ * apart.
+ */
 const run = (session: Session, member: Peer, login: Login, ...words: readonly string[]): Promise<string> =>
   runClient(session, member, login, `${CLI} || :`, ...words);
 
