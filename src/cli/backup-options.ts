@@ -5,7 +5,10 @@ import { parseGoDuration } from '../base/time.ts';
 import type { RunReport } from '../operations/base/backup-schedule.ts';
 import { UserError } from './output.ts';
 
-/** Keeps the result within the 4,096-byte limit of a container's termination message. */
+/**
+ * Messages are truncated to this length, so that the command's result fits in a container's termination message (4,096
+ * bytes).
+ */
 export const MAX_MESSAGE_LENGTH = 1000;
 
 export interface SharedOptions {

@@ -15,7 +15,7 @@ function defaultDataDir(): string {
   return process.env.PERDURE_DATA_DIR ?? join(data, 'perdure');
 }
 
-/** How the user invoked us, so that a printed command can be pasted as is. */
+/** Returns the command with which the user started Perdure, so that suggested commands can be pasted unchanged. */
 export function selfName(): string {
   const script = process.argv[1] ?? 'perdure';
   const near = relative(process.cwd(), script);
@@ -63,7 +63,7 @@ export function portOf(text: string): number {
   throw new InvalidArgumentError('Expected a port from 0 to 65535.');
 }
 
-/** Keeps a released flag working as a hidden alias of an option. */
+/** Keeps the old name of a renamed option working. `flags` becomes a hidden alias of the option `current`. */
 export function withOldSpelling(command: Command, flags: string, current: string): Command {
   const old = new Option(flags).hideHelp();
   // A Command is an EventEmitter, though its types leave out `emit`.

@@ -4,7 +4,10 @@ import { ReadStream } from 'node:tty';
 import { TERMINAL } from '../host/programs.ts';
 import { printable, UserError } from './output.ts';
 
-/** Standard input may be the manifest, so the question goes to the terminal itself. */
+/**
+ * Returns a stream that reads from the user's terminal, or null if there is no terminal. Standard input cannot always
+ * be used, because a manifest may be piped into it.
+ */
 function terminal(): NodeJS.ReadStream | null {
   if (process.stdin.isTTY) return process.stdin;
   try {

@@ -6,7 +6,7 @@ import { UserError } from './output.ts';
 interface Message {
   readonly print?: string;
   readonly ready?: boolean;
-  /** The error. The process may keep running or exit. */
+  /** An error message. After sending it, the background process may either exit or keep running. */
   readonly failed?: string;
 }
 

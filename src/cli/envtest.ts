@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { findProgram } from '../host/programs.ts';
 
-/** Relative to the bundle, as in the installed package. */
+/** The directory of the envtest binaries. The path is resolved from the bundled code, not from this source file. */
 const ASSETS = join(dirname(dirname(fileURLToPath(import.meta.url))), 'bin', 'envtest');
 
 const NEEDED = {

@@ -7,7 +7,8 @@ const program = createProgram(PERDURE_VERSION);
 // A closed pipe must not end a running cluster.
 process.stdout.on('error', () => {});
 
-// The components' timers are unreferenced, so this timer keeps the process alive until the command is done.
+// This timer keeps the process alive until the command is done. The timers of the cluster's components are
+// unreferenced, so they do not keep Node.js from exiting.
 const alive = setInterval(() => {}, 2 ** 30);
 
 program
@@ -18,7 +19,8 @@ program
         ? String((error as Error).message ?? error)
         : (error as Error).stack;
     process.stderr.write(`perdure: ${text}\n`);
-    // In the background stderr goes to the log, so the parent command gets the error too.
+    // A background process writes its stderr to the log. Also send the error to the parent command, so that the user
+    // sees it.
     if (process.connected && process.send !== undefined) process.send({ failed: text }, () => leave(1));
     else leave(1);
   })

@@ -24,7 +24,8 @@ async function push(source: ImageSource, version: string, { onProgress }: Operat
     bytes += more;
     onProgress?.({ kind: 'bytes', bytes });
   });
-  // Pin the digest, because a node that has an earlier image with this tag would not pull again.
+  // Add the digest to the image name. With the tag alone, a node that has cached an older image under that tag would
+  // not pull the new image.
   return `${withTag(image, tag)}@${assembled.index.descriptor.digest}`;
 }
 
@@ -34,7 +35,8 @@ export const installedPackage = (version: string, context: OperationContext): Pa
   push: (source) =>
     unlessCancelled(context.signal ?? new AbortController().signal, push(source, version, context)).catch(
       ({ message }: Error) => {
-        // Replace the registry client's hint, which applies only to `perdure up`.
+        // The registry client suggests editing images.yaml, which applies only to `perdure up`. Suggest this command's
+        // flag instead.
         throw new UserError(message.replace(/add this to images\.yaml: .*/, 'pass --plain-http'));
       },
     ),

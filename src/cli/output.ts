@@ -1,7 +1,10 @@
 import colors from 'picocolors';
 import type { Paint } from '../operations/why/print.ts';
 
-/** A command's output: ticked steps on a terminal, plain lines in a log, one JSON document with `-o json`. */
+/**
+ * Prints a command's output. A terminal gets steps with check marks, and a log gets plain lines. With `-o json`, the
+ * output is one JSON document.
+ */
 export interface Output {
   /** A completed step and its duration. */
   step(text: string, tookMs: number): void;
@@ -16,7 +19,7 @@ export interface Output {
 
 const LABEL_WIDTH = 10;
 
-/** Colours and ticks only on a terminal. */
+/** Creates the text output. Colours and check marks are used only on a terminal. */
 function textOutput(write: (text: string) => void, terminal: boolean): Output {
   const paint = colors.createColors(terminal);
   return {
@@ -51,7 +54,10 @@ export class UserError extends Error {}
 
 export type OutputFormat = 'text' | 'json';
 
-/** In the background (`up --detach`), the text goes to the parent command for as long as the parent is connected. */
+/**
+ * Writes to stdout. A background process (`up --detach`) sends the text to its parent command instead, for as long as
+ * the parent is connected.
+ */
 function write(text: string): void {
   if (process.connected && process.send !== undefined) process.send({ print: text });
   else process.stdout.write(text);

@@ -13,7 +13,7 @@ export interface Wait {
   readonly elapsedMs: () => number;
   /** 0 means no limit. */
   readonly timeoutMs: number;
-  /** False while a pod that is Ready in the API is not known to be running. By default the API is trusted. */
+  /** Confirms that a pod is really running when the API shows it as Ready. If omitted, the API is trusted. */
   readonly runs?: (pod: KubeObject) => boolean;
 }
 

@@ -25,7 +25,8 @@ export function registerReset(program: Command): void {
       }
       if (directory.running() !== null) await stopRunning(directory, output);
       const started = performance.now();
-      // In a copied directory, locking drops the references to the original's processes and mounts.
+      // If the data directory is a copy, locking it also drops its records of the original cluster's processes and
+      // mounts. The cleanup below therefore leaves the original cluster alone.
       const store = await directory.lock();
       const { releasePods } = await import('../cluster/release-pods.ts');
       await releasePods(directory);

@@ -45,7 +45,7 @@ interface ScenarioReaders<T> {
   readonly names: readonly string[];
 }
 
-/** Inline steps, or a scenario file. */
+/** Reads the value of `--scenario`, which is either the path of a scenario file or a list of inline steps. */
 export async function readScenarioOption<T>(words: readonly string[], readers: ScenarioReaders<T>): Promise<T> {
   const text = words.join(' ').trim();
   if (existsSync(text) && statSync(text).isFile()) return readers.ofDocument(await readYamlFile(text), text);

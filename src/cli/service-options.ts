@@ -13,7 +13,7 @@ export const nameOption = (): Option =>
     throw new InvalidArgumentError('Expected letters, digits, "-", "_" and ".".');
   });
 
-/** Adds the startup options of `up` to a command. For a service, the shutdown grace period defaults to the maximum. */
+/** Adds the startup options of `up` to a command. Unlike in `up`, the shutdown grace period defaults to the maximum. */
 export function withStartOptions(command: Command, up: Command): Command {
   for (const option of up.options.filter((each) => isStartOption(each) && !each.hidden))
     command.addOption(

@@ -38,7 +38,10 @@ async function openUnit({ name }: ServiceOptions): Promise<Unit> {
   return unit;
 }
 
-/** Prints the state that systemd and the data directory report now. Returns whether the service runs the cluster. */
+/**
+ * Prints the service's current state, as read from systemd and the data directory. Returns true if the cluster is
+ * running under the service.
+ */
 async function report(unit: Unit, output: Output): Promise<boolean> {
   const { serviceStatus, systemctlCommand } = await import('../cluster/service/manage.ts');
   const { isLingering } = await import('../cluster/service/systemd.ts');

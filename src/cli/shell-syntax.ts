@@ -11,7 +11,7 @@ const usualShell = (): Shell => (isWindows && !process.env.SHELL ? 'powershell' 
 export function useKubeconfig(path: string, shell: Shell = usualShell()): string {
   switch (shell) {
     case 'powershell':
-      // PowerShell also ends a string at a typographic quote.
+      // Escape typographic single quotes as well as the ASCII quote, because PowerShell ends a string at either kind.
       return `$env:KUBECONFIG = '${path.replace(/['\u2018-\u201b]/g, '$&$&')}'`;
     case 'cmd':
       return `set "KUBECONFIG=${path}"`;

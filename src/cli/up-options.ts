@@ -77,7 +77,7 @@ function featureGates(text: string | undefined): Record<string, boolean> {
   return gates;
 }
 
-/** `clouds` expands to all well-known provisioners. */
+/** Validates the values of `--alias-provisioner`. The value `clouds` expands to CLOUD_PROVISIONERS. */
 function provisionerAliases(names: readonly string[]): string[] {
   for (const name of names) {
     if (!/^[A-Za-z0-9][A-Za-z0-9./_-]*$/.test(name))
@@ -107,7 +107,7 @@ export function waitLimit({ timeout = DEFAULT_TIMEOUT }: Pick<UpOptions, 'timeou
   return timeout === '0' ? 0 : seconds('timeout', timeout, 0, 7 * 86_400);
 }
 
-/** Options that also apply to a running cluster. */
+/** The options of `up` that take effect even if the cluster is already running. */
 const ANY_TIME: ReadonlySet<string> = new Set([
   'dataDir',
   'output',

@@ -36,7 +36,7 @@ export function stopOnSignals(starting: Promise<{ stop(): Promise<void> }>, grac
   const onSignal = (signal: (typeof SIGNALS)[number]): void => {
     const now = performance.now();
     const response = responseTo(signal, firstAt === null ? null : now - firstAt);
-    // The next start adopts the pods.
+    // Exit without waiting for the pods. The next `perdure up` adopts any that are still running.
     if (response === 'abandon') leave(130);
     if (response !== 'stop') return;
     firstAt = now;

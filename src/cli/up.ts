@@ -70,7 +70,7 @@ async function applyAndWait(
   if (unready.length > 0) {
     const dataDir = ` --data-dir ${shellQuote(directory.path)}`;
     const reach = { kubectl: `kubectl --kubeconfig ${shellQuote(directory.kubeconfig)}`, reach: dataDir, dataDir };
-    // Only the HTTP client can read container logs.
+    // Connect over HTTP, because the explanation needs container logs and the in-process client cannot read them.
     const { connect } = await import('../cluster/connect.ts');
     const remote = await connect(directory);
     throw new UserError(await explainUnready(remote, unready, options, reach).finally(() => remote.close()));
