@@ -1,4 +1,7 @@
-/** Wraps an async function so that its errors carry the caller's stack, which would otherwise be lost by the time they occur. */
+/**
+ * Wraps an async function so that its errors show the caller's stack. The stack is captured at the call, because it is
+ * no longer available when the promise rejects.
+ */
 export function calledFrom<A extends readonly unknown[], T>(
   call: (...args: A) => Promise<T>,
 ): (...args: A) => Promise<T> {

@@ -20,7 +20,7 @@ const USUAL_PORT = 6443;
 function freshCredentials(): Credentials {
   const directory = new DataDirectory(mkdtempSync(join(tmpdir(), 'perdure-testing-')));
   try {
-    // Use real time, because clients validate certificates against their wall clock.
+    // Date the certificates by real time instead of cluster time, because clients validate them against the wall clock.
     return credentials(directory, systemRandom, systemClock.now(), [HOST]);
   } finally {
     rmSync(directory.path, { recursive: true, force: true });
@@ -34,7 +34,7 @@ export class Endpoint implements Outside {
   readonly controllers: Outside['controllers'];
   readonly #credentials: Credentials;
   readonly #traffic: Traffic;
-  /** 0 means that the server does not listen, and only calls webhooks. */
+  /** The API server's port. With 0, the server accepts no connections, but can still call webhooks. */
   readonly #port: number;
   #server: ApiServer | null = null;
   /** Serializes opening and closing the port. */

@@ -23,13 +23,16 @@ export class WakingClock extends VirtualClock {
 /** The cluster yields to the event loop, and to other processes, after running for this long. */
 const SLICE_MS = 5;
 /**
- * Events due within this time run immediately. A request includes several such delays, and each is too short for a real
- * timer.
+ * Events that are due within this time run immediately, without a real timer. One API request involves several
+ * simulated delays, and each is too short for a real timer.
  */
 const LEAP_MS = 2;
 /** A cluster that falls behind its pace catches up by at most this many milliseconds of real time. */
 const MOST_BEHIND_MS = 50;
-/** Bounds how stale the virtual clock is when an external request arrives. A busy process may exceed it slightly. */
+/**
+ * The longest real time between two updates of the virtual clock. This limits how stale the clock is when an external
+ * request arrives. A busy process may sleep slightly longer.
+ */
 const LONGEST_SLEEP_MS = 10;
 
 /**
@@ -88,7 +91,7 @@ export class Pace implements TimeFlow {
     const end = performance.now() + SLICE_MS;
     const untilMs = Math.max(this.#allowedMs, Math.min(this.#clock.next, this.#allowedMs + LEAP_MS));
     try {
-      // Stop fast-forwarding once a client was sent something, so that it has time to react.
+      // Stop fast-forwarding as soon as the cluster sends a message to a client, so that the client has time to react.
       await this.#clock.run(untilMs, () => performance.now() > end || (speed > 1 && !this.#traffic.quiet));
     } finally {
       this.#running = false;

@@ -69,7 +69,9 @@ export interface TestPod {
   ignoreSigterm(): Promise<void>;
   /** The exit code and cluster time of the pod's last container exit, or null if none has exited. */
   lastExit(): { readonly code: number; readonly at: number } | null;
-  /** The rows of the simulated database on the pod's first volume. Modify the array to write. */
+  /**
+   * The rows of the simulated database on the pod's first volume. To write to the database, modify the returned array.
+   */
   rows(): Promise<string[]>;
 }
 

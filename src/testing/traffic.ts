@@ -51,7 +51,8 @@ export class Traffic {
       };
       return out;
     };
-    // If the server dies, its handlers never finish, so also end on close.
+    // Also mark the request as finished when it is closed. If the API server dies, the request's handler never
+    // finishes.
     exchange.onClose(end);
     return end;
   };

@@ -15,7 +15,8 @@ async function explained(client: Client, clock: Clock, subject: string, namespac
       ? ''
       : `\n\n${printChain(chain, { width: WIDTH, paint: PLAIN, now: clock.now() })}`;
   } catch {
-    // The object is missing, its kind cannot be explained, or the server is down. The timeout error is sufficient on its own.
+    // No explanation is available: the object is missing, `perdure why` does not support its kind, or the server is
+    // down. The caller still reports the timeout.
     return '';
   }
 }

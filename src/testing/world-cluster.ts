@@ -46,7 +46,10 @@ function still(): Time {
   return { clock, endpoint: null, flow: async () => new Pump(clock) };
 }
 
-/** Time that advances automatically, for external clients. The cluster boots one minute in the past and then catches up. */
+/**
+ * Creates a cluster clock that advances automatically, as external clients need. The clock starts one minute in the
+ * past, and catches up with real time after the cluster has booted.
+ */
 async function passing(speed: number, listen: boolean): Promise<Time> {
   if (!(speed >= 1 && speed <= Number.MAX_SAFE_INTEGER))
     throw new RangeError(`startCluster: speed ${speed} is below 1`);
