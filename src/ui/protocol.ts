@@ -28,7 +28,10 @@ export interface WhatIfResult {
   readonly reports: readonly HtmlReport[];
 }
 
-/** A JSON merge patch (RFC 7386), except that arrays are taken as they are, with any nulls in them. */
+/**
+ * Returns the patch that turns `before` into `after`. It is a JSON merge patch (RFC 7386), except that arrays are
+ * copied unchanged, including any nulls in them.
+ */
 export function patchBetween(before: JsonRecord, after: JsonRecord): JsonRecord {
   const patch: JsonRecord = {};
   for (const key of Object.keys(before)) if (getOwn(after, key) == null) setOwn(patch, key, null);

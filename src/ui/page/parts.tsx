@@ -149,7 +149,7 @@ export function FillBar({ fill: { usedBytes, capacityBytes, shared } }: { readon
 
 export const HealthBadge = ({ health }: { readonly health: Health }) => <Badge {...HEALTH[health]} />;
 
-/** Links that choose one of a few values. */
+/** A group of links with which the user picks one option. The current option is marked. */
 export const Choices = (props: {
   readonly label: string;
   readonly choices: readonly { readonly text: string; readonly href: string; readonly isCurrent: boolean }[];

@@ -14,7 +14,10 @@ import { WhyView } from './views/why.tsx';
 
 export interface Route {
   readonly title: string;
-  /** The selected tab. It is a StatefulSet tab if `set` is given, and a cluster tab otherwise. */
+  /**
+   * The name of the selected tab. The tab is on a StatefulSet's page if `set` is given, and on the cluster's page
+   * otherwise.
+   */
   readonly tab: string;
   readonly set?: SetName | undefined;
   /** The view to stream, with its parameters. */

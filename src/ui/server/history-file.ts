@@ -33,7 +33,7 @@ function isLocked(path: string): boolean {
   return pid > 0 && isAlive(pid);
 }
 
-/** Deletes expired history files. Those of deleted clusters would otherwise stay forever. */
+/** Deletes the expired history files of all clusters. Otherwise the file of a deleted cluster would stay forever. */
 function removeExpired(directory: string): void {
   for (const name of readdirSync(directory).filter((each) => OWN_FILE.test(each))) {
     const path = join(directory, name);

@@ -21,7 +21,10 @@ interface UiOptions {
   readonly history: HistoryStore | undefined;
 }
 
-/** Whether the user is forbidden to list StatefulSets across all namespaces. The page shows any other error. */
+/**
+ * Whether the user is forbidden to list StatefulSets across all namespaces. Errors other than Forbidden give false, and
+ * are left for the page to report.
+ */
 export const isConfined = (client: UiOptions['client']): Promise<boolean> =>
   client.list(STATEFUL_SETS, { limit: 1 }).then(
     () => false,
@@ -31,7 +34,8 @@ export const isConfined = (client: UiOptions['client']): Promise<boolean> =>
 /** Starts `perdure ui`. It needs the built page and worker, which lie beside this code in dist/. */
 export async function startUi(options: UiOptions): Promise<UiServer> {
   const { client, port, cluster, namespace, queryMembers, history } = options;
-  // The heap is mostly caches. By default V8 lets it grow to four times their size between collections.
+  // Limit heap growth. The heap holds mostly caches, and by default V8 lets the heap grow to four times their size
+  // between garbage collections.
   setFlagsFromString('--heap-growing-percent=15');
   const folder = new URL('ui/', import.meta.url);
   const assets = new Map(readdirSync(folder).map((name) => [name, readFileSync(new URL(name, folder))]));

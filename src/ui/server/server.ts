@@ -36,7 +36,7 @@ function respond(response: ServerResponse, status: number, type: string, body: s
   response.writeHead(status, { ...SAFETY_HEADERS, 'content-type': `${type}; charset=utf-8` }).end(body);
 }
 
-/** Serves the page and its views on loopback. It forwards no request to the cluster. */
+/** Serves the page and its views on loopback. The server never proxies a browser's request to the Kubernetes API. */
 export async function serveUi({ port, monitor, cluster, assets, whatIf }: UiServerOptions): Promise<UiServer> {
   const access = new Access();
 

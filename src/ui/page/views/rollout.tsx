@@ -82,7 +82,7 @@ function Ladder({
   readonly data: Rollout;
   readonly set: SetName;
 }) {
-  // The partition counts members from the lowest ordinal.
+  // Find the first step whose member is below the rollout's `partition`, which counts members from the lowest ordinal.
   const firstBelow = partition === undefined ? undefined : steps[Math.max(0, steps.length - partition)];
   return (
     <ol class="ladder">
