@@ -9,10 +9,13 @@ export interface PlacedPanel extends Span {
 }
 
 const GAP = 1;
-/** The panels share this fraction of the width equally, so that the panel of a short period stays legible. */
+/**
+ * This fraction of the plot's width is divided equally among the panels, regardless of their durations. The panel of a
+ * short period therefore stays legible.
+ */
 const EQUAL_SHARE = 0.5;
 
-/** Longer panels are wider, but every panel gets a minimum share of the width. */
+/** Lays out the panels side by side. A panel for a longer period is wider, but every panel gets a minimum width. */
 export function placePanels({ panels, fromMs, toMs }: Timeline): readonly PlacedPanel[] {
   const all = (panels ?? [{ title: '', fromMs, toMs }]).filter((panel) => panel.toMs > panel.fromMs);
   const gap = Math.min(GAP, 10 / all.length);

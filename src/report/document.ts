@@ -6,7 +6,7 @@ const SAVED_FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-u
 
 function printable(_: string, value: unknown): unknown {
   if (typeof value === 'string') return neutralised(value);
-  // Keys are sanitized like values, because a string elsewhere may refer to a key.
+  // Sanitize object keys in the same way as string values, so that a value that names a key still matches that key.
   return isRecord(value) && Object.keys(value).some((key) => neutralised(key) !== key)
     ? Object.fromEntries(Object.entries(value).map(([key, each]) => [neutralised(key), each]))
     : value;

@@ -1,10 +1,13 @@
 // The data types of reports and timelines. They are plain data, and every string is rendered as text, never as HTML.
 import type { MemberState } from '../operations/base/facts/member-state.ts';
 
-/** `unknown` marks a state that was not observed or not proved. It is always drawn differently from `good`. */
+/**
+ * How a state is colour-coded. `unknown` is for a state that was not observed or not proved, and is never drawn like
+ * `good`.
+ */
 export type Tone = 'good' | 'warn' | 'bad' | 'unknown' | 'neutral';
 
-/** Milliseconds, on the clock that the timeline names. */
+/** A period of time. Both ends are in milliseconds, as defined by `Timeline.clock`. */
 export interface Span {
   readonly fromMs: number;
   readonly toMs: number;
@@ -17,7 +20,7 @@ export interface LaneInterval extends Span {
   readonly state: LaneState;
   /** A change of `node` or `pod` is drawn as a notch, labelled with the node. */
   readonly node?: string | undefined;
-  /** Anything that tells this pod from its predecessor, such as its UID. It is not shown. */
+  /** An ID, such as the UID, that distinguishes this pod from an earlier pod of the same name. The ID is not shown. */
   readonly pod?: string | undefined;
   /** The revision or image name that labels the lane's second band. */
   readonly revision?: string | undefined;
@@ -25,7 +28,7 @@ export interface LaneInterval extends Span {
   readonly inferred?: boolean | undefined;
 }
 
-/** One member over time. Time without an interval is left blank, as not observed. */
+/** The history of one member. Periods that no interval covers were not observed, and are left blank. */
 export interface Lane {
   readonly name: string;
   /** The intervals are in time order and do not overlap. */

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from 'preact';
 import type { Cell, Tone, Toned } from './model.ts';
 
-/** Each tone has a shape as well as a colour. */
+/** The icon for a tone. Each tone's icon has a different shape, so that colour is not the only difference. */
 export const ToneIcon = ({ tone }: { readonly tone: Tone }) => <i class={`icon ${tone}`} aria-hidden="true" />;
 
 export const Badge = ({ text, tone }: Toned) => (
@@ -32,7 +32,7 @@ interface TableProps {
   readonly class?: string;
 }
 
-/** In a narrow window each row becomes a list of labelled values, so nothing scrolls sideways. */
+/** A table that never scrolls sideways. In a narrow window, each row becomes a list of labelled values. */
 export const Table = ({ label, columns, rows, keys, class: name = '' }: TableProps) => (
   <table class={`table ${name}`} aria-label={label}>
     <thead>
