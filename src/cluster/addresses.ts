@@ -7,7 +7,10 @@ export interface Addresses {
   readonly local: string;
   /** The address advertised to pods and other clients, in Node status and in the API server's Endpoints. */
   readonly node: string;
-  /** An address to listen on in addition to `--host`, for pods and this host. Null if they can reach `--host`. */
+  /**
+   * An extra address on which the API server listens, for pods and for clients on this host. Null if both can reach the
+   * `--host` address.
+   */
   readonly inner: string | null;
   /** The names that the API server's certificate must cover. */
   readonly names: readonly string[];
@@ -25,7 +28,7 @@ export function addressesOf(host: string, gateway: string | null, hostAddresses:
   const fallback = gateway ?? (isIPv4(host) && !everywhere ? host : '127.0.0.1');
   if (everywhere)
     return { local, node: hostAddresses.find(isIPv4) ?? fallback, inner: null, names: [...hostAddresses, fallback] };
-  // Pods only have IPv4.
+  // Pods have only IPv4, so they cannot reach an IPv6 `--host`.
   const reachable = isIP(host) === 4 && !isLoopback(host);
   if (reachable) return { local, node: host, inner: null, names: [host] };
   const inner = fallback === host || (host === 'localhost' && gateway === null) ? null : fallback;

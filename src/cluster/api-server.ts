@@ -35,7 +35,7 @@ export interface Parts {
   readonly tell?: (text: string) => void;
 }
 
-/** The allocation ranges. Uses the network's Service range, or the default if there is no pod network. */
+/** Returns the ranges from which the API server allocates. The Service range comes from `network`, if there is one. */
 export function rangesOf(network: ClusterNetwork | null): AllocationRanges {
   return network === null ? DEFAULT_RANGES : { ...DEFAULT_RANGES, serviceCidr: network.serviceRange };
 }

@@ -21,7 +21,7 @@ interface ApiPlace {
 
 /**
  * Updates the `kubernetes` Service, its endpoints and the default ServiceCIDR, which may be stale from an earlier
- * start. A new store already has most of these values.
+ * start. On a first start, most of these objects are already up to date.
  */
 export async function publishApi(client: Client, place: ApiPlace, clock: Clock): Promise<void> {
   const { address, port } = place;

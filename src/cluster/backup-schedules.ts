@@ -5,7 +5,10 @@ import type { BackupSchedules, BackupSchedulesOptions } from '../operations/sche
 /** The built-in image that runs this Perdure. */
 const JOB_IMAGE = 'example/perdure';
 
-/** Runs the BackupSchedule controller, which is loaded with the first schedule. Returns the function that stops it. */
+/**
+ * Runs the BackupSchedule controller. Its code is not loaded until a BackupSchedule exists. Returns a function that
+ * stops the controller.
+ */
 export function followBackupSchedules(
   options: BackupSchedulesOptions,
   server: Pick<ApiServer, 'alsoExpose'>,

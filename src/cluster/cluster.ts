@@ -64,8 +64,8 @@ async function openNetwork(directory: DataDirectory, options: ClusterOptions): P
 }
 
 /**
- * The preferred ports. A copied data directory avoids the original's port. Otherwise the original's kubeconfig would
- * connect to the copy.
+ * Returns the API ports to try first: the last used port, then the default. If the data directory is a copy, the last
+ * used port is skipped. Otherwise the original cluster's kubeconfig would connect to the copy.
  */
 function usualPorts(directory: DataDirectory): number[] {
   const last = directory.last();
@@ -86,7 +86,10 @@ async function apiPort(
   return port;
 }
 
-/** Opens the API port. Another process may have taken it since it was checked; if `any` is set, another port is then used. */
+/**
+ * Opens the API port. Another process may have taken the port since it was found to be free. In that case, this
+ * function picks a different port if `any` is true, and throws otherwise.
+ */
 async function listen(api: ApiServer, any: boolean, at: ListenOptions): Promise<number> {
   try {
     return await api.listen(at);
@@ -248,7 +251,8 @@ export async function startCluster(
       runs: (pod) => manager!.runs(pod),
       async stop() {
         await planes?.stop();
-        // Close the network only now, because it must outlive periods in which all nodes are powered off.
+        // Close the pod network when the cluster stops, not when its last node stops. The network must still exist
+        // while all nodes are powered off.
         await network?.pods.close();
         await api.close();
         await store.close();

@@ -8,7 +8,10 @@ const run = promisify(execFile);
 /** The error messages of cp are parsed, so force the C locale. */
 const IN_ENGLISH = { env: { ...process.env, LC_ALL: 'C' } };
 
-/** GNU cp can reflink and preserve holes. The fallback preserves at least links, owners, modes and times. */
+/**
+ * The options to try for cp, in order. The first set needs GNU cp, and makes reflinks and preserves holes. The second
+ * set preserves at least links, owners, modes and times.
+ */
 const OPTIONS = [['-a', '--reflink=auto', '--sparse=auto'], ['-a']];
 
 /**

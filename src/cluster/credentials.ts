@@ -46,7 +46,10 @@ function certifyAll(
   };
 }
 
-/** Returns null if the file is missing or a power loss emptied it. New credentials can then be generated without loss. */
+/**
+ * Reads the stored credentials. Returns null if the file is missing or was emptied by a power failure. In both cases,
+ * generating new credentials overwrites nothing of value.
+ */
 function read(directory: DataDirectory): Credentials | null {
   const text = directory.read(FILE);
   if (text === null || text.replaceAll('\0', '').trim() === '') return null;

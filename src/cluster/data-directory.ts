@@ -44,7 +44,10 @@ export class DataDirectory {
     this.#instance = path;
   }
 
-  /** The ID from which this cluster's host resources, such as networks, are named. Valid once the directory is locked. */
+  /**
+   * The ID that determines the names of this cluster's resources on the host, such as networks. Read it only after
+   * locking the directory.
+   */
   get instance(): string {
     return this.#instance;
   }
@@ -169,7 +172,10 @@ export class DataDirectory {
     }
   }
 
-  /** Removes the empty log and store after a failed first start, since they would not be recognized as Perdure's later. */
+  /**
+   * Removes the empty log and store after a failed first start. Otherwise the next start would mistake them for files
+   * that Perdure did not create.
+   */
   #undoFirstStart(): void {
     const { log } = this;
     try {
@@ -178,7 +184,7 @@ export class DataDirectory {
       rmSync(log, { force: true });
       if (existsSync(this.file('store'))) rmdirSync(this.file('store'));
     } catch {
-      // The directory has become read-only. Only empty files are left.
+      // Ignore the error: the directory has become read-only, and the files that remain are empty.
     }
   }
 
@@ -186,7 +192,7 @@ export class DataDirectory {
     rmSync(this.file('lock'), { force: true });
   }
 
-  /** Deletes the cluster. Returns the other entries of the directory, which are kept. */
+  /** Deletes the cluster's files. Any other entries of the directory are kept, and their names are returned. */
   remove(): string[] {
     return clearDirectory(this.path);
   }

@@ -71,7 +71,7 @@ export async function followDataPolicies(options: DataPoliciesOptions): Promise<
   });
   return () => {
     stopped = true;
-    // Shutting down stops pods regardless of their policies.
+    // Remove the admission guard, because a cluster shutdown stops pods regardless of their DataPolicies.
     server.judgeBy(null);
     end();
   };

@@ -14,7 +14,10 @@ interface Mark extends Partial<Place> {
   /** An explanation for anyone who finds the file. */
   readonly about: string;
   readonly format: number;
-  /** Set once the database has held objects. An empty database then means data loss, not a new cluster. */
+  /**
+   * True once the store has held API objects. If the store is later found empty, its data was lost, and it must not be
+   * treated as a new cluster.
+   */
   readonly objects?: boolean;
 }
 
@@ -71,7 +74,8 @@ export function checkObjects(path: string, empty: boolean): void {
     throw new Error(
       `the objects of the cluster in ${path} are gone: ${join(path, 'store', 'data.mdb')} is missing or empty. Check that its disk is mounted, restore it from a backup, or start over with "perdure reset".`,
     );
-  // Set the flag only once objects exist, because a first start may be interrupted.
+  // Record `objects: true` only once the database holds objects. An interrupted first start leaves an empty database,
+  // which must not be mistaken for data loss.
   if (!empty && mark?.objects !== true)
     writeDurably(join(path, MARK), `${JSON.stringify({ ...mark, objects: true }, null, 2)}\n`);
 }

@@ -7,7 +7,10 @@ import { removeTreeSync } from '../node/runtimes/process/others-files.ts';
 import { readIfThere } from './durable-file.ts';
 import { mountPoints } from './mounts.ts';
 
-/** What Perdure creates under a name: a file, a whole tree, or a directory with only the listed names. */
+/**
+ * Describes a directory entry that Perdure creates. The entry is a file, a tree that belongs entirely to Perdure, or a
+ * directory in which only the listed names belong to Perdure.
+ */
 type Shape = 'file' | 'tree' | Names;
 type Names = readonly (readonly [name: RegExp, shape: Shape])[];
 
@@ -57,7 +60,8 @@ export function isFirstRelease(path: string, names: readonly string[]): boolean 
     read('kubeconfig')?.includes('name: perdure-admin') === true,
     entriesOf(join(path, 'store'))?.includes('data.mdb') === true,
   ].filter(Boolean).length;
-  // An interrupted start or a power loss leaves fewer files, so also recognize Perdure's lock file and log.
+  // After an interrupted start or a power loss, the files checked above may be missing. So also look for Perdure's lock
+  // file and log.
   const begun =
     /^\d+ \d+/.test(read('lock') ?? '') || /^(\S+Z (info|warn|error) |perdure: |$)/.test(read('perdure.log') ?? '-');
   return signs > 1 || (foreignIn(names).length === 0 && (signs > 0 || begun));

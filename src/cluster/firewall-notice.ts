@@ -27,7 +27,7 @@ export function warnAboutFirewall(
       // This pod is gone, so repeat the check from the next pod.
       if (reached === null) checked = false;
       if (reached !== false) return;
-      // The cause may be a NetworkPolicy rather than the firewall.
+      // Do not warn if any NetworkPolicy exists, because a policy may be blocking the traffic instead of the firewall.
       const node = informers.informer(NODES).get(undefined, spec.nodeName);
       if (node === undefined || informers.informer(NETWORK_POLICIES).size > 0) return;
       events

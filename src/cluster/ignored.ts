@@ -41,8 +41,9 @@ function podFields(spec: Json): Record<string, boolean> {
 }
 
 /**
- * An IngressClass indicates that a controller is installed. An Ingress without `ingressClassName` is accepted if any
- * class exists, because controllers differ in whether they handle it.
+ * Warns about an Ingress that no controller will handle. An IngressClass is taken to mean that a controller is
+ * installed. An Ingress without `ingressClassName` gets no warning if any class exists, because some controllers handle
+ * such an Ingress.
  */
 const ingress: Warning = (object, list) => {
   const name: string | undefined = object.spec?.ingressClassName;

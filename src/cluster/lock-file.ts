@@ -10,7 +10,7 @@ const SHARED = new Set([
   0x6969, 0x517b, 0xff534d42, 0xfe534d42, 0x00c36400, 0x5346414f, 0x01161970, 0x7461636f, 0x0bd00bd0,
 ]);
 
-/** The local facts that a lock file is compared with. */
+/** The facts about this host and data directory that are needed to decide whether a lock file is stale. */
 interface Viewpoint {
   readonly place: string;
   /** The host's boot ID, or '' if unavailable. */

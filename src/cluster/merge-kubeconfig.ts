@@ -7,13 +7,18 @@ import { writeDurably } from './durable-file.ts';
 
 const LISTS = ['clusters', 'users', 'contexts'] as const;
 const CURRENT = 'current-context';
-/** An extension on our context that records the previous current context. kubectl preserves extensions. */
+/**
+ * The name of a kubeconfig extension on Perdure's context. The extension records which context was current before the
+ * merge. kubectl preserves extensions when it rewrites the file.
+ */
 const BEFORE = 'perdure.dev/before';
 
 export interface Merged {
   /** The user's kubeconfig. */
   readonly path: string;
-  /** The previous current context, or null if it was unset or already ours. */
+  /**
+   * The context that was current before the merge. Null if there was none, or if Perdure's context was already current.
+   */
   readonly before: string | null;
 }
 
@@ -77,7 +82,10 @@ export async function mergeKubeconfig(directory: DataDirectory): Promise<Merged>
   return { path, before: other ? current : null };
 }
 
-/** Removes our entries from the user's kubeconfig if they belong to this data directory. Returns its path, or null. */
+/**
+ * Removes this data directory's entries from the user's kubeconfig. Returns the kubeconfig's path, or null if nothing
+ * was removed.
+ */
 export function unmergeKubeconfig(directory: DataDirectory): string | null {
   const path = userKubeconfig(directory);
   const text = directory.read('kubeconfig');

@@ -28,7 +28,10 @@ interface NodePlane {
   readonly faults: Faults;
   /** Syncs the informer caches without starting any node. */
   follow(): Promise<void>;
-  /** Starts the nodes. `port` is the API server's. Returns a function that stops everything, capping the pods' grace periods. */
+  /**
+   * Starts the nodes. `port` is the API server's port. Returns a function that stops the data plane, and that gives
+   * each pod at most `longestGraceMs` to terminate.
+   */
   run(port: number): Promise<(longestGraceMs: number) => Promise<void>>;
 }
 

@@ -47,7 +47,8 @@ export interface ClusterOptions {
   /** The layout of new volumes, unless their StorageClass or claim specifies one. */
   readonly volumeLayout: VolumeLayout;
   /**
-   * If true, the cluster belongs to the parent process, and leaves the default port free for the user's own cluster.
+   * True for a temporary cluster that belongs to the parent process. Such a cluster avoids the default API port, so
+   * that the user's own cluster can use that port.
    */
   readonly throwaway: boolean;
   /** Built-in nodes stop their stateful pods (`isFencedPod`) when they cannot renew their Lease. */

@@ -55,12 +55,12 @@ export function nodeLabels(
   };
 }
 
-/** The capacity of one node. Every node reports the whole host. */
+/** The capacity of one node. The host's CPUs and memory are not divided: every node reports all of them. */
 function hostCapacity(): Readonly<Record<string, string>> {
   return { cpu: String(cpus().length), memory: `${Math.floor(totalmem() / 1024)}Ki`, pods: '110' };
 }
 
-/** With this many nodes, pod objects may take gigabytes of heap. */
+/** With at least this many nodes, V8 is told to grow its heap slowly, because the pod objects may take gigabytes. */
 const MANY_NODES = 1_000;
 
 /** Starts the agent of one node; resolves once it is registered. */

@@ -40,7 +40,8 @@ export async function podDns(
   const podAt = podsByAddress(informers);
   const clients: DnsClients = {
     admits: (client) => network.isInside(client),
-    // A pod with its own network namespace has no other nameserver, unless its dnsConfig adds one.
+    // Cluster DNS is the only nameserver of a pod with its own network namespace, unless the pod's dnsConfig adds
+    // another.
     isAlone: (client) =>
       hasOwnNetworks && client !== network.gateway && !(podAt(client)?.spec.dnsConfig?.nameservers?.length > 0),
     ...(outside && { forward: outside.forward }),

@@ -6,8 +6,8 @@ const KIBIBYTE = 1024;
 /** Project IDs are 32-bit. */
 const NUMBERS = 2 ** 32;
 /**
- * The tolerance for block rounding. A quota counts as applied only if statfs reports it as the file system size, so
- * that a tool that silently did nothing cannot make a volume report a limit it lacks.
+ * The size that statfs reports may differ from the quota by this much, because of rounding to blocks. The two are
+ * compared to verify the quota, since a quota tool can succeed without setting any limit.
  */
 const ROUNDING_BYTES = 64 * KIBIBYTE;
 

@@ -7,7 +7,9 @@ const MIB = 2 ** 20;
 const CHECK_EVERY_MS = 5000;
 const IDLE_UTILIZATION = 0.05;
 const THRESHOLD_BYTES = 32 * MIB;
-/** Larger heaps are not collected, because a collection stops the process for about 3 ms per MiB. */
+/**
+ * No garbage collection is forced on a heap above this size, because it would pause the process for about 3 ms per MiB.
+ */
 const MAX_HEAP_BYTES = 400 * MIB;
 
 interface MemoryUse {
@@ -21,7 +23,10 @@ interface MemoryUse {
 export const shouldCollect = ({ utilization, heapBytes, leastHeapBytes }: MemoryUse): boolean =>
   utilization < IDLE_UTILIZATION && heapBytes - leastHeapBytes > THRESHOLD_BYTES && heapBytes < MAX_HEAP_BYTES;
 
-/** Unlike `gc()`, this also compacts the heap and shrinks its young generation. The session opens no port. */
+/**
+ * Runs a garbage collection through an in-process inspector session, which opens no port. Unlike `gc()`, this also
+ * compacts the heap and shrinks its young generation.
+ */
 async function collect(): Promise<void> {
   const { Session } = await import('node:inspector');
   const session = new Session();

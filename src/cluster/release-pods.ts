@@ -19,7 +19,7 @@ export async function releasePods(directory: DataDirectory): Promise<void> {
   await releaseNodes(directory, nodes);
 }
 
-/** Like `releasePods`, for the given nodes. The network is removed even if there are none. */
+/** Like `releasePods`, but only for the given nodes. The pod network is removed even if `nodes` is empty. */
 export async function releaseNodes(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
   // Keep the event loop alive with an open MessagePort, which needs no timer. Neither the runtimes nor anything else
   // here would keep the process from exiting.

@@ -47,7 +47,7 @@ export async function relocate(store: MemoryStore, root: string, serviceRange: s
     const sizeBytes = quantityValue(entry.value.spec.capacity?.storage ?? '0');
     if (statedPath(entry.value)?.startsWith(SIMULATED) === true)
       await volumes.create({ name, sizeBytes, copyOf: null });
-    // A quota is tied to the original directory, so set it again for a copy.
+    // Copying a directory does not copy its project quota, so set the quota again.
     else if (annotations['perdure.dev/size-limit'] === 'project-quota')
       await volumes.growFileSystem(name, sizeBytes, '');
     change(entry, moved);

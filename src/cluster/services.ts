@@ -40,7 +40,8 @@ export function proxyServices(parts: ProxyParts): { stop(): Promise<void> } {
   const begin = (): void => {
     if (proxy !== null) return;
     proxy = startProxy(parts);
-    // Deferred, because the handlers must not be removed while they are being called.
+    // Unsubscribe later. This code runs inside an informer handler, and handlers must not be removed while they are
+    // being called.
     clock.defer(() => {
       for (const stop of unsubscribers.splice(0)) stop();
     });

@@ -7,7 +7,10 @@ import type { LoopVolumes } from './loop-volumes.ts';
 import type { ProjectQuota } from './project-quota.ts';
 import { layOut } from './volume-root.ts';
 
-/** Names come from claim UIDs. This rejects any name that could escape the directory. */
+/**
+ * The valid volume names, which are derived from PVC UIDs. The pattern rejects any name that could escape the volumes'
+ * root directory.
+ */
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9._-]*$/;
 
 interface VolumeDirectoriesOptions {
@@ -105,7 +108,7 @@ class Directories implements VolumeDirectories {
     return join(this.#root, name);
   }
 
-  /** Loaded on first use, because few volumes need it. */
+  /** Loads the code for loop volumes on first use, because few volumes are loop volumes. */
   loops(): Promise<LoopVolumes> {
     this.#loop ??= import('./loop-volumes.ts').then(({ LoopVolumes: Backend }) => new Backend());
     return this.#loop;

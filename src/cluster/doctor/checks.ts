@@ -77,7 +77,8 @@ function namespaces({ namespaceFailure: failure, privilege, sysctls, inContainer
   if (privilege !== 'root') {
     if (sysctls[SYSCTLS.maximum] === 0)
       return blocked('UserNamespacesDisabled', `${SYSCTLS.maximum} is 0`, setSysctl(SYSCTLS.maximum, 15_000));
-    // ENOSPC. The limit may be that of an outer user namespace, which cannot be read from here.
+    // ENOSPC means that a limit on namespaces was reached. The limit may be set in an outer user namespace, where this
+    // process cannot read it.
     if (failure.includes('no space left'))
       return blocked(
         'UserNamespacesExhausted',

@@ -30,7 +30,10 @@ export interface HostFacts {
   /** Whether both /etc/subuid and /etc/subgid have a range for the user. */
   readonly isListedInSubIds: boolean;
   readonly hasLoopDevices: boolean;
-  /** Whether the data directory's file system can hold writable layers; null if that could not be tried. */
+  /**
+   * Whether the data directory's file system can hold containers' writable overlay layers. Null if the test could not
+   * run.
+   */
   readonly holdsLayers: boolean | null;
   /** Ports on which another process listens on all addresses. */
   readonly wildcardPorts: readonly number[];

@@ -18,7 +18,8 @@ export interface Egress {
 
 async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): Promise<void> {
   const network = { gateway: pods.gateway, serviceRange, hostAddresses: outerAddresses().filter((one) => isIPv4(one)) };
-  // br_netfilter would pass pod-to-pod traffic through the relay's rules. This sysctl is per namespace since Linux 5.3.
+  // Turn off br_netfilter in the hub namespace, because it would pass pod-to-pod traffic through the egress relay's
+  // rules. Since Linux 5.3, this sysctl affects only the namespace in which it is set.
   if (existsSync(`/proc/sys/${BRIDGE_FILTER}`)) {
     const failure = tryOut([
       ['join', namespaceFile(hub)],
@@ -32,8 +33,9 @@ async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): 
 }
 
 /**
- * Lets pods with their own network namespace reach what the host can reach. All the setup is inside the hub namespace
- * and is removed with it. The relay exits with this process. Throws if the host does not support it.
+ * Starts the egress relay, through which pods in their own network namespaces reach the same destinations as the host.
+ * All rules and routes are inside the hub namespace, and disappear with that namespace. The relay exits when this
+ * process exits. Throws if the host cannot run the relay.
  */
 export async function openEgress(
   network: ClusterNetwork,
@@ -46,7 +48,7 @@ export async function openEgress(
     const relay = new Helper(runnableShim(directory), ['egress', namespaceFile(hub), RELAY_PORT, LINK_PREFIX]);
     await relay.line();
     let isStopping = false;
-    // The relay prints nothing more, so this settles when it exits.
+    // The relay prints only one line, so waiting for a second line detects the relay's exit.
     relay.line().catch((error: unknown) => isStopping || onFailure(error));
     return {
       stop() {

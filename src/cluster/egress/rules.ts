@@ -38,7 +38,10 @@ interface EgressNetwork {
 
 const prefixOf = (gateway: string): string => gateway.split('.').slice(0, 2).join('.');
 
-/** The ip(8) commands that make the hub treat every destination as local. Pods never have an address in 10.x.0.0/24. */
+/**
+ * The ip(8) commands that make the hub treat every destination as local. The bridge gets 10.x.0.2, which is free
+ * because pods never have an address in 10.x.0.0/24.
+ */
 export const hubCommands = (bridge: string, { gateway }: EgressNetwork): string[] => [
   'link set lo up',
   `link set ${bridge} address ${BRIDGE_MAC}`,

@@ -4,7 +4,7 @@ import { parseCidr } from '../../base/ip.ts';
 import type { FeatureGates } from '../../schema/kind.ts';
 import type { Flags } from './flags.ts';
 
-/** The kube-apiserver flags that have an effect here. Paths are not resolved. */
+/** The kube-apiserver flags that Perdure implements. File paths are kept as given. */
 export interface ApiServerFlags {
   readonly host: string;
   readonly port: number;
@@ -22,7 +22,7 @@ export interface ApiServerFlags {
   readonly allowAll: boolean;
   readonly withoutPlugins: readonly string[];
   readonly gates: FeatureGates;
-  /** Flags that have an effect upstream but not here. */
+  /** The given flags that Perdure ignores, although they have an effect in the real kube-apiserver. */
   readonly ignored: readonly string[];
 }
 
@@ -84,7 +84,8 @@ export function apiServerFlags(flags: Flags): ApiServerFlags {
   if (etcd === undefined) throw new Error('--etcd-servers must be specified');
   const modes = flags.list('authorization-mode');
   return {
-    // Upstream defaults to all addresses, which is unsafe for a server that may not authenticate its clients.
+    // Default to loopback. The real kube-apiserver listens on all addresses by default, but that is unsafe for a test
+    // server, which might run without authentication.
     host: flags.text('bind-address', '127.0.0.1'),
     port: port(flags),
     certificateFile: flags.text('tls-cert-file', join(directory, 'apiserver.crt')),

@@ -13,7 +13,7 @@ import { DEFAULT_OPTIONS } from '../options.ts';
 import { issue, type KeyPair } from '../pki/certificate.ts';
 import { startPlanes } from '../planes.ts';
 
-/** Enough for a typical three-member quorum with anti-affinity rules. */
+/** Three nodes are enough for a typical three-member database whose pods have anti-affinity rules. */
 const NODES = 3;
 const DAYS = 365;
 
@@ -38,7 +38,7 @@ export class Planes {
   });
   readonly #administratorToken = Buffer.from(systemRandom.bytes(24)).toString('hex');
   #manager: AgentManager | null = null;
-  /** The DataPolicy controller does not start until these kinds are served. */
+  /** The CRDs to install by default. The DataPolicy controller does not start until the API server serves them. */
   readonly defaultCrds = CRDS;
 
   /** The CA certificate (PEM). The API server trusts client certificates that it signed. */

@@ -58,7 +58,8 @@ export async function apply(fault: Fault, application: Application): Promise<voi
     case 'partition':
       await partition(networkTarget(application), from, fault.direction ?? 'both');
       if (from !== undefined) return;
-      // A connection needs both directions, so a one-way partition cuts the agent off too.
+      // Disconnect the node agents from the API server even for a one-way partition, because a connection needs both
+      // directions.
       attempt.onHeal(failures.partition(scope.nodes));
       return proveDisconnected(host, scope.nodes, attempt);
     case 'kill':

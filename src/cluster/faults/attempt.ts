@@ -1,7 +1,7 @@
 import { type Clock, sleep } from '../../base/clock.ts';
 import type { Evidence, NotRun } from './fault.ts';
 
-/** Thrown before anything is changed. */
+/** Reports that a fault cannot be injected. It is thrown only before the fault has changed anything. */
 export class Refusal extends Error {
   readonly code: NotRun['code'];
 

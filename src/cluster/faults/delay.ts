@@ -6,7 +6,7 @@ import { Helper } from './helper.ts';
 import { endsOf, type NetworkTarget, pathsOf } from './network-faults.ts';
 import { DELAY_PREFIX } from './rules.ts';
 
-/** Enough probes for one to arrive even when packet loss is also active. */
+/** The number of probe packets to send. At least one should arrive even while a packet-loss fault is active. */
 const PROBES = 20;
 /** Extra time to wait for a probe, because on a busy host the relay that delays packets may run late. */
 const EXTRA_WAIT_MS = 2_000;
@@ -43,7 +43,10 @@ export async function removeDelays(hub: string, only?: string): Promise<void> {
   for (const link of (await linksIn(hub)).keys()) if (isDelay(link)) await runIp(['-n', hub, 'link', 'delete', link]);
 }
 
-/** Moves the target's pods to a second bridge, connected to the first by a slow link. Traffic among them is not delayed. */
+/**
+ * Delays the target's traffic by moving its pods to a second bridge. A slow link connects that bridge to the main pod
+ * bridge. Traffic between the moved pods is not delayed.
+ */
 export async function delay(target: NetworkTarget, delayMs: number): Promise<void> {
   const { host, network, scope, attempt } = target;
   const { hub } = network;

@@ -84,7 +84,7 @@ export async function slowDisks(host: FaultHost, scope: Scope, iops: number, att
     timer?.cancel();
     for (const group of groups) unthrottle(group);
   });
-  /** Returns one of the pod's throttled cgroups. */
+  /** Applies the IOPS limit to the pod's containers, and returns the cgroup of one of them. */
   const limit = async (pod: RunningPod): Promise<string | undefined> => {
     // Cache the devices by container PIDs. A power cut can give a volume a new loop device, but it also replaces the
     // containers, which changes the key.
@@ -103,7 +103,8 @@ export async function slowDisks(host: FaultHost, scope: Scope, iops: number, att
   };
   const follow = (): void => {
     timer = host.clock.setTimer(FOLLOW_MS, async () => {
-      // This fails for an exiting container or a volume that is being remounted. The next round retries.
+      // Setting the limit fails while a container is exiting or a volume is being remounted. Ignore that, because the
+      // timer fires again.
       await Promise.allSettled((await podsIn(host, scope)).map(limit));
       if (!healed) follow();
     });

@@ -10,19 +10,19 @@ import type { RealHost } from './host.ts';
 import { createTable, deleteTable, lossRules, partitionRules, type Sides, setSides, TABLE_PREFIX } from './rules.ts';
 import { podName, runningPods } from './scope.ts';
 
-/** One end of a probe. */
+/** The sender or the receiver of a probe packet. */
 export interface LinkEnd {
   readonly name: string;
   readonly ip: string;
   readonly namespace: string;
-  /** The name of its interface in that namespace. */
+  /** The name of the network interface inside `namespace`. */
   readonly device: string;
 }
 
 /** A pod with a network namespace. */
 export interface Attached extends LinkEnd {
   readonly pod: PodView;
-  /** The name of its link in the hub. */
+  /** The name of the pod's network link in the hub (the network namespace that holds the pod bridge). */
   readonly link: string;
 }
 
@@ -74,7 +74,10 @@ export class FaultNetwork {
     });
   }
 
-  /** Calls `follower` now and for each new pod, until the fault is healed. `undo` runs after its last call. */
+  /**
+   * Calls `follower` now, and again for each new pod until the fault is healed. Healing runs `undo` after the last call
+   * of `follower` has finished.
+   */
   follow(attempt: Attempt, follower: Follower, undo: () => Promise<void>): Promise<void> {
     attempt.onHeal(() => {
       this.#followers.delete(follower);
@@ -106,7 +109,10 @@ export class FaultNetwork {
     return Number(/packets (\d+)/.exec(await this.#list('counter', 'bridge', TABLE_PREFIX + id, 'dropped'))?.[1]);
   }
 
-  /** Sends datagrams that no socket receives. Waits up to `waitMs`, plus any active delays, for the last one. */
+  /**
+   * Sends `count` datagrams and counts how many arrive. They are not delivered to any socket. The wait for the last
+   * datagram is limited to `waitMs` plus all active delays.
+   */
   async probe(from: LinkEnd, to: LinkEnd, count: number, waitMs: number) {
     const ends = [from, to].flatMap(({ namespace, device, ip }) => [namespace, device, ip]);
     const timeoutMs = [...this.delays.values()].reduce((sum, ms) => sum + ms, waitMs);

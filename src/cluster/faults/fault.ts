@@ -11,9 +11,12 @@ export type Direction = 'both' | 'inbound' | 'outbound';
 
 /** A fault injected into real pods. Disk faults affect the PersistentVolumes of the target's pods. */
 export type Fault =
-  /** Stops all the nodes at once, drops their unsynced writes, and sends peers nothing. Healing boots them. */
+  /**
+   * Stops all the targeted nodes at once and drops their unsynced writes. Network peers get no FIN or RST. Healing the
+   * fault boots the nodes.
+   */
   | { readonly kind: 'power-off'; readonly target: NodeTarget }
-  /** Separates only the node agents from the API server. */
+  /** Disconnects the node agents from the API server. The pods' traffic is not affected. */
   | { readonly kind: 'cut-off'; readonly target: NodeTarget }
   /**
    * Separates the target from `from`. Without `from`, separates it from all other pods, DNS and the API server; the agent of
@@ -32,7 +35,7 @@ export type Fault =
   | { readonly kind: 'disk-full'; readonly target: FaultTarget }
   /** Limits the containers to `iops` writes a second on each volume. Continues through restarts and power cuts. */
   | { readonly kind: 'disk-slow'; readonly target: FaultTarget; readonly iops: number }
-  /** Blocks every write until it is healed. */
+  /** Blocks every write to the volumes until the fault is healed. */
   | { readonly kind: 'disk-stall'; readonly target: FaultTarget }
   /** Drops this share of the packets in each direction between the target and everything else. */
   | { readonly kind: 'packet-loss'; readonly target: FaultTarget; readonly percent: number }
@@ -108,19 +111,19 @@ export interface HealedFault extends InjectedFault {
 
 export interface Availability {
   readonly kind: FaultKind;
-  /** Null if this host and user can inject it. */
+  /** The reason why this kind of fault cannot be injected on this host by this user. Null if the fault is available. */
   readonly notRun: NotRun | null;
 }
 
 /** Fault injection for one running Perdure. Calls run one at a time, in order. */
 export interface Faults {
-  /** One entry for each kind. */
+  /** Reports, for each kind of fault, whether it can be injected. */
   available(): Promise<readonly Availability[]>;
   /** Resolves once the effect has been observed. Rejects if the fault is invalid or names an unknown pod, node or zone. */
   inject(fault: Fault): Promise<Injection>;
   /** Resolves once the fault is removed; the workload may still be recovering. Rejects if the ID is not active. */
   heal(id: string): Promise<HealedFault>;
-  /** Heals the newest first. */
+  /** Heals all active faults, starting with the newest. */
   healAll(): Promise<readonly HealedFault[]>;
   /** The faults that have not been healed, oldest first. A `kill` is listed until it is healed, like any other. */
   active(): Promise<readonly InjectedFault[]>;

@@ -50,7 +50,7 @@ export class Helper {
     this.#child.stdin.write(`${line}\n`);
   }
 
-  /** Closes its input and waits for its exit. Rejects if it failed. */
+  /** Closes the command's stdin and waits for the command to exit. Rejects if the command failed. */
   end(): Promise<void> {
     this.#child.stdin.end();
     return this.#ended;

@@ -24,7 +24,10 @@ export class Injector implements Faults {
   readonly #failures: () => NodeFailures | null;
   readonly #network: FaultNetwork | null;
   readonly #active = new Map<string, Active>();
-  /** Power cuts requested by annotation. They bypass the queue, because a queued call may be waiting for them. */
+  /**
+   * The power cuts in progress that a Node annotation requested. They do not wait in the queue of calls, because a call
+   * in that queue may itself be waiting for such a power cut.
+   */
   readonly #cuts = new Set<Promise<unknown>>();
   #facts: Promise<HostFacts> | null = null;
   #queue: Promise<unknown> = Promise.resolve();

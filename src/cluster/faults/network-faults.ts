@@ -9,7 +9,10 @@ import { podsIn, type Scope } from './scope.ts';
 const DNS_PORT = 53;
 const PROBES = 5;
 const PROBE_WAIT_MS = 50;
-/** With this many expected drops, the chance of seeing none is below one in a billion. */
+/**
+ * A packet-loss fault is verified with enough probes that this many are expected to be dropped. The chance that no
+ * probe is dropped is then below one in a billion.
+ */
 const EXPECTED_DROPS = 21;
 
 /** What a network fault acts on. */
@@ -57,7 +60,10 @@ export const pathsOf = (inside: readonly LinkEnd[], peer: LinkEnd, direction: Di
     ...(direction === 'outbound' ? [] : [{ pod, from: peer, to: pod }]),
   ]);
 
-/** A probe counts as dropped only if it did not arrive and the fault's own counter rose. */
+/**
+ * Verifies that a fault drops packets. A probe counts as dropped only if it did not arrive and the fault's nftables
+ * drop counter rose.
+ */
 async function proveDrops(
   { network, attempt }: NetworkTarget,
   paths: ReturnType<typeof pathsOf>,

@@ -5,7 +5,7 @@ import { type Attempt, observe, Refusal } from './attempt.ts';
 import type { FaultHost } from './host.ts';
 import type { RunningPod } from './scope.ts';
 
-/** Processes can fork while the others are being stopped, so scan several times. */
+/** The maximum number of scans for processes to stop. One scan is not enough, because a process can fork during it. */
 const PASSES = 20;
 
 /** The processes of one pod that were sent SIGSTOP. */

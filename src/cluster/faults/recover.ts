@@ -17,7 +17,8 @@ const volumesIn = async (directory: DataDirectory): Promise<Volume[]> =>
 /** Thaws and unthrottles the volumes of a Perdure that was killed during a fault. The directory must be locked. */
 export async function releaseDisks(directory: DataDirectory): Promise<void> {
   if (!existsSync(directory.file(FAULT_MARKER))) return;
-  // Ignore failures. The shim refuses to thaw an unmounted volume, but only a mounted volume can be frozen.
+  // Ignore failures. The shim refuses to thaw an unmounted volume, which is harmless because such a volume cannot be
+  // frozen.
   await Promise.allSettled((await volumesIn(directory)).map((volume) => volume.thaw()));
   for (const group of throttledGroups(directory, nodesIn(directory))) unthrottle(group);
 }

@@ -16,7 +16,10 @@ export interface Sides {
 }
 
 const tableOf = (id: string): string => `bridge ${TABLE_PREFIX}${id}`;
-/** Egress relay traffic terminates in the hub and is not forwarded, so input and output are filtered too. */
+/**
+ * The nftables hooks that a fault filters. `forward` alone would miss the egress relay's traffic, which starts or ends
+ * in the hub.
+ */
 const HOOKS = ['forward', 'input', 'output'];
 const DROP = 'counter name dropped drop';
 
@@ -26,9 +29,9 @@ const byDirection = (direction: Direction, rules: (near: string, far: string, po
 ];
 
 /**
- * `host` has the host's addresses and the DNS and API ports, if the partition covers them. Other traffic with the host is
- * allowed, because probes come from there. Service proxy traffic is allowed too, except for the `flows` that cross the
- * partition.
+ * Returns the nftables rules of a partition. If the partition also blocks DNS and the API server, `host` gives their
+ * addresses and ports. Other traffic with the host is allowed, because probes come from the host. Service proxy traffic
+ * is allowed too, except for connections that cross the partition, which are in the nftables set `flows`.
  */
 export function partitionRules(
   direction: Direction,
@@ -49,7 +52,10 @@ export function partitionRules(
   ];
 }
 
-/** With an active delay a packet crosses two bridges. Apply the loss only on the first. */
+/**
+ * Returns the nftables rules for packet loss. During a delay fault, a packet crosses two bridges. The rules match only
+ * on the first bridge, so that the loss is not applied twice.
+ */
 export const lossRules = (percent: number): string[] =>
   byDirection('both', (near, far) => [
     `iifname != "${DELAY_PREFIX}*" ${near} @inside ${far} != @inside numgen random mod 100 <= ${percent - 1} ${DROP}`,
@@ -60,7 +66,10 @@ export const SILENCE_RULES = byDirection('both', (near) => [`${near} @inside ${D
 const addElements = (id: string, set: string, elements: readonly string[]): string =>
   elements.length === 0 ? '' : `add element ${tableOf(id)} ${set} { ${[...new Set(elements)].join(', ')} }\n`;
 
-/** Tables with a higher `order` see packets first, so that a new fault's counter shows its own probes. */
+/**
+ * Returns the nftables script that creates a fault's table. Tables with a higher `order` see packets first. A new fault
+ * can therefore drop and count its probes before an older fault drops them.
+ */
 export function createTable(id: string, order: number, rules: readonly string[], flows: readonly Flow[] = []): string {
   const elements = flows.map(({ from, to }) => `${from.address} . ${from.port} . ${to.address} . ${to.port}`);
   const chain = (hook: string): string =>

@@ -7,7 +7,7 @@ import type { DataDirectory } from '../data-directory.ts';
 const ROOT = '/sys/fs/cgroup';
 const BLKIO = join(ROOT, 'blkio');
 const V1_LIMIT = 'blkio.throttle.write_iops_device';
-/** Processes can fork while a cgroup is being emptied, so scan several times. */
+/** The maximum number of scans when emptying a cgroup. One scan is not enough, because a process can fork during it. */
 const PASSES = 20;
 
 /** The cgroup version that can throttle writes on this host, or null. */
@@ -90,7 +90,7 @@ export function unthrottle(group: string): void {
     try {
       writeFileSync(join(group, V1_LIMIT), `${line.split(' ')[0]} 0`);
     } catch {
-      // The device is gone, and its limit with it.
+      // The device no longer exists, so there is no limit to remove.
     }
   }
   const inherited = join(BLKIO, groupOf('self', 'blkio') ?? '');

@@ -30,7 +30,7 @@ export class Volume {
     return `volume ${this.name}`;
   }
 
-  /** `MAJOR:MINOR` of its loop device. */
+  /** Returns the `MAJOR:MINOR` number of the volume's loop device. */
   device(): Promise<string> {
     return this.#run('device').line();
   }
@@ -44,7 +44,7 @@ export class Volume {
     return this.#run('thaw').end();
   }
 
-  /** The fault lasts until the helper is ended. */
+  /** Freezes or fills the file system. The effect lasts until the returned helper process is ended. */
   async hold(action: 'freeze' | 'fill'): Promise<Helper> {
     const helper = this.#run(action);
     await helper.line();
@@ -79,7 +79,7 @@ export class Volume {
 
 interface Writer {
   readonly pid: number;
-  /** Makes `count` synced writes. Call this method exactly once. */
+  /** Makes `count` synced writes. Each Writer must get exactly one call of this method. */
   write(count: number): Promise<{ readonly error: string | null; readonly tookMs: number }>;
 }
 

@@ -12,8 +12,8 @@ import { type CertificateRequest, NAME_TAGS } from '../../base/x509/certificate-
 import * as der from '../../base/x509/der.ts';
 import { partsOf, elements as readDer } from '../../base/x509/read-der.ts';
 
-// Certificates are encoded here because they need only a few fixed extensions, and an X.509 library would cost more
-// startup time and memory than the whole API server.
+// This module encodes certificates without an X.509 library. The certificates need only a few fixed extensions, and a
+// library would cost more startup time and memory than the whole API server.
 
 const ECDSA_SHA256 = der.sequence(der.oid('1.2.840.10045.4.3.2'));
 const DAY_MS = 86_400_000;

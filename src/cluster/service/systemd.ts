@@ -27,14 +27,17 @@ export interface Unit {
   /** Writes the unit file, or deletes it if `text` is null, and then reloads systemd. */
   write(text: string | null): Promise<void>;
   control(verb: 'start' | 'stop' | 'enable' | 'disable' | 'reset-failed'): Promise<void>;
-  /** The last lines of its journal; '' if that cannot be read. */
+  /** Returns the last lines of the unit's journal, or '' if the journal cannot be read. */
   journal(): Promise<string>;
 }
 
 /** Detects systemd in the same way as sd_booted(3). */
 export const hasSystemd = (): boolean => existsSync('/run/systemd/system');
 
-/** Runs with the caller's environment, which is needed to find the user's systemd instance. */
+/**
+ * Runs a systemd tool. The tool inherits this process's environment, which it needs to find the user's systemd
+ * instance.
+ */
 const run = (program: string, args: readonly string[]): Promise<string> =>
   new Promise((resolve, reject) => {
     execFile(program, args, (error, stdout, stderr) =>

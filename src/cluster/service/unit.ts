@@ -34,7 +34,10 @@ function word(text: string): string {
   return /^[\w@%+=:,./-]+$/.test(text) ? escaped : `"${escaped}"`;
 }
 
-/** systemd expands variables in the arguments, but not in the program's path (systemd.service(5), "Command lines"). */
+/**
+ * Formats a command line for a unit file. `$` is escaped only in the arguments, because systemd does not expand
+ * variables in the program's path (systemd.service(5), "Command lines").
+ */
 function commandLine(program: string, args: readonly string[]): string {
   if (/["'\\]/.test(program))
     throw new Error(`systemd cannot run ${program}: its path has a quote or backslash. Install Node.js elsewhere.`);

@@ -2,8 +2,8 @@ import { copyFileSync, existsSync, mkdirSync, readdirSync, realpathSync, symlink
 import { join } from 'node:path';
 
 /**
- * Makes the images of one data directory available in another, without changing the first. Metadata is copied and
- * layers are symlinked. Deleting a linked layer deletes only the link.
+ * Makes the images of the data directory `from` available in the data directory `to`, without changing `from`. Metadata
+ * is copied and layers are symlinked. Deleting a linked layer deletes only the link.
  */
 export function borrowImages(from: string, to: string): void {
   if (!existsSync(join(from, 'images'))) return;

@@ -21,8 +21,8 @@ const isServer = (pid: number, dataDir: string): boolean =>
   readText(`/proc/${pid}/cmdline`)?.includes(['up', '--throwaway', '--data-dir', dataDir, ''].join('\0')) === true;
 
 /**
- * Whether a process is a tool that the server started. Such tools run in the data directory and, unlike a user's shell,
- * have no terminal.
+ * Whether a process is a command, such as `mount` or `ip`, that the cluster's server started. Such a command has the
+ * data directory as its working directory. Unlike a user's shell in that directory, it has no terminal.
  */
 function isTool(pid: number, dataDir: string): boolean {
   try {
@@ -76,7 +76,8 @@ async function releaseHost(directory: DataDirectory): Promise<void> {
 export async function destroy({ dataDir, marker }: Claim): Promise<void> {
   await killServer(dataDir);
   const directory = new DataDirectory(dataDir);
-  // The server creates nothing on the host before it has written the marker file.
+  // If the marker file is missing, there are no host resources to release: the server writes that file before it
+  // creates any.
   if (parsedObject(readText(directory.file(MARK))) !== null) {
     // Delete the store before locking the directory. Its contents are not needed, and a half-created store might fail
     // to open.

@@ -35,7 +35,10 @@ function claimOf(root: string, id: string): Claim {
   return { dataDir: join(root, id), marker: join(root, [id, boot, namespace, pid, startTime].join('.')) };
 }
 
-/** An owner in another container counts as alive, since its pid means nothing here. */
+/**
+ * Whether the owning process has exited. An owner in another container counts as alive, because its PID cannot be
+ * checked from this PID namespace.
+ */
 const isDead = (owner: Owner, here: Owner): boolean =>
   owner.boot !== here.boot || (owner.namespace === here.namespace && !isAlive(owner));
 
@@ -56,7 +59,9 @@ export function claimNew(root: string): Claim {
   return claim;
 }
 
-/** Claims the clusters whose owner is dead, one per iteration. */
+/**
+ * Takes ownership of the clusters whose owner has exited. Each cluster is claimed only when the iterator reaches it.
+ */
 export function* claimDead(root: string): Iterable<Claim> {
   for (const name of readdirSync(root)) {
     const [, id, boot = '', namespace = '', pid, startTime = ''] = MARKER.exec(name) ?? [];

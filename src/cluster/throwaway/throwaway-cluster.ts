@@ -16,7 +16,7 @@ export interface ThrowawayOptions {
   readonly images?: string;
   /** Whether images may be pulled from registries. Default: as in `imagesFrom`, otherwise no. */
   readonly pull?: boolean;
-  /** Overrides the shortened defaults. */
+  /** Overrides the node timings. Their defaults are shorter than in a normal cluster. */
   readonly timings?: Partial<NodeTimings>;
   /** Further flags for `perdure up`, such as `--self-fencing`. */
   readonly flags?: readonly string[];
@@ -24,9 +24,9 @@ export interface ThrowawayOptions {
 
 /** How quickly the control plane reacts to a node that stops sending heartbeats. */
 export interface NodeTimings {
-  /** Kubernetes' default is 40 s. */
+  /** The duration of a node's Lease. The Kubernetes default is 40 s. */
   readonly nodeLeaseMs: number;
-  /** Kubernetes' default is 50 s. */
+  /** How long a node may miss heartbeats before it counts as unhealthy. The Kubernetes default is 50 s. */
   readonly nodeMonitorGraceMs: number;
 }
 
@@ -46,7 +46,10 @@ export interface ThrowawayCluster {
   /** The directories of dead throwaway clusters that were cleaned up before this one started. */
   readonly swept: readonly string[];
   readonly faults: Faults;
-  /** Syncs all loop volumes, so that a power cut cannot lose the set-up. Waits while a volume is stalled. */
+  /**
+   * Syncs all loop volumes, so that a later power cut cannot lose the data written so far. Blocks while a `disk-stall`
+   * fault is active.
+   */
   flush(): Promise<void>;
   /** Kills the pods and removes everything, whichever faults are active. Can be called more than once. */
   stop(): Promise<void>;
