@@ -70,7 +70,8 @@ async function main(): Promise<number> {
   });
   // Unhandled rejections are reported only on an event loop turn, so yield once after each run.
   const turn = setImmediate;
-  // Cut all runs off from real time and randomness. Done once, because changing a global invalidates optimized code.
+  // Make any use of real time or randomness throw. Do this once for all seeds, because replacing a global makes V8
+  // discard optimized code.
   setTripwire();
   for (let i = 0; i < options.seeds && now() - began < options.budgetMs; i++) {
     seed = options.first + i;

@@ -6,7 +6,10 @@ import { SIMULATED_PROFILE } from './rows.ts';
 
 const isProfiles = ({ resource }: Target): boolean => resource === DATA_PROFILES.resource;
 
-/** A client for operations in a simulated cluster. It supports exec, and serves the profile "simulated" even without the CRD. */
+/**
+ * Returns the client that operations such as backup use in a simulated cluster. The client supports exec, and serves
+ * the DataProfile "simulated" even if the DataProfile CRD is not installed.
+ */
 export function operationsClient(client: Client, containers: PodExec): Client & PodExec {
   return {
     get: (...args) => client.get(...args),

@@ -25,7 +25,10 @@ async function readRequest(input: Readable): Promise<{ readonly words: readonly 
   }
 }
 
-/** Runs the simulated database's commands in simulated pods. Rows are stored per volume and are lost with it. */
+/**
+ * Runs the simulated database's commands in simulated pods. The database's rows belong to a volume, and are lost when
+ * that volume is deleted.
+ */
 export class SimulatedContainers implements PodExec {
   readonly #client: Client;
   readonly #clock: Clock;
@@ -63,7 +66,8 @@ export class SimulatedContainers implements PodExec {
     const { words, data } = await readRequest(input);
     signal?.throwIfAborted();
     const [, tag, direction, program, name, , , helper, ...paths] = words;
-    // The backup engine's helper script resolves paths and looks for extra files. There are no symlinks or extra files here.
+    // Imitates the backup engine's helper script, which resolves paths and looks for extra files. A simulated volume
+    // has no symlinks or extra files, so each path resolves to itself and the search finds nothing.
     const own = (): string => (helper === 'resolve' ? paths.map((path) => `${path}\n`).join('') : '');
     const printed = program === 'sh' ? own() : runCommand(member, name, data);
     const measured = Buffer.from(direction === 'in' ? data : printed);

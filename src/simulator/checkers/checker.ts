@@ -25,7 +25,9 @@ export interface CheckerContext {
   /** What the StatefulSet controller knew at each of its writes. */
   readonly decisions: Decisions;
   readonly gates: FeatureGates;
-  /** Counts one evaluation of the invariant. A checker that is never evaluated proves nothing. */
+  /**
+   * Records that the invariant was evaluated once. The count reveals checkers that pass only because they never apply.
+   */
   evaluated(): void;
   /** Reports a violation. `message` should name the objects, their revisions and the expected state. */
   violated(message: string): void;

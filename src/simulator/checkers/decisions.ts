@@ -50,7 +50,7 @@ export class Decisions {
   /** All ControllerRevisions that ever existed, by the `namespace/set` derived from the name, then by name. */
   readonly #revisions = new Map<string, Map<string, KubeObject>>();
   readonly #arrived = new WeakSet<Call>();
-  /** The current call is a duplicate made by the network, not a new decision. */
+  /** True if the current call is a duplicate made by the simulated network. A duplicate is not a new decision. */
   #repeated = false;
   /** Caches the last decision, because many checkers request the same one. */
   #last: { readonly entry: CallEntry; readonly setName: string; readonly decision: Decision | null } | null = null;
@@ -145,7 +145,10 @@ export class Decisions {
     return set === undefined ? null : this.of(entry, set);
   }
 
-  /** The decision behind a PVC write. The name is `template-set-ordinal` and both parts may contain dashes, so each split is tried. */
+  /**
+   * Returns the decision behind a PVC write. A PVC is named `TEMPLATE-SET-ORDINAL`. The template name and the set name
+   * may both contain dashes, so each dash is tried as the boundary between them.
+   */
   ofClaim(entry: CallEntry): Decision | null {
     const stem = memberName(entry.call.name)?.set ?? '';
     for (let dash = stem.indexOf('-'); dash > 0; dash = stem.indexOf('-', dash + 1)) {

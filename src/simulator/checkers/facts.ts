@@ -4,14 +4,16 @@ import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Call } from '../network/network-client.ts';
 
 /**
- * Upstream's definitions for sets, pods and PVCs, computed from the objects alone. Used only by the checkers: a checker that
- * called the controller's code would share its bugs.
+ * Computes upstream's definitions for StatefulSets, pods and PVCs from the API objects alone. The checkers use this
+ * module instead of the controller's own helpers, so that they do not share the controller's bugs.
  */
 
 /** Labels that the controller sets on the objects it creates. */
 export const REVISION_LABEL = 'controller-revision-hash';
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
-/** Upstream's API server deletes pods in these phases immediately. */
+/**
+ * The phases of a finished pod. When such a pod is deleted, the upstream API server removes it without a grace period.
+ */
 const FINISHED: ReadonlySet<string> = new Set(['Failed', 'Succeeded']);
 const RESERVED = 'perdure.dev/reserved-ordinals';
 export const OPT_IN_STUCK = 'perdure.dev/stuck-rollout';
@@ -69,7 +71,7 @@ export function isWell(set: KubeObject, pod: KubeObject, nowMs: number): boolean
   return pod.status?.phase === 'Running' && !isTerminating(pod) && isAvailable(set, pod, nowMs);
 }
 
-/** Unavailable for the purposes of maxUnavailable. The phase is ignored. */
+/** Whether the pod counts against maxUnavailable. The pod's `status.phase` is ignored. */
 export function isUnavailable(set: KubeObject, pod: KubeObject, nowMs: number): boolean {
   return isTerminating(pod) || !isAvailable(set, pod, nowMs);
 }
@@ -93,7 +95,7 @@ export function ordinalsOf(set: KubeObject): readonly number[] {
 /** The index of an ordinal, or -1 if it is not one of the set's ordinals. */
 export const indexOf = (set: KubeObject, ordinal: number): number => ordinalsOf(set).indexOf(ordinal);
 
-/** Parses `1,4-6`. Invalid text reserves nothing. */
+/** Parses a list of reserved ordinals, such as `1,4-6`, into ranges. Invalid text gives no ranges. */
 function reservedOrdinals(text: string): readonly (readonly [number, number])[] {
   const ranges: [number, number][] = [];
   for (const part of text.split(',')) {

@@ -53,8 +53,8 @@ class CountedOnce implements Checker {
   }
 
   /**
-   * Checks that each pod is recorded, released and counted exactly once. Once a Job's outcome is decided, the pods that
-   * it deletes count as failed.
+   * Checks that each pod is added to `uncountedTerminatedPods`, loses its finalizer, and is counted, each exactly once.
+   * Pods that the controller deletes after the Job's outcome is decided count as failed.
    */
   #judgePods(job: KubeObject, end: (typeof ENDS)[number]): void {
     const { violated } = this.#context;

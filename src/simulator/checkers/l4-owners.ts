@@ -104,7 +104,8 @@ class Owners implements Checker {
         if (refsOf(object).length === 0) continue;
         evaluated();
         const owned = refsOf(object).some((ref) => ownerOf(history, object, ref) !== null);
-        // A terminating PVC that is in use waits for its pod.
+        // A terminating object may outlive its owner. For example, a terminating PVC remains for as long as a pod uses
+        // it.
         if (!owned && !isTerminating(object)) {
           violated(
             `in the steady state, ${described(object)} still exists although its owner ${refsOf(object)[0]!.name} is gone`,

@@ -4,7 +4,7 @@ import type { CheckerDefinition } from './checker.ts';
 const WINDOW_MS = 1_000;
 /**
  * The limit on attempts within one time window. A backoff that starts at 5 ms and doubles makes eight attempts in a
- * second. Events for the object may add more.
+ * second. The limit is higher, because watch events for the object may trigger extra attempts.
  */
 const MOST_IN_A_WINDOW = 60;
 

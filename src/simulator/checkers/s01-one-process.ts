@@ -64,7 +64,8 @@ class OneProcess implements Checker {
     this.#context.evaluated();
     for (const other of running.values()) {
       const twice = other.podUid === fact.podUid && (other.container === fact.container || other.node !== fact.node);
-      // Two pods with the same name on one node share a kubelet, so no exemption applies.
+      // Exemptions apply only to pods on different nodes. On one node, a single kubelet sees both pods and must not run
+      // them together.
       const apart = other.node !== fact.node && (this.#excused(other) || this.#excused(fact));
       if (twice || (other.podUid !== fact.podUid && !apart)) {
         this.#context.violated(`${describe(fact)} started while ${describe(other)} ran`);

@@ -11,7 +11,7 @@ export const S2: CheckerDefinition = {
         if (entry.kind !== 'write' || !entry.event.key.startsWith('core/pods/')) return;
         const { type, key, entry: written } = entry.event;
         const uid = written.value.metadata.uid ?? '';
-        // The newest version is this write itself.
+        // Take the second-newest version, because the history already includes this write.
         const before = history.versions(key).at(-2)?.object ?? null;
         evaluated();
         if (type === 'delete') {

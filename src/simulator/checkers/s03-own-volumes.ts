@@ -31,7 +31,10 @@ interface Term {
   }[];
 }
 
-/** The binding state that the scheduler waits for. The PVC's phase becomes Bound in a later write. */
+/**
+ * Whether the PVC is bound by the scheduler's definition. The PVC's phase is not checked, because it becomes Bound only
+ * in a later write.
+ */
 function isFullyBound(claim: KubeObject | null): boolean {
   return (
     claim?.spec.volumeName !== undefined &&
@@ -78,7 +81,7 @@ class OwnVolumes implements Checker {
       }
     } else if (subresource === 'binding') {
       const pod = history.now(podKey(namespace, name));
-      // The server rejects a binding meant for an earlier pod of the same name.
+      // Skip a binding whose UID belongs to an earlier pod of the same name, because the API server rejects it.
       const meant = (body as KubeObject | undefined)?.metadata.uid ?? pod?.metadata.uid;
       for (const claim of pod === null || meant !== pod.metadata.uid ? [] : claimsOf(pod)) {
         evaluated();

@@ -67,7 +67,10 @@ class DataKept implements Checker {
     }
   }
 
-  /** A PVC may be garbage collected only if each owner is gone or being deleted, and became an owner through a Delete policy. */
+  /**
+   * Checks the garbage collection of a PVC. Each owner must be gone or being deleted. Each owner reference must also
+   * have been added because of a `Delete` retention policy.
+   */
   #collected(claim: KubeObject): void {
     const { history, violated } = this.#context;
     const namespace = claim.metadata.namespace ?? '';

@@ -120,7 +120,8 @@ class UpdateOrder implements Checker {
     const update = this.#context.decisions.updateRevisions(set);
     if ((type !== 'RollingUpdate' && rollingUpdate === undefined) || index >= kept) return [update, 'update'];
     const current: string = set.status?.currentRevision ?? '';
-    // A deleted current revision cannot be recreated, so the update revision is used instead.
+    // If the current ControllerRevision was deleted, the controller cannot restore it, and creates the pod at the
+    // update revision instead.
     const lost = current === '' || this.#isLost(decision, current);
     return [new Set([...(current === '' ? [] : [current]), ...(lost ? update : [])]), 'current'];
   }

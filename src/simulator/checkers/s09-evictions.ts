@@ -66,7 +66,8 @@ export class Evictions implements Checker {
     if (before.status?.phase !== 'Running' || !isReady(before) || isTerminating(before)) return;
     for (const [key, budget] of history.all('policy/poddisruptionbudgets')) {
       if (budget.metadata.namespace !== namespace || !selects(budget, before)) continue;
-      // Budgets, labels and readiness may change between the eviction check and this write.
+      // Skip the check if the budget is new or the pod changed recently. The API server may have evaluated the eviction
+      // before that change.
       const recent = [...history.versions(key).slice(0, 1), ...history.versions(event.key).slice(-2, -1)];
       if (recent.some((version) => atMs - version.atMs < NEW_MS)) continue;
       evaluated();

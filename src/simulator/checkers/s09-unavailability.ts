@@ -56,7 +56,10 @@ class UpdateBudget implements Checker {
     });
   }
 
-  /** Feature gate off: one pod at a time, and none while a higher ordinal is unavailable. */
+  /**
+   * Checks a delete when the MaxUnavailableStatefulSet feature gate is off. The controller may delete only one pod at a
+   * time, and none while a higher ordinal is unavailable.
+   */
   #oneByOne({ decision, name, index }: UpdateDelete, count: number): void {
     const { set, nowMs } = decision;
     const { violated } = this.#context;
@@ -72,7 +75,10 @@ class UpdateBudget implements Checker {
       violated(`${set.metadata.name} deleted ${name} for an update while one above it was unavailable`);
   }
 
-  /** Feature gate on: pods unavailable for any reason, plus those deleted in this pass, must not exceed maxUnavailable. */
+  /**
+   * Checks a delete when the MaxUnavailableStatefulSet feature gate is on. The pods that are unavailable for any
+   * reason, plus the pods deleted in this pass, must not exceed maxUnavailable.
+   */
   #withinBudget({ decision, name }: UpdateDelete, count: number): void {
     const { set, nowMs } = decision;
     const update = this.#context.decisions.updateRevisions(set);
@@ -84,7 +90,8 @@ class UpdateBudget implements Checker {
         const one = pods.get(`${set.metadata.name}-${ordinal}`);
         if (one === undefined || !mayBeMember(set, one)) return true;
         if (!isUnavailable(set, one, nowMs)) return false;
-        // With the opt-ins, pods that were broken before the rollout reached them do not count.
+        // With the opt-ins (`free`), a pod that was unavailable before the rollout reached it does not count against
+        // maxUnavailable.
         const underway =
           one.metadata.deletionTimestamp !== undefined || update.has(one.metadata.labels?.[REVISION_LABEL] ?? '');
         return !free || underway;

@@ -54,7 +54,8 @@ class ScalingFirst implements Checker {
       violated(`${set.metadata.name} is OnDelete and deleted ${name} for an update`);
       return;
     }
-    // A stuck pod is deleted before anything else. O1 checks which pods qualify.
+    // With the stuck-rollout opt-in, the controller may delete a stuck pod before it scales. The O1 checker verifies
+    // which pods count as stuck.
     if (isOrdered(set) && annotationOf(set, OPT_IN_STUCK) !== undefined) return;
     const created = this.#createdIn(set.metadata.uid ?? '', pass.sequence);
     const why = new Set<string>();
@@ -78,7 +79,8 @@ function unscaled(
     const name = `${set.metadata.name}-${ordinal}`;
     const pod = pods.get(name);
     if (pod !== undefined && mayBeMember(set, pod)) continue;
-    // A pod may be waiting for its predecessor's PVC to be deleted. Only an OrderedReady set blocks on that.
+    // A missing pod may be waiting until the PVC of the previous pod at its ordinal is deleted. A Parallel set may
+    // update other pods meanwhile, but an OrderedReady set may not.
     const heldBack = !isOrdered(set) && set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
     if (!created.has(name) && !heldBack) return `${name} is missing`;
   }

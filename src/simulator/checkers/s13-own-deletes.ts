@@ -10,7 +10,10 @@ class MeantPods {
    * represents a request without a precondition.
    */
   readonly #deleteUids = new Map<string, Set<string | undefined>>();
-  /** Deletes that the server has not responded to yet. Admission may be slow. */
+  /**
+   * The delete requests that the API server has not answered yet. A request can stay in this state for a while if
+   * admission is slow.
+   */
   readonly #inFlight = new Set<Call>();
   readonly #violated: (message: string) => void;
 
@@ -79,7 +82,8 @@ export const S13: CheckerDefinition = {
         if (decision === null) return;
         const uid = options?.preconditions?.uid;
         const versions = history.versions(podKey(namespace, name));
-        // The controller does not know the UID of a pod created in the same pass.
+        // Deleting a pod that was created in the same pass needs no UID precondition, because the controller does not
+        // know that UID yet.
         const fresh = versions.some(
           ({ object, revision }, at) =>
             object !== null && revision > decision.pass.storeRevision && versions[at - 1]?.object == null,

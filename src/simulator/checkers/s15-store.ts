@@ -119,7 +119,10 @@ class StoreHolds implements Checker {
     }
   }
 
-  /** Checks one cache per call, in rotation. Checking all of them every time would cost more than the run itself. */
+  /**
+   * Checks one informer cache per call, in rotation. Checking every cache on every call would take longer than the
+   * simulation itself.
+   */
   #checkNextCache(): void {
     const { world, history } = this.#context;
     const cache = world.caches.nth(this.#turn++);

@@ -120,7 +120,8 @@ class Deletion implements Checker {
 
 /** Whether the call removes finalizers. */
 function releases({ call }: CallEntry): boolean {
-  // A delete with a different propagation policy removes the garbage collector's finalizers.
+  // A delete request can remove the garbage collector's finalizers, by setting a different propagation policy than an
+  // earlier delete did.
   if (call.verb === 'delete') return call.options?.propagationPolicy !== undefined;
   if (call.verb === 'createSub') return call.subresource === 'finalize';
   if (Array.isArray(call.body)) {

@@ -87,7 +87,10 @@ class MemberNames implements Checker {
     this.#context = context;
   }
 
-  /** Checks one Service per fault or operation, in rotation, against the DNS server's own caches. */
+  /**
+   * After each fault or user operation, compares one Service's DNS records with the DNS server's informer caches. The
+   * Services take turns.
+   */
   on(entry: JournalEntry): void {
     if (entry.kind === 'call' && entry.call.part === 'endpointslice') this.#published(entry);
     if (entry.kind !== 'fault' && entry.kind !== 'operation') return;

@@ -25,7 +25,9 @@ class Attachments implements Checker {
   readonly #attached = new Map<string, Set<string>>();
   /** The current mounts, keyed by pod UID. */
   readonly #mounts = new Map<string, Mount>();
-  /** Volumes force-detached from unreachable nodes, which may still consider them attached. */
+  /**
+   * The volumes that were force-detached from an unreachable node. That node may still consider the volume attached.
+   */
   readonly #taken = new Set<string>();
 
   constructor(context: CheckerContext) {

@@ -121,7 +121,8 @@ class Snapshots implements Checker {
     if (source?.kind !== 'VolumeSnapshot' || claim.status?.phase !== 'Bound') return;
     if (event.previous?.value.status?.phase === 'Bound') return;
     const filled = this.#created.get(claim.spec.volumeName);
-    // A pre-existing volume keeps its own content.
+    // Skip a volume that was not provisioned for this PVC. Such a volume keeps its own content instead of the
+    // snapshot's.
     if (filled === undefined || claim.spec.volumeName !== `pvc-${claim.metadata.uid}`) return;
     evaluated();
     const handles = new Set<string>();

@@ -46,7 +46,10 @@ class SelfFencing implements Checker {
     }
   }
 
-  /** Uses the pod's current state in the API: a pod that its set released and that has no PVC may keep running. */
+  /**
+   * Whether self-fencing must stop this container. The answer depends on the pod's current state in the API, because a
+   * pod without PVCs may keep running once its StatefulSet has released it.
+   */
   #isFenced({ namespace, pod, podUid }: ContainerFact): boolean {
     const now = this.#context.history.now(podKey(namespace, pod));
     return now?.metadata.uid === podUid && isFencedPod(now);

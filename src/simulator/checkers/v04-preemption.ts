@@ -7,13 +7,16 @@ import type { CallEntry, WriteEntry } from './decisions.ts';
 import { claimKey, described, isTerminating, nodeKey, podKey } from './facts.ts';
 
 /**
- * A pod counts as a possible preemptor for this long after it was last pending. The time is measured up to the state in
- * the scheduler's cache.
+ * A pod counts as a possible preemptor for this long after it was last pending. The period is measured up to the last
+ * pod write that the scheduler's cache has seen, not up to the present.
  */
 const WAITED_MS = 60_000;
 /** The outcome of a preemption is checked for this long after the victims were chosen. */
 const CHOSEN_MS = 120_000;
-/** A budget that has allowed no disruptions for this long is assumed to be in every cache. */
+/**
+ * Once a PodDisruptionBudget has allowed no disruptions for this long, every informer cache is assumed to show that
+ * status.
+ */
 const KNOWN_MS = 30_000;
 
 /** Maximum time until the scheduler abandons a lost binding request. */
@@ -165,7 +168,8 @@ class Preemption implements Checker {
     const here = this.#on(node);
     const gone = new Set(victims.map((victim) => victim.pod.metadata.uid ?? ''));
     const [first] = victims;
-    // If other pods came or went in the meantime, the scheduler's view cannot be reconstructed.
+    // Skip the check if other pods joined or left the node after the victims were chosen. The scheduler's view cannot
+    // be reconstructed in that case.
     const others = here.filter(({ metadata }) => metadata.uid !== pod.metadata.uid);
     const before = first?.present.filter((uid) => !gone.has(uid)) ?? [];
     const same = before.length === others.length && others.every(({ metadata }) => before.includes(metadata.uid ?? ''));

@@ -52,7 +52,7 @@ class Growth implements Checker {
       const wanted = bytes(claim.spec.resources?.requests?.storage);
       const step = claim.status.allocatedResourceStatuses?.storage;
       const waits = (step === 'NodeResizePending' || step === 'NodeResizeInProgress') && !used.has(key);
-      // An infeasible size is not retried: the storage cannot provide it.
+      // An expansion that is marked Infeasible is never retried, so the PVC may stay smaller than requested.
       const refused = step?.endsWith('Infeasible') && bytes(claim.status.allocatedResources?.storage) === wanted;
       if (capacityOf(claim) < wanted && !waits && !refused)
         violated(

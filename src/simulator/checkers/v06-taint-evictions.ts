@@ -3,9 +3,12 @@ import type { JournalEntry } from '../observe/journal.ts';
 import type { Checker, CheckerContext, CheckerDefinition } from './checker.ts';
 import { described, nodeKey, podKey } from './facts.ts';
 
-/** Allowance for a stale controller cache and a request in flight. */
+/**
+ * A taint can still justify an eviction for this long after its removal. The controller's cache may be stale, or its
+ * request may be in flight.
+ */
 const LATE_MS = 60_000;
-/** Timers may fire slightly early. */
+/** An eviction may come this long before the toleration expires, because timers may fire slightly early. */
 const MOMENT_MS = 1_000;
 
 interface Taint {
@@ -49,7 +52,7 @@ class TaintEvictions implements Checker {
     for (const version of this.#context.history.versions(nodeKey(node))) {
       const keys = executing(version.object);
       for (const key of keys) {
-        // A taint that replaces another continues the same period.
+        // If one NoExecute taint replaces another, the node counts as tainted since the earlier taint began.
         const others = [...began.keys()].filter((one) => !ended.has(one) || ended.get(one) === version.atMs);
         if (!began.has(key) || ended.has(key)) {
           began.set(key, Math.min(version.atMs, ...others.map((one) => began.get(one) ?? version.atMs)));

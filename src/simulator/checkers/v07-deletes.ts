@@ -5,7 +5,10 @@ import type { CallEntry } from './decisions.ts';
 import { described, isTerminating, keyOfCall } from './facts.ts';
 import { ownerOf } from './owners.ts';
 
-/** Resources whose names are reused, so that a delete without a UID may hit a newer object. */
+/**
+ * The resources whose object names are reused. A delete without a UID precondition could hit a newer object of the same
+ * name.
+ */
 const COME_AGAIN: ReadonlySet<string> = new Set([
   'pods',
   'persistentvolumeclaims',

@@ -8,7 +8,10 @@ const refsOf = (object: KubeObject): readonly OwnerReference[] => object.metadat
 const choice = (set: KubeObject, when: 'whenDeleted' | 'whenScaled'): string =>
   set.spec.persistentVolumeClaimRetentionPolicy?.[when] ?? 'Retain';
 
-/** Checks that PVCs of scaled-down pods follow the retention policy, and that others are owned by the set or unowned (KEP-1847). */
+/**
+ * Checks that the PVCs of scaled-down pods follow the retention policy. All other PVCs must be owned by the set or have
+ * no owner (KEP-1847).
+ */
 class SurplusClaims implements Checker {
   readonly #context: CheckerContext;
 
@@ -21,7 +24,10 @@ class SurplusClaims implements Checker {
     if (entry.call.verb === 'delete' && entry.call.target.resource === 'pods') this.#removed(entry);
   }
 
-  /** With whenScaled: Delete, a surplus pod must own its PVCs before it is deleted. Nothing would delete them afterwards. */
+  /**
+   * With `whenScaled: Delete`, a surplus pod must become the owner of its PVCs before the pod is deleted. Otherwise the
+   * PVCs would never be garbage collected.
+   */
   #removed(entry: CallEntry): void {
     const { history, decisions, evaluated, violated } = this.#context;
     const { name, target } = entry.call;

@@ -58,7 +58,8 @@ class Rollouts implements Checker {
       const then = history.at(key, seen.replicasets ?? 0);
       return then !== null && controllerRef(then)?.uid === deployment.metadata.uid ? [then] : [];
     });
-    // A change to the Deployment's replicas uses proportional scaling instead.
+    // When the Deployment's replica count has changed, the controller scales the ReplicaSets proportionally instead of
+    // following the rolling update limits.
     const isScaled = sets.some(
       (one) => replicasOf(one) > 0 && annotationOf(one, DESIRED) !== String(replicasOf(deployment)),
     );

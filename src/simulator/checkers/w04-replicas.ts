@@ -2,7 +2,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { CheckerContext, CheckerDefinition } from './checker.ts';
 import { controllerRef, described, isFinished, isReady, isTerminating, replicasOf } from './facts.ts';
 
-/** Resources that only maintain a number of pods. */
+/** The resources that keep a number of pods running but have no rollouts. */
 const REPLICATED = ['apps/replicasets', 'core/replicationcontrollers'];
 
 function shortcomings({ history }: CheckerContext, set: KubeObject): string[] {

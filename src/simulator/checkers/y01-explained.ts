@@ -22,7 +22,7 @@ function differences(context: CheckerContext, set: KubeObject): readonly string[
   const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);
   const found = shortcomings(context, set);
   if (policy === undefined) return found;
-  // A step that is running when the policy is paused finishes first.
+  // A paused DataPolicy first finishes its current step, so its phase may not be Paused yet.
   const { phase = 'Settled' } = policy.status ?? {};
   if (policy.spec?.paused === true)
     return phase === 'Paused' || phase === 'Settled' ? found : [...found, `its DataPolicy is still ${phase}`];
@@ -71,7 +71,10 @@ function sampler(
   };
 }
 
-/** DesiredStateNotReached only reports that no cause is known, so it does not count. */
+/**
+ * Whether the explanation names a cause. The reason DesiredStateNotReached does not count, because it means that no
+ * cause was found.
+ */
 const namesCause = ({ findings }: Chain): boolean =>
   findings.some(
     ({ severity, reason }) => (severity === 'blocks' || severity === 'waits') && reason !== 'DesiredStateNotReached',

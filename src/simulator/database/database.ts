@@ -188,7 +188,8 @@ export class Database {
   wipe(member: string): void {
     Object.assign(this.#copyOf(member), { end: 0, format: 1 });
     const leads = member === this.leader;
-    // Without automatic failover, the leader comes back empty and the followers replicate its empty log.
+    // Without automatic failover, a leader whose disk was erased remains the leader, and the followers replicate its
+    // empty log.
     const leadsOn = leads && !Number.isFinite(this.failover.electAfterMs);
     if (leads && !leadsOn) this.leader = null;
     if (this.#sinceMs === null) this.#cutAt(Math.max(...[...this.#copies.values()].map((copy) => this.#endOf(copy))));
@@ -306,7 +307,8 @@ export class Database {
 
   started(member: string, podUid: string): void {
     const copy = this.#copyOf(member);
-    // A pod that no longer exists in the API cannot take the data from the process that has it open.
+    // If another process already has the member's data open, ignore the start of a pod that no longer exists in the
+    // API.
     if (copy.podUid !== null && !this.#env.isKnown(copy.name, podUid)) return;
     copy.podUid = podUid;
     copy.version = this.#env.versionOf(copy.name, podUid);

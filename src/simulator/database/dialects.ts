@@ -4,7 +4,10 @@ import type { Database } from './database.ts';
 export interface Dialect {
   /** The image name, which selects the profile. */
   readonly image: string;
-  /** Whether members vote. If so, data is safe on a majority; otherwise, on every copy. */
+  /**
+   * Whether members vote. With voting, data is safe once a majority of the members have it. Without voting, every
+   * member must have it.
+   */
   readonly votes: boolean;
   /** Whether the database supports a requested switchover. */
   readonly handsOver: boolean;
@@ -16,7 +19,9 @@ export interface Dialect {
 
 /** The path under which a dialect answers its profile's command. */
 export const EXEC = 'exec';
-/** All members hold the same data set. */
+/**
+ * The data set identity that members report. It is a constant, because all simulated members hold the same data set.
+ */
 const IDENTITY = '1';
 
 const unknown = (path: string): Error => new Error(`404 for ${path}`);

@@ -9,7 +9,10 @@ const TICK_MS = 2000;
 interface Partition {
   readonly replicas: Set<string>;
   readonly inSync: Set<string>;
-  /** A move in progress. The new replica is copied first, and the old one is dropped once the new one is in sync. */
+  /**
+   * Present while one of the partition's replicas is moving to another member. The old replica is dropped only after
+   * the new replica is in sync.
+   */
   moving?: { readonly from: string; readonly to: string; readonly untilMs: number } | undefined;
 }
 
@@ -30,8 +33,9 @@ interface Surroundings {
 }
 
 /**
- * The ground truth of a leaderless database: partitions with three replicas each, under constant writes. Its settings are
- * cluster-wide and survive restarts, so an action's changes persist until they are undone.
+ * The ground truth of a leaderless database: partitions with three replicas each, under constant writes. The database's
+ * settings apply to all members and survive restarts. A change made by a DataProfile action therefore lasts until it is
+ * undone.
  */
 export class ShardedDatabase {
   /** Members in maintenance, with the time by which their clients will have moved to other members. */

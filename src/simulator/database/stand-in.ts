@@ -7,7 +7,10 @@ const request = (path: string, post?: object): Request => ({ http: { port: 1, pa
 
 const OF_A_DRIVER = ['role', 'received', 'applied', 'format'];
 
-/** The simulated database has no identities, links or synchronous commits. */
+/**
+ * Returns the names of the facts that simulated members report for a profile. SAFETY_FACT_NAMES are left out, because
+ * the simulation does not model data set identities, replication links or synchronous commits.
+ */
 const reportedFacts = ({ observe, driver, votes }: DataProfile): readonly string[] =>
   driver === undefined
     ? observe
@@ -35,8 +38,9 @@ export const UNSIMULATED_FACTS: object = {
 };
 
 /**
- * Builds a substitute profile with the same facts and actions as `profile`, using requests that simulated members understand. A
- * policy decides from facts and actions alone, so it behaves the same with the substitute as with the original.
+ * Builds a substitute profile with the same facts and actions as `profile`, using requests that simulated members
+ * understand. A DataPolicy behaves the same with either profile, because its decisions depend only on facts and
+ * actions.
  */
 export function standInFor(profile: DataProfile): Omit<DataProfile, 'name'> {
   const { images, unit, votes, handOver, leave, forget } = profile;
@@ -59,7 +63,7 @@ export const unitsPerWrite = (profile: DataProfile | undefined): number => (prof
 interface Speech {
   readonly profile: DataProfile | undefined;
   readonly votes: boolean;
-  /** There are no elections, so members report neither terms nor voters. */
+  /** True if the database has no elections. Its members then report neither terms nor voters. */
   readonly hasFixedLeader: boolean;
   formatName(format: number): string;
 }

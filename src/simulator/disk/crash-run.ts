@@ -140,7 +140,7 @@ class CrashRun {
   #writeOnce(store: MemoryStore): Promise<{ readonly revision: number }> {
     const random = this.#random;
     const key = `${PREFIX}ns/k${random.int(0, KEYS - 1)}`;
-    // A read may be behind a pending write, in which case this write must be rejected.
+    // `get` does not see pending writes, so it may return a stale revision. The store must then reject the write below.
     const current = random.chance(0.5) ? store.get(key) : store.getPending(key);
     const expect: Expectation =
       current === null ? { kind: 'absent' } : { kind: 'revision', revision: current.revision };

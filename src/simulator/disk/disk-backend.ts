@@ -29,9 +29,9 @@ export class DiskBackend implements Backend {
   }
 
   /**
-   * Recovers the state from the log. Reads bypass the page cache, because an unacknowledged batch may be recovered and must not
-   * be lost once a client has read it. The initial sync persists what a killed process left in the cache. Rejects with DiskError
-   * or LogDamaged.
+   * Recovers the state from the log. The method first syncs any data that a killed process left in the page cache, and
+   * then reads from the medium instead of the cache. Everything recovered is therefore durable. That matters because
+   * even an unacknowledged batch must not be lost once a client has read it. Rejects with DiskError or LogDamaged.
    */
   async load(): Promise<BackendState> {
     await this.sync(this.#disk);

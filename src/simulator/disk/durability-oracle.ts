@@ -69,7 +69,10 @@ export class DurabilityOracle {
     this.#visible = Math.max(this.#visible, revision);
   }
 
-  /** Checks events from a watch started at the reopening. Each must be the next write, with no gaps. */
+  /**
+   * Checks the events of a watch that started when the store was reopened. The events must match the accepted writes in
+   * order, with no gaps.
+   */
   seen(events: readonly StoreEvent[]): void {
     for (const event of events) {
       const reported = attemptOf(event);

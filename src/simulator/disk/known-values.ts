@@ -7,8 +7,8 @@ interface KnownFrame {
 }
 
 /**
- * Caches decoded entries and frames across restarts, for bytes that are unchanged. Decoding them again after each of many
- * restarts would cost more than the restart itself.
+ * Caches decoded store entries and log frames across simulated restarts. A cached value is reused only if its bytes on
+ * disk are unchanged. Without the cache, decoding would take most of the time of each restart.
  */
 export class KnownValues {
   readonly #entries = new Map<string, Entry>();
@@ -30,7 +30,9 @@ export class KnownValues {
     this.#frames.set(offset, { bytes, frame });
   }
 
-  /** Returns the cached frame at this offset if all its bytes match the image. */
+  /**
+   * Returns the frame cached for this offset, provided that the disk content (`image`) still has the same bytes there.
+   */
   frameAt(image: Buffer, offset: number): Frame | null {
     const known = this.#frames.get(offset);
     if (known === undefined) return null;

@@ -10,8 +10,9 @@ export const below = (random: Random, bound: number): number => Math.floor(rando
 export type SectorFate = 'kept' | 'lost' | 'torn' | 'flipped';
 
 /**
- * Picks the outcomes for `count` adjacent sectors on power loss: all lost, all kept, a kept prefix ending in a torn sector, or
- * independent outcomes, since a drive may reorder writes. In addition, a kept sector may have a flipped bit.
+ * Picks what a power loss does to `count` adjacent unsynced sectors. There are four patterns: all are lost; all are
+ * kept; the first few are kept and the next is torn; or each has an independent outcome, because a drive may reorder
+ * writes. In any pattern, a kept sector may have a flipped bit.
  */
 export function sectorFates(random: Random, count: number, bitFlipChance: number): SectorFate[] {
   const pattern = below(random, 4);

@@ -54,7 +54,10 @@ export interface OpenDisk {
   write(offset: number, bytes: Buffer): void;
   /** Resolves when all earlier writes are on the medium. Rejects with DiskError EIO. */
   sync(): Promise<void>;
-  /** Reads the medium, bypassing the page cache, where a page whose sync failed still appears written. Use the buffer immediately. */
+  /**
+   * Reads from the medium instead of the page cache. The two can differ, because the cache still holds pages whose sync
+   * failed. Use the returned buffer immediately; do not keep it.
+   */
   readMedium(): Buffer;
 }
 
@@ -92,7 +95,10 @@ export class SimulatedDisk {
   /** The medium's content overlaid with the page cache, which is what the process reads back. */
   #cache = Buffer.alloc(64 * SECTOR_BYTES);
   #sizeBytes = 0;
-  /** Sectors written since the last sync began, with their content on the medium (or in the running sync). */
+  /**
+   * Maps each sector written since the last sync began to its previous content. That content is on the medium, or is
+   * being written by the running sync.
+   */
   #dirty = new Map<number, Buffer>();
   #flush: Flush | null = null;
   /** Sectors dropped by a failed sync: clean in the cache, but with old content on the medium. */

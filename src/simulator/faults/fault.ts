@@ -13,13 +13,19 @@ export interface FaultStep {
 
 /** One kind of fault. `draw` randomly picks what to break, and `inject` breaks it. Only `draw` uses randomness. */
 export interface FaultDefinition {
-  /** `node-crash`, `watch-break` … */
+  /** The fault's name, such as `machine-crash`. */
   readonly name: string;
   readonly title: string;
-  /** Frequency relative to the other faults. */
+  /** How often this fault is picked, relative to the other faults. */
   readonly weight: number;
-  /** Returns the parameters, or null if there is nothing to break now. They contain names only, never objects. */
+  /**
+   * Returns random parameters for `inject`, or null if there is nothing to break now. The parameters are plain JSON, so
+   * they identify a node or component by its name instead of holding a reference to it.
+   */
   draw(random: SeededRandom, world: World): Readonly<Record<string, unknown>> | null;
-  /** Injects the fault and, if it is temporary, schedules its recovery on `world.clock`. Unknown names are ignored. */
+  /**
+   * Injects the fault and, if it is temporary, schedules its recovery on `world.clock`. Does nothing if the node or
+   * component that `parameters` names does not exist.
+   */
   inject(world: World, parameters: Readonly<Record<string, unknown>>): void;
 }

@@ -6,7 +6,7 @@ export const machineCrash: FaultDefinition = {
   weight: 4,
   draw: (random, world) => {
     const on = [...world.machines.values()].filter((machine) => machine.on);
-    // Keep two thirds of the nodes up, or nothing would be left to test.
+    // Keep at least three nodes powered on, so that the cluster still has work to test.
     if (on.length <= 3) return null;
     const forMs = random.weighted([
       [random.int(1_000, 40_000), 2],

@@ -32,7 +32,8 @@ export const twoLeaders: FaultDefinition = {
   inject(world, { forMs }) {
     const leader = world.managers.find((manager) => manager.leads);
     if (leader === undefined || leader.link.cut !== 'none') return;
-    // The leader's requests arrive, but responses and events do not, so it acts on stale state.
+    // Cut only the direction from the API server. The leading controller manager can still write, but gets no responses
+    // or watch events, so it acts on stale state.
     leader.link.cut = 'from-server';
     world.clock.setTimer(forMs as number, () => {
       leader.link.cut = 'none';

@@ -3,12 +3,15 @@ import type { SeededRandom } from '../time/seeded-random.ts';
 import type { World } from '../world/world.ts';
 import type { FaultDefinition } from './fault.ts';
 
-// Faults that hit a single request or event, whereas a link fault hits many. Each names its exact target, so that a failing run can be
-// shrunk to the one request that it depends on.
+// The faults in this file each hit a single request or watch event, unlike link faults, which hit many. Each fault
+// names its exact target, so that shrinking a failed run can isolate the request that causes the failure.
 
 type Weighted = readonly (readonly [string, number])[];
 
-/** The resources that each component writes, weighted by importance. */
+/**
+ * The resources that each component writes. More important resources have a higher weight, so faults hit them more
+ * often.
+ */
 const WRITES: Readonly<Record<'manager' | 'scheduler' | 'node', Weighted>> = {
   manager: [
     ['pods', 6],

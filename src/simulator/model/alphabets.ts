@@ -67,7 +67,10 @@ export const STUCK: readonly Slot[] = [
   ]).slice(1),
 ];
 
-/** The minimal set of states that a rollout distinguishes, for sets with more replicas. */
+/**
+ * Only the pod states that matter to a rollout. The list is short, so that sets with more replicas can still be
+ * enumerated.
+ */
 export const ROLLOUT = slotsOf([
   podState({ revision: 'A' }),
   podState({ revision: 'A', ready: 'no' }),
@@ -107,7 +110,10 @@ const CLAIMS: readonly (ClaimState | null)[] = [
   claimState(['old-pod'], true),
 ];
 
-/** Without a pod, a PVC's pod reference can only be to an earlier pod, so exclude the other cases. */
+/**
+ * Excludes impossible combinations. If an ordinal has no pod, its PVC can be owned by an earlier pod, but not by the
+ * current pod.
+ */
 const fits = (pod: PodState | null, claim: ClaimState | null): boolean =>
   pod !== null || claim === null || !claim.refs.some((ref) => ref === 'pod' || ref === 'pod-loose');
 
@@ -127,7 +133,7 @@ export const CLAIM_OWNERS = withClaims(
   CLAIMS,
 );
 
-/** The common PVC states, for sets with more replicas. */
+/** Only the common PVC states. The list is short, so that sets with more replicas can still be enumerated. */
 export const CLAIM_LIVES = withClaims(
   [null, podState({}), podState({ phase: 'Pending', ready: 'no', revision: 'B' }), podState({ terminating: true })],
   [null, claimState([]), claimState(['set']), claimState(['pod']), claimState(['old-pod']), claimState([], true)],

@@ -8,7 +8,7 @@ import { type ClaimState, claimState, podState, type Slot, slot, type World } fr
 /** The state after a complete or partial pass. */
 interface Effect {
   readonly slots: readonly Slot[];
-  /** A write was rejected, so the pass ended after that batch. */
+  /** True if a write was rejected. The pass then ended after the batch that contained the write. */
   readonly failed: boolean;
 }
 

@@ -27,7 +27,7 @@ function nextState({ claims, minReadySeconds }: Setting, { claim }: Slot, pod: P
 /** The next step of the garbage collector and pvc-protection for a slot's PVC, or null if there is none. */
 export function claimStep({ pod, claim }: Slot): Slot | null {
   if (claim === null) return null;
-  // An unscheduled pod does not protect its PVC.
+  // The pvc-protection finalizer ignores unscheduled pods, which this model represents as Pending.
   const used = pod !== null && pod.phase !== 'Pending';
   if (claim.deleting) return used ? null : slot(pod, null);
   const solid = claim.refs.filter((ref) => ref !== 'old-pod' && ref !== 'old-set');

@@ -50,7 +50,7 @@ interface WorldsOptions {
   readonly families?: readonly Family[];
   /** Stop at the first violation for which this returns true. */
   readonly until?: (violation: Violation) => boolean;
-  /** Number of violations to keep per predicate, with their worlds. All are counted. */
+  /** How many violations of each predicate to store, along with their worlds. Further violations are only counted. */
   readonly keep?: number;
 }
 

@@ -2,7 +2,10 @@ import { AVAILABILITY, CLAIM_LIVES, CLAIM_OWNERS, OWNERS, PHASES, REVISIONS, ROL
 import { MIN_READY_SECONDS } from './objects.ts';
 import { DEFAULT_SETTING, type Revision, type Setting, type Slot, type World } from './world.ts';
 
-/** A group of worlds: every setting with every combination of slots. */
+/**
+ * A group of worlds to enumerate. Each of the `settings` is combined with every way of assigning the slots in
+ * `alphabet` to the ordinals.
+ */
 export interface Family {
   readonly name: string;
   readonly settings: readonly Setting[];
@@ -176,7 +179,8 @@ export const FAMILIES: readonly Family[] = [
 export function eachWorld(family: Family, setting: Setting, stride: number, visit: (world: World) => boolean): boolean {
   const { alphabet, ordinals } = family;
   const total = alphabet.length ** ordinals;
-  // The decision reads status.currentReplicas only if there is no rollingUpdate block.
+  // Vary status.currentReplicas only if the set has no rollingUpdate block. Otherwise the controller does not read that
+  // field.
   const written = setting.partition === null ? Array.from({ length: setting.replicas + 1 }, (_, count) => count) : [0];
   let at = 0;
   for (const current of family.current) {

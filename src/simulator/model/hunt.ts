@@ -4,7 +4,10 @@ import { exploreModel } from './index.ts';
 import { MUTANTS } from './mutants/index.ts';
 import type { Mutant } from './mutants/mutant.ts';
 
-/** Sampling every n-th world is enough to expose the mutations. A prime stride cycles through all slots. */
+/**
+ * Only one in this many worlds is checked, which is enough to expose the mutations. The number is prime, so that the
+ * sample includes every kind of slot.
+ */
 const SAMPLE = 101;
 
 export interface Catch {

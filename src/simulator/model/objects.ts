@@ -152,7 +152,10 @@ function makePod(state: PodState, ordinal: number, mounts: boolean): Pod {
   };
 }
 
-/** A UID that is unique among the pods at this ordinal, as far as a pass can distinguish them. */
+/**
+ * Returns a pod's UID. Successive pods at one ordinal share a UID, except that a pod of another owner gets a different
+ * one. A single pass needs no finer distinction.
+ */
 export function podUid({ owner }: PodState, ordinal: number): string {
   return owner === 'other' ? `foreign-pod-${ordinal}` : `pod-${ordinal}`;
 }

@@ -22,7 +22,10 @@ export interface Step {
   readonly why: Extract<Action, { kind: 'delete' }>['why'] | null;
   readonly ordinal: number;
   readonly revision: Revision;
-  /** Batches run in order, as do the steps of a unit. The units of a batch run concurrently. */
+  /**
+   * A plan consists of batches, and a batch consists of units. The batches run in order. Within a batch, the units run
+   * concurrently, and each unit runs its steps in order.
+   */
   readonly batch: number;
   readonly unit: number;
   readonly pod: Pod;

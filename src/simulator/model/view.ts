@@ -140,7 +140,7 @@ export function isStuck(setting: Setting, { pod, index }: Member): boolean {
   return pod !== null && isOld(pod) && pod.ready === 'no' && (pod.phase === 'Pending' || pod.phase === 'Running');
 }
 
-/** Opt-in: replacing the pod costs no availability. */
+/** Whether an opt-in lets the controller replace this pod without counting it against maxUnavailable. */
 export const isFree = (setting: Setting, member: Member): boolean =>
   (setting.correctedCounting && member.pod !== null && isUnavailable(setting, member.pod)) || isStuck(setting, member);
 

@@ -28,7 +28,7 @@ interface WalkOptions {
   readonly always: ((world: World) => string | null) | undefined;
   /** Pods at these revisions never become ready, which models a bad template. */
   readonly neverReady: readonly Revision[];
-  /** The set only has to become idle; it need not reach its desired state. */
+  /** If true, the StatefulSet may become idle without reaching its desired state. */
   readonly mayBeStuck: boolean;
 }
 
@@ -119,7 +119,10 @@ class Graph {
     return { ...world, slots };
   }
 
-  /** Every fair run must end in a fixed point that is settled and causes no further writes. */
+  /**
+   * Checks that, if all components keep taking turns, every world leads to a settled state that causes no further
+   * writes.
+   */
   checkConvergence(): void {
     const { findings } = this.#o;
     const good = new Uint8Array(this.#nodes.length);
@@ -146,7 +149,8 @@ class Graph {
     const { world } = this.#nodes[at]!;
     const { setting, slots } = world;
     const pass = checkWorld(world, this.#o.decisions, this.#o.tallies, () => {});
-    // Every pass ensures a Pending pod's PVCs, but that writes nothing if they exist.
+    // Ignore `ensure-claims` steps. Every pass has one for each Pending pod, but the step writes nothing if the PVCs
+    // exist.
     const writes = pass.steps.filter((step) => step.kind !== 'ensure-claims');
     if (writes.length > 0) return `writes for ever: ${writes.map((step) => step.kind)}`;
     const view = viewOf(world, pass);
@@ -176,7 +180,7 @@ function afterPass(world: World, pass: Pass): World {
     },
   });
   const status = statusAfter(world, pass, updated);
-  // The API server rejects this status, so the next pass reads the old one.
+  // The API server rejects a status with a negative counter, so the next pass reads the previous status.
   if (status.currentReplicas < 0) return { ...world, slots };
   const current: Revision = status.currentRevision === revisionNameOf('B') ? 'B' : world.current;
   const statusCurrentReplicas = world.setting.partition === null ? status.currentReplicas : 0;

@@ -22,7 +22,7 @@ export interface Start {
   readonly always?: (world: World) => string | null;
   /** Pods of these revisions never become ready. */
   readonly neverReady?: readonly Revision[];
-  /** The set only has to become idle; it need not reach its desired state. */
+  /** If true, the StatefulSet may become idle without reaching its desired state. */
   readonly mayBeStuck?: boolean;
 }
 

@@ -12,16 +12,16 @@ export type Revision = 'A' | 'B' | 'X';
 type PodOwner = 'set' | 'other' | 'none';
 
 export interface PodState {
-  /** Equal states are the same object with the same id. */
+  /** Identifies the state. States are interned, so two states with equal fields are the same object. */
   readonly id: number;
   readonly phase: Phase;
   readonly ready: Readiness;
   readonly revision: Revision;
   readonly terminating: boolean;
   readonly owner: PodOwner;
-  /** Labels match the selector. */
+  /** Whether the pod's labels match the StatefulSet's selector. */
   readonly selected: boolean;
-  /** The pod-name label is missing. */
+  /** True if the pod lacks its `statefulset.kubernetes.io/pod-name` label. */
   readonly drifted: boolean;
 }
 
@@ -61,7 +61,7 @@ export interface Setting {
   readonly minReadySeconds: number;
   readonly whenScaled: RetentionChoice;
   readonly whenDeleted: RetentionChoice;
-  /** Whether the set has one volumeClaimTemplate or none. */
+  /** True if the set has one volumeClaimTemplate, and false if it has none. */
   readonly claims: boolean;
   /** The set has a deletionTimestamp. */
   readonly deleting: boolean;

@@ -65,7 +65,10 @@ export class Link {
     return this.#conditions;
   }
 
-  /** Starts a degradation. Returns a function that ends only this one. */
+  /**
+   * Applies worse network conditions to the link. Returns a function that ends this degradation and leaves any others
+   * active.
+   */
   trouble(conditions: Partial<LinkConditions>): () => void {
     const own = { ...conditions };
     this.#degradations.add(own);
@@ -80,12 +83,15 @@ export class Link {
     this.#oneShotFaults.add(`${what} ${resource}`);
   }
 
-  /** Delays the next write to the resource, so that later ones overtake it. */
+  /** Delays the next write to the resource, so that later writes reach the API server first. */
   delay(resource: string, ms: number): void {
     this.#delays.set(resource, ms);
   }
 
-  /** Whether the fault hits this request, at random or because it was armed. No fault is ever armed for resource ''. */
+  /**
+   * Whether the fault hits this request, either by chance or because `injectOnce` armed it. If `resource` is '', only
+   * chance applies.
+   */
   isHitBy(what: LinkFault, resource: string, random: SeededRandom): boolean {
     if (random.chance(this.#conditions[what])) return true;
     return this.#oneShotFaults.size > 0 && this.#oneShotFaults.delete(`${what} ${resource}`);

@@ -67,7 +67,7 @@ interface NetworkOptions {
   readonly user: string;
   readonly link: Link;
   readonly server: ServerAddress;
-  /** Called when the client makes a call. The program's state at that moment is what the call was based on. */
+  /** Called when the client sends a request. Use it to capture the state on which the program based the request. */
   readonly onMade?: (call: Call) => void;
   /** Called when the server executes a call. */
   readonly onCall?: (call: Call) => void;
@@ -89,7 +89,10 @@ const timedOut = (): Error => new Error('net/http: request canceled (Client.Time
 const reset = (): Error => new Error('read ECONNRESET: connection reset by peer');
 
 const isWrite = ({ verb }: Call): boolean => verb !== 'get' && verb !== 'list';
-/** The resource to match against one-off faults. Only writes are targeted, so reads give ''. */
+/**
+ * Returns the resource name under which one-off faults for this call are looked up. Returns '' for a read, because
+ * these faults target only writes.
+ */
 const faultTargetOf = (call: Call): string => (isWrite(call) ? call.target.resource : '');
 
 /** A program's API client, with simulated latency and network faults. */

@@ -40,7 +40,7 @@ export class Caches {
     return cachesOf(this.#readers);
   }
 
-  /** The cache at index `turn` modulo the number of caches, or null if there are none. */
+  /** Picks one cache, using `turn` as an index that wraps around. Returns null if there are no caches. */
   nth(turn: number): Cache | null {
     const count = this.#readers.reduce((sum, { informers }) => sum + informers.size, 0);
     let left = count === 0 ? 0 : turn % count;

@@ -10,7 +10,10 @@ export class ContainerWatch {
   readonly runtime: Runtime;
   readonly #node: string;
   readonly #journal: Journal;
-  /** Number of starts in progress. `#early` holds exits that the runtime reported before the start returned. */
+  /**
+   * The number of container starts in progress. If the runtime reports a container's exit before the start call has
+   * returned, the exit is kept in `#early`.
+   */
   #starting = 0;
   readonly #early = new Map<string, { readonly exitCode: number; readonly why: string }>();
   readonly #running = new Map<string, ContainerFact>();
@@ -46,14 +49,16 @@ export class ContainerWatch {
         seen(state, state.reason ?? '');
         return state;
       },
-      // A kubelet that fails to register closes its runtime and restarts. The node and its watchdog keep running.
+      // Ignore `close`. A kubelet that fails to register closes its runtime and restarts, but the simulated node and
+      // its watchdog must keep running.
       close: async () => {},
       removeSandbox: async (uid) => {
-        // Processes that were not stopped beforehand take time to exit.
+        // If the pod still has running containers, simulate the time that they take to exit.
         if ([...this.#running.values()].some((fact) => fact.podUid === uid)) await sleep(clock, REMOVAL_MS);
         await runtime.removeSandbox(uid);
         for (const fact of [...this.#running.values()]) if (fact.podUid === uid) this.#exited(fact.id, 137, 'removed');
-        // A restarted kubelet removes the leftovers of a deleted pod without tearing down its volumes.
+        // Record the unmount here too. A restarted kubelet removes a deleted pod's sandbox without tearing down the
+        // pod's volumes.
         this.unmounted(uid);
         this.#pods.delete(uid);
       },
@@ -91,7 +96,10 @@ export class ContainerWatch {
     for (const podUid of [...this.#mounts.keys()]) if (!this.#pods.has(podUid)) this.unmounted(podUid);
   }
 
-  /** The ID of the running container at index `turn` modulo their number, or null if none is running. */
+  /**
+   * Picks one running container, using `turn` as an index that wraps around. Returns its ID, or null if none is
+   * running.
+   */
   nth(turn: number): string | null {
     const ids = [...this.#running.keys()];
     return ids[turn % ids.length] ?? null;

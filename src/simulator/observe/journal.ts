@@ -52,15 +52,18 @@ export type Happening =
       readonly base?: string;
     }
   /**
-   * A write request, recorded when the server starts to process it. `seen` and `nowMs` (by the client's clock) are the client's
-   * state at that moment, or when it sent the request.
+   * A write request, recorded when the server starts to process it. `seen` holds the client's cache revisions, and
+   * `nowMs` the time on the client's clock. Both are read either at that moment or when the client sent the request.
    */
   | { readonly kind: 'call'; readonly call: Call; readonly seen: Seen; readonly nowMs?: number }
   /** The server responds to a write. The response may not reach the client. */
   | { readonly kind: 'answered'; readonly call: Call; readonly answer: Answer }
   /** The server starts from its disk. `kept` maps every recovered key to its revision. */
   | { readonly kind: 'opened'; readonly revision: number; readonly kept: ReadonlyMap<string, number> }
-  /** A controller starts to reconcile an object (`key` omits the resource). It reads caches at `seen` or later. */
+  /**
+   * A controller starts to reconcile an object. `key` is the object's key without the resource prefix. During the pass,
+   * the controller's caches are at the revisions in `seen`, or newer.
+   */
   | {
       readonly kind: 'pass';
       readonly program: string;
@@ -75,7 +78,7 @@ export type Happening =
   | { readonly kind: 'trouble'; readonly program: string; readonly detail: string }
   | { readonly kind: 'fault'; readonly what: string; readonly detail: string }
   | { readonly kind: 'operation'; readonly what: string; readonly detail: string }
-  /** A database acted on its own or on request. */
+  /** An action of a simulated database, whether automatic or requested by a client. */
   | { readonly kind: 'data'; readonly what: string; readonly detail: string }
   | { readonly kind: 'phase'; readonly what: 'faults' | 'healed' | 'settled' }
   | { readonly kind: 'violation'; readonly invariant: string; readonly detail: string };

@@ -24,7 +24,10 @@ export const URGENT = 'urgent';
 
 const PRIORITY_CLASSES: Target = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
 
-/** Features that a seed exercises in addition to StatefulSets and faults. Each costs time, so no seed has all of them. */
+/**
+ * Optional features that a seed exercises in addition to StatefulSets and faults. Each theme slows the run down, so no
+ * seed enables all of them.
+ */
 export interface Themes {
   /** Snapshots are taken and restored. */
   readonly snapshots: boolean;

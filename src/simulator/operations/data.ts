@@ -196,7 +196,7 @@ export const DATA_OPERATIONS: readonly OperationDefinition[] = [
 const POLL_MS = 30_000;
 const MAX_ROUNDS = 40;
 
-/** One in this many runs deletes its policy during repair. */
+/** One run in this many has the simulated user delete the DataPolicy after the faults end. */
 const WITHOUT_POLICY_EVERY = 4;
 
 /**
@@ -209,7 +209,7 @@ export async function repairDatabase(world: World): Promise<void> {
   if (database === null) return;
   if (world.history.revision % WITHOUT_POLICY_EVERY === 0)
     await client.delete(POLICIES, DATABASE).catch(() => undefined);
-  // With two voting members, stopping either one loses the majority.
+  // Allow downtime for fewer than three members, because stopping either of two voting members loses the majority.
   const allowDowntime = (setOf(world)?.spec.replicas ?? 0) < 3;
   const annotations = { [OVERRIDE_ANNOTATION]: null };
   const none = { metadata: { annotations }, spec: { paused: false, rollout: { allowDowntime } } };

@@ -105,7 +105,8 @@ function drawTemplate(random: SeededRandom, name: string): Json {
         {
           name: 'main',
           image: random.pick(IMAGES),
-          // Small, so that only high-priority pods cause preemption.
+          // The CPU request is small, so that StatefulSet pods alone never fill a node. Only high-priority pods cause
+          // preemption.
           resources: { requests: { cpu: MEMBER_CPU } },
           ...(hook === null ? {} : { lifecycle: { preStop: hook } }),
         },

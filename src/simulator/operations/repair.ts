@@ -40,7 +40,7 @@ export async function repair(world: World): Promise<void> {
   /** By pod UID, the number of rounds in which the pod was scheduled but had an unbound PVC. */
   const waiting = new Map<string, number>();
   for (const { metadata } of present(world, 'batch/cronjobs')) {
-    // The cluster cannot reach a steady state while CronJobs create Jobs.
+    // Suspend the CronJob, because the cluster cannot reach a steady state while new Jobs keep appearing.
     await attempt(world.client.patch(CRONS, metadata.name ?? '', 'merge', { spec: { suspend: true } }));
   }
   for (let round = 0; round < MAX_ROUNDS; round++) {
@@ -152,7 +152,8 @@ async function release(world: World, { metadata }: KubeObject): Promise<void> {
 async function clear(world: World, pod: KubeObject): Promise<void> {
   const set = owner(world, pod);
   if (set !== undefined) {
-    // Below the partition, a bad pod would be recreated at the same bad revision.
+    // Make the update apply to all ordinals first. A pod below the partition would be recreated at the same bad
+    // revision.
     await attempt(world.client.patch(SETS, set.metadata.name ?? '', 'merge', { spec: TO_ALL }));
     if (recoversAlone(world, set, pod)) return;
   }
@@ -175,7 +176,7 @@ function recoversAlone(world: World, set: KubeObject, pod: KubeObject): boolean 
   if (indexOf(set, ordinalOf(pod)) < 0) return false;
   if (set.spec.podManagementPolicy === 'Parallel' && claimsOf(pod).some((claim) => isGoing(world, claim))) return false;
   if (set.metadata.annotations?.[STUCK_ROLLOUT] === undefined || !hasFailureAnnotation(pod)) return false;
-  // Only this pod was made to fail. Its revision is good, so no rollout will replace it.
+  // If the failure annotation is on the pod but not in its revision, no rollout will replace the pod.
   const revision = world.history.now(`apps/controllerrevisions/${namespace}/${pod.metadata.labels?.[REVISION]}`);
   if (revision !== null && !hasFailureAnnotation(revision.data.spec.template)) return false;
   const lives = world.history
@@ -189,9 +190,10 @@ const attempt = (call: Promise<unknown>): Promise<unknown> => call.catch(() => u
 function isInTheWay(world: World, pod: KubeObject): boolean {
   if (pod.metadata.deletionTimestamp !== undefined) return false;
   if (pod.metadata.ownerReferences?.some(({ kind }) => kind === 'Job')) return false;
-  // Pods that occupy a member's name, and pods left by an orphaning delete.
+  // A pod without an owning set has either taken a member's name, or was orphaned when its set was deleted.
   if (owner(world, pod) === undefined) return true;
-  // A user deleted the PVC: the kubelet will not mount a terminating PVC, and the PVC waits for the pod.
+  // If a user deleted the pod's PVC, both are stuck. The kubelet does not mount a terminating PVC, and the PVC is not
+  // removed while the pod exists.
   if (!isReady(pod) && claimsOf(pod).some((name) => isGoing(world, name))) return true;
   // If an OrderedReady set has several failed surplus pods, a user must delete them.
   const set = owner(world, pod);

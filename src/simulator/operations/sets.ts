@@ -4,7 +4,7 @@ import { drawSet } from './manifests.ts';
 import type { OperationDefinition } from './operation.ts';
 
 const SETS = { ...STATEFUL_SETS, namespace: NAMESPACE };
-/** There are few names, so that a name is soon reused after its set is deleted. */
+/** The list of names is deliberately short, so that a deleted StatefulSet's name is soon reused. */
 export const SET_NAMES = ['alpha', 'beta', 'gamma', 'delta', 'epsilon', 'zeta', 'eta', 'theta'];
 
 export const createSet: OperationDefinition = {

@@ -10,9 +10,9 @@ const GROUP = 'snapshot.storage.k8s.io';
 /** Resource keys in the history. */
 const TAKEN = `${GROUP}/volumesnapshots`;
 const CLASSES = `${GROUP}/volumesnapshotclasses`;
-/** At least as large as any PVC can grow. */
+/** A storage request that is at least as large as any simulated PVC can become. */
 const LARGE = '9Gi';
-/** There are few names, so that a name is reused after its snapshot is deleted. */
+/** The number of distinct snapshot names. It is deliberately small, so that a deleted snapshot's name is reused. */
 const NAMES = 6;
 
 export const takeSnapshot: OperationDefinition = {

@@ -2,7 +2,7 @@ import type { PlantedBug } from './bug.ts';
 
 const policy = (file: string): string => `src/operations/policy/${file}.ts`;
 
-/** Mutations of verdicts and long-running actions. */
+/** Mutations of the code that handles a DataProfile's verdicts and long-running actions. */
 export const ACTION_BUGS: readonly PlantedBug[] = [
   {
     id: 'verdict-ignored',

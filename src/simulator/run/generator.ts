@@ -12,7 +12,7 @@ const SORTS: Sorts = [
   ['great fault', 8],
   ['operation', 8],
 ];
-/** Seeds with a single database have a higher share of user operations. */
+/** Replaces SORTS in seeds that run a single database. These seeds have a higher share of user operations. */
 const SORTS_OF_ONE: Sorts = [
   ['single fault', 50],
   ['great fault', 10],

@@ -11,7 +11,8 @@ const DATA_POLICIES = 'perdure.dev/datapolicies/';
 export function isMaterial(event: StoreEvent<KubeObject>): boolean {
   const { key, previous, entry } = event;
   if (NEVER_MATERIAL.some((prefix) => key.startsWith(prefix))) return false;
-  // An autoscaler loses its recommendation history on restart, as upstream does, and its status reflects that.
+  // Ignore changes to an autoscaler's status. A controller restart alone can change that status, because the controller
+  // loses its recommendation history, as it does upstream.
   if (key.startsWith(AUTOSCALERS) && event.type === 'put' && previous !== null)
     return !deepEqual(previous.value.spec, entry.value.spec);
   if (key.startsWith(DATA_POLICIES) && event.type === 'put' && previous !== null)

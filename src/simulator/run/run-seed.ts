@@ -35,7 +35,7 @@ const MINUTE_MS = 60_000;
 const FAULT_MS = 21 * MINUTE_MS;
 /** The default number of generated steps. With the creation of the initial sets, a run has a little over 300 steps. */
 const COUNT = 296;
-/** A single StatefulSet needs less time and fewer steps. */
+/** Seeds with a database have only one StatefulSet, so they get a shorter fault phase and fewer steps. */
 const DATABASE_FAULT_MS = 10 * MINUTE_MS;
 const DATABASE_COUNT = 120;
 /** Sharded databases get fewer steps, because long-running actions need fault-free periods to make progress. */
@@ -51,8 +51,8 @@ const MIN_RECOVERY_MS = 9 * MINUTE_MS;
 const ZONES = ['a', 'b', 'c'];
 const NODES = 5;
 /**
- * Only one in this many seeds has Events and managedFields. Events are a fifth of all writes and managedFields are most of each
- * object, and nothing depends on them.
+ * Only one in this many seeds records Events and managedFields. Both are costly, and the checks do not depend on them:
+ * Events are a fifth of all writes, and managedFields make up most of each object.
  */
 const FULL_EVERY = 16;
 /** One in this many seeds enables the MaxUnavailableStatefulSet feature gate, which is off by default in 1.36. */

@@ -41,7 +41,7 @@ export async function shrink(options: ShrinkOptions): Promise<Shrunk | null> {
     }
     if (shorter !== null) {
       best = shorter;
-      // This also drops the steps after the failure, which were never run.
+      // Continue with the steps that the shorter run executed. That list omits any steps after the failure.
       steps = shorter.steps;
       parts = Math.max(parts - 1, 2);
     } else if (size === 1) break;

@@ -20,7 +20,10 @@ class Scheduled implements Timer {
 /** 2026-01-01T00:00:00Z, the default start of virtual time. */
 export const EPOCH_MS = 1_767_225_600_000;
 
-/** Cached, because reading a property of `process` costs as much as running an event. */
+/**
+ * `nextTick` is looked up only once, because reading a property of `process` takes as long as running a simulated
+ * event.
+ */
 const { nextTick } = process;
 
 /** If a delay exceeds a whole number of microseconds by less than this, the excess is treated as a rounding error. */
@@ -38,7 +41,10 @@ const MOST_EVENTS_AT_ONE_MOMENT = 1_000_000;
  */
 export class VirtualClock implements Clock {
   readonly #start: number;
-  /** Whole microseconds since the start. Sums of fractional milliseconds would depend on the order of addition. */
+  /**
+   * The time since the start, in whole microseconds. An integer is used because a sum of fractional milliseconds would
+   * depend on the order of addition.
+   */
   #nowUs = 0;
   #sequence = 0;
   /** Binary heap by (at, sequence). */

@@ -15,10 +15,10 @@ export interface PodBehaviorOptions {
 export const REVISION = 'controller-revision-hash';
 
 interface Misconduct {
-  /** `namespace/name`. */
+  /** The StatefulSet, as `namespace/name`. */
   readonly set: string;
   readonly ordinal: number;
-  /** Applies only to pods with this image or at this revision. */
+  /** The `annotations` apply only while the pod has this image, or is at this revision. */
   readonly of: { readonly image: string; readonly container: number } | { readonly revision: string };
   readonly annotations: Readonly<Record<string, string>>;
 }
@@ -30,7 +30,7 @@ interface Misconduct {
 export class PodBehavior implements PodOverrides {
   readonly #options: PodBehaviorOptions;
   readonly #misconduct: Misconduct[] = [];
-  /** For each set whose pods depend on its first pod: that pod's ordinal and readiness. */
+  /** Tracks the ordinal and readiness of the first pod of each StatefulSet that was passed to `needsLeader`. */
   readonly #led = new Map<string, { readonly first: number; ready: boolean }>();
   #listeners: (() => void)[] = [];
 

@@ -10,7 +10,7 @@ export interface QuorumLoss {
   readonly quorum: number;
 }
 
-/** A set's desired replicas from `fromMs` on. 0 once the set is deleted. */
+/** A StatefulSet's desired replica count from the time `fromMs` on. A deleted StatefulSet has a count of 0. */
 export interface Wanted {
   readonly fromMs: number;
   readonly replicas: number;

@@ -42,6 +42,9 @@ export interface Report {
   readonly neverQuorate: readonly string[];
   /** Present only if databases are simulated. */
   readonly data?: readonly DataReport[];
-  /** `stuck`: a step was refused, or a set ends outside its desired state or accepts no writes. `loss unknown`: see `DataReport`. */
+  /**
+   * `stuck` means that a step was refused, that a set did not reach its desired state, or that a set accepts no writes
+   * at the end. For `loss unknown`, see `DataReport.lossUnknown`.
+   */
   readonly outcome: 'as wanted' | 'stuck' | 'writes lost' | 'loss unknown';
 }

@@ -30,7 +30,10 @@ const MOST_SETTLED_MS = 15_000;
 const FOUND_MS = 10_000;
 /** The cluster has settled once nothing has changed for this long, plus the longest expected delay without writes. */
 const REST_MS = 120_000;
-/** Used after node failures, which cause a long gap in writes: detection takes 50 s, and pods are evicted 300 s later. */
+/**
+ * Replaces REST_MS after a node failure, when a long time passes without API writes. Detecting the failure takes 50 s,
+ * and the pods are evicted 300 s later.
+ */
 const AWAY_REST_MS = 400_000;
 const TAKES_AWAY: ReadonlySet<string> = new Set([
   'lose-node',
@@ -97,7 +100,8 @@ class WhatIf {
     const { scenario, seed, stage } = this.#o;
     const world = this.#world;
     await this.#begin();
-    // Steps that define pod behavior must run before any pod starts.
+    // Run any leading `followers-need-leader` steps early. They define how pods behave, so they must apply before any
+    // pod starts.
     const steps = [...scenario.steps];
     const early: ScenarioStep[] = [];
     while (stage.bringUp !== null && steps[0]?.do === 'followers-need-leader') early.push(steps.shift()!);
@@ -150,7 +154,8 @@ class WhatIf {
         return !on || (history.now(`core/nodes/${name}`) !== null && !taints?.some(({ key }) => key === NOT_READY));
       }) && history.now('core/serviceaccounts/default/default') !== null;
     await clock.run(clock.now() + BOOT_MS, usable);
-    // Do not settle first if databases are simulated: a policy resumes its operation immediately, and the report must show that.
+    // Let an imported cluster settle before the report starts, unless databases are simulated. A DataPolicy resumes its
+    // operation immediately, and the report must include that operation.
     if (this.#o.stage.bringUp === null && this.#data === undefined)
       await this.#untilSettled(SETTLED_MS, MOST_SETTLED_MS);
     this.#originMs = clock.monotonic();
@@ -198,7 +203,8 @@ class WhatIf {
       { world: this.#world, podBehavior: this.#podBehavior, lines: this.#lines, data, stopped },
       step,
     );
-    // Cutting or restoring a link creates no journal entry, so refresh explicitly.
+    // The step may have cut or restored a node's network link. That creates no journal entry, so the simulated
+    // databases must be refreshed explicitly.
     for (const set of data?.sets.values() ?? []) set.refresh();
     return done;
   }

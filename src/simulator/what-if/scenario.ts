@@ -21,7 +21,10 @@ export type ScenarioStep =
   | DataStep
   /** Applies the manifests. Always the first step, whether or not it is listed. */
   | { readonly do: 'start' }
-  /** Rolls out a new image. With it, the pod at ordinal `neverReady` never becomes ready, and the one at `crash` crashes. */
+  /**
+   * Rolls out a new image. Once updated, the pod at ordinal `neverReady` never becomes ready, and the pod at ordinal
+   * `crash` crashes.
+   */
   | {
       readonly do: 'roll';
       readonly set?: string;

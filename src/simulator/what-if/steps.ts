@@ -37,7 +37,10 @@ export interface Done {
 
 export const DONE: Done = { notes: [], failed: false, budgets: [] };
 const FAILED: Done = { ...DONE, failed: true };
-/** Refusals that a user would retry after a few seconds. */
+/**
+ * The reason codes of temporary DataPolicy refusals. A request refused for one of these reasons is retried after a few
+ * seconds, as a user would do.
+ */
 const TRANSIENT: readonly string[] = ['SwitchoverPending', 'ChangingTooFast'];
 const TRIES = 6;
 const AGAIN_MS = 5_000;
@@ -143,7 +146,7 @@ async function roll(scene: Scene, step: Extract<ScenarioStep, { do: 'roll' }>): 
 function requireMember(set: KubeObject, ordinal: number): void {
   const first = Number(set.spec?.ordinals?.start ?? 0);
   const last = first + Number(set.spec?.replicas ?? 1) - 1;
-  // With reserved ordinals, the last ordinal may be higher.
+  // Skip the upper bound if the set reserves ordinals, because its highest ordinal may then exceed `last`.
   if (ordinal >= first && (ordinal <= last || optInsOf(set).reservedOrdinals.length > 0)) return;
   throw new WhatIfError(`roll: ${setKey(set)} has no ordinal ${ordinal}; its ordinals are ${first} to ${last}.`);
 }

@@ -44,7 +44,10 @@ interface ControllerManagerOptions {
   readonly outside: Outside | null;
 }
 
-/** The caches whose revisions record what a controller knew when it made a decision. */
+/**
+ * The journal records the informer cache revisions of these resources. Checkers use the revisions to work out what a
+ * controller knew when it made a decision.
+ */
 const OBSERVED = [
   PODS,
   STATEFUL_SETS,

@@ -34,7 +34,7 @@ interface MachineOptions {
   readonly capacity?: Readonly<Record<string, string>>;
   /** Whether the kubelet writes Event objects. */
   readonly events: boolean;
-  /** Pod behavior in addition to the pods' own annotations. */
+  /** Supplies extra `simulate.perdure.dev/…` annotations, which are added to those of the node's pods. */
   readonly podOverrides: PodOverrides;
   /** The registry to which the kubelet's informer caches are added. */
   readonly caches: Caches;
@@ -174,7 +174,7 @@ export class Machine {
     this.#containers.agentGone();
   }
 
-  /** Kills one container from outside Kubernetes. */
+  /** Kills one running container without involving the kubelet. `turn` selects the container. */
   killContainer(turn: number): void {
     const id = this.#containers.nth(turn);
     if (id !== null) void this.#runtime.stopContainer(id, 0);

@@ -9,7 +9,10 @@ import type { ControllersOptions } from '../../cluster/controllers.ts';
 export interface Outside {
   /** Additional API server options. `clock` is the clock of the server's process. */
   serverOptions(clock: Clock): Partial<ApiServerOptions>;
-  /** Called when the server starts serving. Must not wait, because virtual time does not advance meanwhile. */
+  /**
+   * Called when the API server starts serving. The method must not wait for anything, because virtual time does not
+   * advance during the call.
+   */
   up(server: ApiServer): void;
   /** Called when the server's process has died. */
   down(): void;

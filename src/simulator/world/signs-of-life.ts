@@ -6,13 +6,19 @@ export interface SignsOfLife {
   readonly leader: { readonly leaseMs: number; readonly renewDeadlineMs: number; readonly retryMs: number };
 }
 
-/** Upstream's timeouts with less frequent renewals (upstream: 10 s and 2 s). Otherwise leases would be most of an idle cluster's writes. */
+/**
+ * The default timings. The timeouts match upstream's, but Leases are renewed less often than upstream's 10 s for nodes
+ * and 2 s for leaders. Otherwise Lease renewals would make up most of an idle cluster's writes.
+ */
 export const SIGNS_OF_LIFE: SignsOfLife = {
   heartbeatMs: 18_000,
   leader: { leaseMs: 15_000, renewDeadlineMs: 10_000, retryMs: 5_000 },
 };
 
-/** For runs of thousands of seeds: nodes still renew twice within the grace period, and leader election timings are doubled. */
+/**
+ * Slower timings, which save work when thousands of seeds are run. A node still renews its Lease twice within the grace
+ * period. The leader election timings are twice those of SIGNS_OF_LIFE.
+ */
 export const SELDOM_SIGNS_OF_LIFE: SignsOfLife = {
   heartbeatMs: 20_000,
   leader: { leaseMs: 30_000, renewDeadlineMs: 20_000, retryMs: 10_000 },

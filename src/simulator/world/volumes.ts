@@ -44,10 +44,16 @@ export class SimulatedVolumes {
   readonly #busy = new Map<string, Promise<unknown>>();
   /** Mounted volumes, by pod UID. */
   readonly #mounted = new Map<string, readonly string[]>();
-  /** Volumes that were deleted. Null if only volumes created here can exist. */
+  /**
+   * The names of deleted volumes. They are tracked only if unknown volumes are assumed to exist (`declared`); otherwise
+   * this field is null.
+   */
   readonly #deleted: Set<string> | null;
 
-  /** With `declared`, an unknown volume is assumed to exist already, as the volumes of an imported cluster do. */
+  /**
+   * If `declared` is true, a volume that this class did not create is assumed to exist. An imported cluster's volumes
+   * need that.
+   */
   constructor(clock: Clock, random: SeededRandom, journal: Journal, declared: boolean) {
     this.#deleted = declared ? new Set() : null;
     this.#clock = clock;

@@ -39,7 +39,7 @@ import { SimulatedVolumes } from './volumes.ts';
 export interface WorldNode {
   readonly name: string;
   readonly zone?: string;
-  /** In addition to the standard node labels and the zone label. */
+  /** Extra labels, which are added to the standard node labels and the zone label. */
   readonly labels?: Readonly<Record<string, string>>;
   /** As in Node.status.capacity. Default: a large node. */
   readonly capacity?: Readonly<Record<string, string>>;
@@ -48,7 +48,7 @@ export interface WorldNode {
 interface WorldOptions {
   readonly seed: number;
   readonly nodes: readonly WorldNode[];
-  /** Number of instances that compete for leadership. Default: 2. */
+  /** The number of controller managers that compete for leadership. Default: 2. */
   readonly controllerManagers?: number;
   readonly gates?: FeatureGates;
   readonly podOverrides?: PodOverrides;
@@ -73,9 +73,12 @@ interface WorldOptions {
   readonly signsOfLife?: SignsOfLife;
   /** The dialect of a database that the StatefulSet `database` runs under a DataPolicy. Default: none. */
   readonly database?: Dialect | null;
-  /** Like `database`, but a sharded database in one or two StatefulSets. */
+  /** If true, a sharded database runs in one or two StatefulSets under a DataPolicy. */
   readonly sharded?: boolean;
-  /** Databases in other StatefulSets. The DataPolicy controller manages them too. */
+  /**
+   * Finds the simulated database of a pod that the `database` and `sharded` options do not cover. The DataPolicy
+   * controller manages those databases too.
+   */
   readonly members?: DatabaseOfPod;
 }
 
@@ -97,7 +100,7 @@ export class World {
   readonly random: SeededRandom;
   readonly gates: FeatureGates;
   readonly #events: boolean;
-  /** Listeners of simulated scripts that are waiting for a DNS name. */
+  /** Callbacks that wake the simulated container scripts that are waiting for a DNS name to resolve. */
   readonly #onNames = new Set<() => void>();
   readonly journal: Journal;
   readonly history = new ObjectHistory();
@@ -229,8 +232,8 @@ export class World {
   }
 
   /**
-   * Creates a world and starts all its components. The clock stops as soon as the API is usable. `prepare` creates the
-   * objects that must exist before any other component starts.
+   * Creates a world and starts all its components. Virtual time is advanced only until the API is usable. `prepare`
+   * creates the objects that must exist before any other component starts.
    */
   static async start(options: WorldOptions, prepare?: (world: World) => Promise<void>): Promise<World> {
     const world = new World(options);

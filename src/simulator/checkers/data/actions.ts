@@ -5,7 +5,10 @@ import type { CheckerContext, CheckerDefinition } from '../checker.ts';
 import { isMember } from '../facts.ts';
 import { JUDGED_WITHIN_MS, POLICY_KEY, type Stop, Stops } from './stops.ts';
 
-/** Maximum delay between a decision and its step, which may wait for several unresponsive members in turn. */
+/**
+ * The longest allowed delay between the controller's decision and the resulting action on a member. In between, the
+ * controller may wait for several unresponsive members in turn.
+ */
 const STEP_WITHIN_MS = 60_000;
 
 const whenStopped = (

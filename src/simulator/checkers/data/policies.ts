@@ -43,10 +43,12 @@ export const D7: CheckerDefinition = {
         context.evaluated();
         const since = brokenSinceMs.get(call.name) ?? Number.POSITIVE_INFINITY;
         const replicas = context.history.now(SET_KEY)?.spec.replicas ?? 0;
-        // If the node controller is down too, a lost node is not detected: the member appears Ready but does not respond.
+        // Skip a pod that is still Ready in the API. While the node controller is down, nothing detects a lost node, so
+        // its member stays Ready although it does not respond.
         const pod = context.history.now(podKey('default', call.name));
         if (pod !== null && isReady(pod)) return;
-        // D6 takes precedence: the template was rolled back to a version that cannot read the data.
+        // Skip the check if the template was rolled back to a version that cannot read the data. Invariant D6 takes
+        // precedence in that case.
         const version = Number(context.history.now(SET_KEY)?.spec.template.spec.containers[0].image.split(':')[1]);
         if (database.dialect.reportsFormat && version < database.facts(database.leader ?? call.name).format) return;
         const isRefused = answer.code === 403 || answer.code === 429;

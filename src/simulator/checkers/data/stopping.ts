@@ -29,7 +29,8 @@ export const D1 = whenStopped(
   ({ clock }) =>
     ({ name, leaves, forgotten }, { database, policy }) => {
       const since = forgotten ? undefined : database.neededSinceMs(name);
-      // A member removed from the membership no longer counts toward the majority. A user may also allow downtime.
+      // A voting member that the majority needs may still be stopped in two cases. Either it is leaving the membership
+      // and so no longer counts, or the policy sets `allowDowntime`.
       const isAllowed = leaves || policy?.spec?.rollout?.allowDowntime === true;
       if (since === undefined || (isAllowed && database.dialect.votes)) return null;
       const forMs = clock.monotonic() - since;

@@ -7,11 +7,14 @@ import type { CallEntry } from '../decisions.ts';
 import { isReady, isTerminating, ordinalOf, replicasOf, setKey } from '../facts.ts';
 
 /**
- * The maximum age of the facts on which the decision to stop a member is based. They age because the members are probed
- * and the permit is stored before the member is stopped.
+ * A decision to stop a member may rest on facts that are up to this old. The facts are never fully current, because the
+ * controller first probes the members, then stores the permit, and only then stops the member.
  */
 export const JUDGED_WITHIN_MS = 20_000;
-/** Maximum duration of a delete request: an unresponsive member is probed again after each conflict. */
+/**
+ * The maximum duration of a pod delete request. It is long because an unresponsive member is probed again after each
+ * write conflict.
+ */
 const REQUEST_MS = 60_000;
 const PODS = 'core/pods/default/';
 const LET_GO = 'perdure.dev/let-go';
@@ -22,7 +25,7 @@ export const SET_KEY = setKey('default', DATABASE);
 export interface Stop {
   readonly pod: KubeObject;
   readonly name: string;
-  /** The member will not return: the set was scaled down some time ago. */
+  /** True if the member will not return, because its StatefulSet was scaled down some time ago. */
   readonly leaves: boolean;
   /** A user force-deleted the pod while its node was unreachable, so the state of its data was unknown. */
   readonly forgotten: boolean;

@@ -66,7 +66,8 @@ class ConditionsHold implements Checker {
       ] as const) {
         const found = conditionOf(set, type);
         if (found === undefined) violated(`${described(set)} has no condition ${type}`);
-        // A write that the server keeps rejecting can block a set whose pods are all healthy.
+        // Allow the reason FailedWrite. A set can be blocked even with healthy pods, if the API server keeps rejecting
+        // one of the controller's writes.
         else if (healthy && found.status !== status && found.reason !== 'FailedWrite') {
           violated(
             `${described(set)} has settled with all members healthy, but ${type} is ${found.status} (${found.reason})`,

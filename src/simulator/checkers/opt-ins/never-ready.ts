@@ -35,7 +35,7 @@ export const NEVER_READY: CheckerDefinition = {
         evaluated();
         const key = podKey(set.metadata.namespace ?? '', name);
         const victim = history.now(key);
-        // The server rejects the delete if the pod has changed since the controller saw it.
+        // Ignore a delete whose resourceVersion precondition is stale, because the API server rejects it.
         const asSeen = entry.kind === 'call' ? entry.call.options?.preconditions?.resourceVersion : undefined;
         if (asSeen !== undefined && asSeen !== victim?.metadata.resourceVersion) return;
         const lives = history.versions(key).flatMap(({ object }) => object ?? []);

@@ -1,7 +1,10 @@
 import { deletesFor, firstUnhealthy, isHealthy, isUnavailable, type View } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
-/** S7: only claimed, out-of-range pods are deleted as condemned, and not if they are already terminating. */
+/**
+ * S7: a scale-down deletes a pod only if the pod belongs to the set, is outside the set's ordinal range, and is not
+ * already terminating.
+ */
 export const condemnedOnly: Invariant = {
   id: 'S7',
   name: 'condemned-only',

@@ -34,7 +34,8 @@ const REASONS: Readonly<Record<string, (view: View) => boolean>> = {
   'a condemned member is terminating': ({ condemned }) => condemned.some(({ pod }) => pod!.terminating),
   'two condemned members of an ordered set are unhealthy': ({ ordered, condemned, setting }) =>
     ordered && condemned.filter(({ pod }) => !isHealthy(setting, pod)).length > 1,
-  // The controller's availability check ignores the phase, so such a pod is never the lowest unavailable pod.
+  // The controller's availability check ignores the pod's phase. A pod that is Ready but not Running is thus unhealthy,
+  // yet never qualifies for deletion as the lowest unavailable pod.
   'a condemned member is Ready without running': ({ ordered, condemned, setting }) =>
     ordered && condemned.some(({ pod }) => !isHealthy(setting, pod) && !isUnavailable(setting, pod)),
   'a member is unavailable, and the update waits for it': ({ members, setting }) =>

@@ -13,7 +13,10 @@ import {
 import { followsTable, isStale } from './claims.ts';
 import type { Invariant } from './invariant.ts';
 
-/** The in-range members that a pass reaches: all for Parallel, and up to the first unhealthy one for OrderedReady. */
+/**
+ * Returns the in-range members that a pass processes. A Parallel set processes all of them. An OrderedReady set stops
+ * after the first unhealthy member.
+ */
 function reached(view: View): readonly Member[] {
   const first = view.ordered ? firstUnhealthy(view) : undefined;
   return first === undefined ? view.members : view.members.filter((member) => member.ordinal <= first.ordinal);

@@ -68,8 +68,8 @@ export const completion: Invariant = {
 };
 
 /**
- * L1: if a pod is Ready but not yet available, the set is requeued for the time at which the pod becomes available. No
- * event is needed.
+ * L1: if a pod is Ready but not yet available, the set is requeued for the time at which the pod becomes available. The
+ * controller must not depend on a watch event to wake it.
  */
 export const timedReturn: Invariant = {
   id: 'L1',

@@ -1,7 +1,10 @@
 import { firstUnhealthy, isStuck, type View } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
-/** Opt-in stuck-rollout: only the highest old, never-Ready pod is replaced, and only if such a pod blocks an OrderedReady set. */
+/**
+ * With the stuck-rollout opt-in, a pod counts as stuck if it is outdated and was never Ready. Only the stuck pod with
+ * the highest ordinal may be replaced, and only while a stuck pod blocks an OrderedReady set.
+ */
 export const stuckOnly: Invariant = {
   id: 'L2',
   name: 'stuck-only',

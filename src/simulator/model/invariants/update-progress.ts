@@ -13,7 +13,10 @@ import {
 } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
-/** L1: the highest old pod is deleted once all above it are updated and available. With maxUnavailable, the whole budget is used. */
+/**
+ * L1: the outdated pod with the highest ordinal is deleted once all higher pods are updated and available. With
+ * maxUnavailable, the pass deletes as many pods as that limit allows.
+ */
 export const updateProceeds: Invariant = {
   id: 'L1',
   name: 'update-proceeds',

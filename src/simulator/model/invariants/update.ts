@@ -32,7 +32,10 @@ export const updateAbovePartition: Invariant = {
   },
 };
 
-/** S8: updates go highest first. One-at-a-time updates wait for all higher pods; batched updates skip no higher old pod. */
+/**
+ * S8: pods are updated from the highest ordinal down. A one-at-a-time update waits for all higher pods. A batched
+ * update must not skip an outdated pod with a higher ordinal.
+ */
 export const updateDescending: Invariant = {
   id: 'S8',
   name: 'update-descending',
@@ -71,8 +74,9 @@ export const recreatedRevision: Invariant = {
 };
 
 /**
- * S9: an update deletes no more pods than maxUnavailable allows, or one if the feature gate is off. With the opt-ins, replacing
- * an already unavailable pod is free, but at most maxUnavailable pods are being updated at once.
+ * S9: an update deletes no more pods than maxUnavailable allows, or one if the feature gate is off. With the opt-ins,
+ * replacing an already unavailable pod does not count against that limit, but at most maxUnavailable pods are being
+ * updated at once.
  */
 export const maxUnavailable: Invariant = {
   id: 'S9',

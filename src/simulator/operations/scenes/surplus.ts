@@ -22,7 +22,7 @@ export const surplus: Scene = {
   async run(stage) {
     const pick = (): string => stage.random.pick(['Retain', 'Delete']);
     const labels = { ...MARK, app: 'shrinking' };
-    // The budget is created before the pods, and must expect all replicas.
+    // Create the budget before any pod exists. Its `expectedPods` must still count all of the set's replicas.
     await stage.make(POD_DISRUPTION_BUDGETS, 'policy/v1', 'PodDisruptionBudget', 'shrinking', {
       spec: { maxUnavailable: 1, selector: { matchLabels: { app: 'shrinking' } } },
     });

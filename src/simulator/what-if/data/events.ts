@@ -13,12 +13,12 @@ export const databaseEvent = reasons({
   WritesResumed: (_: Record<string, never>) => 'writes resume',
 });
 
-/** The event for stopped writes. It keeps the outage's reason code. */
+/** Builds the event which reports that the database accepts no writes. The event has the same reason code as `why`. */
 export const writesStopped = (why: Reason, isNew: boolean): Reason =>
   reason(why.reason, why.params, () => `writes ${isNew ? 'stop' : 'remain stopped'}: ${why.message}`);
 
 export type Request = 'evict' | 'delete' | 'update';
 
-/** The event for a refused request. It keeps the policy's reason code. */
+/** Builds the event which reports that a DataPolicy refused a request. The event has the same reason code as `why`. */
 export const requestRefused = (request: Request, name: string, why: Pick<Reason, 'reason' | 'message'>): Reason =>
   reason(why.reason, { request }, (p) => `refused to ${p.request} ${name}: ${why.message}`);

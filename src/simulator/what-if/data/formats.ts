@@ -4,7 +4,7 @@ import type { ObservedFormat } from '../../../operations/base/data-policy.ts';
 export class Formats {
   readonly #names: string[];
   readonly #ofImages = new Map<string, number>();
-  /** The format of the existing data. An unknown image is assumed to read it. */
+  /** The format number of the existing data. An image whose formats are unknown is assumed to support this format. */
   readonly found: number;
 
   constructor(onDisk: readonly string[], seen: readonly ObservedFormat[]) {

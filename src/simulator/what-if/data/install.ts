@@ -23,7 +23,8 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   for (const profile of own) await apply(world, DATA_PROFILES, profile);
   const all = await profilesIn(client);
   const profiles = all.filter((profile) => all.find(({ name }) => name === profile.name) === profile);
-  // Stored profiles are tried in name order, so a built-in profile must not list an image that a user's profile has.
+  // Give each image to only one profile. Stored profiles are tried in name order, so a built-in profile could otherwise
+  // win over a user's profile for the same image.
   const taken = new Set<string>();
   // Install profile variants last. A variant is selected by its `matches` function, which a stored profile cannot have,
   // so the variant gets only the images that its main profile does not list.

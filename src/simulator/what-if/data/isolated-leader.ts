@@ -28,7 +28,8 @@ export class IsolatedLeader {
     const isolated = this.#isolated;
     this.#isolated = null;
     if (isolated === null || isolated.podUid === leader.podUid) return null;
-    // A new pod of the same member has the old pod's volume, and therefore its writes.
+    // No writes are at risk if the new leader is the same member and its old pod has stopped. The new pod has the old
+    // pod's volume, including those writes.
     return isolated.member === leader.member && !isolated.isRunning ? null : isolated.member;
   }
 }

@@ -11,7 +11,7 @@ export interface DataEvent {
   /** Name of the affected pod or StatefulSet. */
   readonly subject: string;
   readonly params: Params;
-  /** The command that overrides a hold once. */
+  /** The command with which a user overrides the DataPolicy once, if the policy is blocking a change. */
   readonly override?: string;
   readonly says: string;
 }
@@ -26,7 +26,7 @@ export interface DataReport {
   readonly set: string;
   /** Whether a DataPolicy managed the StatefulSet. */
   readonly policy: boolean;
-  /** How its database was assumed to behave. */
+  /** A description of how the simulation assumed the database to behave. */
   readonly assumed: string;
   /** The periods in which each member accepted writes. */
   readonly leaders: readonly (Span & { readonly member: string })[];
@@ -35,7 +35,10 @@ export interface DataReport {
   readonly stoppedMs: number;
   /** Acknowledged writes that were permanently lost. */
   readonly lostWrites: number;
-  /** A partitioned leader was replaced. The writes that it acknowledged meanwhile are not in `lostWrites`. */
+  /**
+   * True if a leader was replaced while it was partitioned. Any writes that it acknowledged during the partition are
+   * not counted in `lostWrites`.
+   */
   readonly lossUnknown: boolean;
   /** Acknowledged writes that, at the end, exist only on members that are not running. */
   readonly strandedWrites: number;

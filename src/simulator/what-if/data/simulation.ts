@@ -38,7 +38,10 @@ export interface DataOptions {
 export const simulatesData = ({ stage, scenario }: DataOptions): boolean =>
   stage.data.policies.length > 0 || speaksOfData(scenario);
 
-/** The simulated database reports these leader changes itself, at the moment when they happen. */
+/**
+ * The DataPolicy reasons that describe a leader change. They are not reported from the policy, because the simulated
+ * database reports each change at the exact time.
+ */
 const LEADER_CHANGES: readonly (string | undefined)[] = ['Failover', 'SwitchoverComplete'];
 
 /** Identifies a reason while ignoring its numbers, so that a growing lag counts as the same reason. */
@@ -153,7 +156,8 @@ export class DataSimulation {
         !old.timeline?.some((each) => deepEqual(each, entry))
       )
         add('policy', entry, entry.says);
-    // The timeline records only the first reason of a hold, so record later ones here.
+    // While a DataPolicy stays in phase Held, its timeline records only the first reason. Read the reason from the
+    // status, so that later reasons are reported too.
     if (status.phase === 'Held' && (old.phase !== 'Held' || reasonKey(status) !== reasonKey(old)))
       add('held', status, withoutOverrideHint(status));
   }

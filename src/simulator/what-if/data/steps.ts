@@ -18,7 +18,9 @@ function setsNamedBy(step: ScenarioStep): readonly (string | undefined)[] {
   return step.do === 'database' || (step.do === 'roll' && step.format !== undefined) ? [step.set] : [];
 }
 
-/** Whether a scenario has a data step for `set`, or for any set if it is omitted. */
+/**
+ * Whether the scenario has a step that concerns the database of `set`. If `set` is omitted, a step for any set counts.
+ */
 export const speaksOfData = ({ steps }: Scenario, set?: KubeObject): boolean =>
   steps
     .flatMap(setsNamedBy)

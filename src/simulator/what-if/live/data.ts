@@ -76,7 +76,8 @@ export async function withMembers(
     const status = policy?.status ?? {};
     const answers = await answersOf(set, snapshot, transport);
     const isFresh = leaderAmong(answers) !== undefined;
-    // A settled policy is not probing, so a lag in its status may be long out of date.
+    // Ignore the lag recorded by a DataPolicy in phase Settled. Such a policy is not probing its members, so the value
+    // may be long out of date.
     const stored = (status.members ?? []).map((member) =>
       status.phase === 'Settled' ? { ...member, lagReceived: 0 } : member,
     );

@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 
-// A user restricted to one namespace cannot list cluster-scoped objects, so this module infers them from namespaced ones.
+// Infers cluster-scoped objects, such as Nodes, from namespaced objects, such as pods. This is needed when the user may
+// list objects in only one namespace.
 
 const HOSTNAME = 'kubernetes.io/hostname';
 const PROVISIONER = 'perdure.dev/local';
@@ -26,7 +27,7 @@ function spreadKeys({ spec }: KubeObject): string[] {
   return [...apart, ...(spec.topologySpreadConstraints ?? [])].map(({ topologyKey }) => topologyKey);
 }
 
-/** The nodes that these pods run on. Each is a separate topology domain. */
+/** Builds a Node for each node that these pods run on. Each node is assumed to be in a separate topology domain. */
 export function inferNodes(pods: readonly KubeObject[]): KubeObject[] {
   const keys = new Set([HOSTNAME, ...pods.flatMap(spreadKeys)]);
   const names = new Set<string>(pods.flatMap(({ spec }) => spec.nodeName || []));

@@ -153,7 +153,8 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
     classes,
     priorityClasses: priorityClasses.filter(({ metadata }) => !metadata.name?.startsWith('system-')),
     nodes,
-    // Required if a policy manages a partition: without the policy, that set's simulated rollout would do nothing.
+    // Listing DataPolicies must succeed if any set's partition is managed by a policy. Without its policy, that set's
+    // simulated rollout would make no progress.
     policies: await list({ ...DATA_POLICIES, ...place }, sets.some(isPartitionManaged)),
     profiles: await list(DATA_PROFILES),
     found: new Map(),

@@ -54,7 +54,7 @@ class Restoration {
     await this.#classes();
     const namespaces = new Set([...sets, ...this.#o.pods].map(({ metadata }) => metadata.namespace ?? 'default'));
     for (const namespace of namespaces) await this.#namespace(namespace);
-    // Skip Services owned by a DataPolicy, which recreates them.
+    // Skip the Services that a DataPolicy owns, because the simulated DataPolicy controller creates them again.
     for (const service of services)
       if (!service.metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy'))
         await this.#create(serviceOf(service));
@@ -142,7 +142,10 @@ class Restoration {
       this.#templates.set(`${set.metadata.namespace}/${newest}`, created.spec?.template as PodTemplate);
   }
 
-  /** Defaults differ between Kubernetes versions, so the update revision is rebuilt from the template as stored here. */
+  /**
+   * Copies a ControllerRevision. An update revision is rebuilt from the set's template as the simulated API server
+   * stored it, because the source cluster's Kubernetes version may apply different defaults.
+   */
   #revision(revision: KubeObject): KubeObject {
     const { namespace, name } = revision.metadata;
     const template = this.#templates.get(`${namespace}/${name}`);

@@ -30,7 +30,7 @@ export function condensed({ findings, headline }: Chain): Condensed {
   if (holding.length === 0) return { causes: '', lines: [{ depth: 0, text: headline }], rule: null, way: null };
   const causes = holding.flatMap(withCauses);
   const rule = [...holding, ...causes].find((finding) => finding.rule !== undefined)?.rule;
-  // A command that only inspects is not a fix.
+  // Pick the first suggested command that changes something. A command that only inspects the cluster is not a fix.
   const acts =
     holding.flatMap((finding) => finding.ways).find(changes) ?? causes.flatMap(({ ways }) => ways).find(changes);
   return {

@@ -6,7 +6,7 @@ export { durationText, STATE_TEXT };
 
 /** The displayed time range of a step: up to its last change, plus a margin. */
 export interface Panel {
-  /** Starts at 1. */
+  /** The number of the step, counted from 1. */
   readonly number: number;
   readonly title: string;
   readonly fromMs: number;

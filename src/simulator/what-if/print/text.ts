@@ -41,7 +41,7 @@ const WRITES = 'writes';
 const GAP = '  ';
 const BETWEEN = '   ';
 const NARROWEST = 12;
-/** For sets larger than this, only members that are not ready are listed individually. */
+/** If a StatefulSet has more members than this, the report lists only the unready members individually. */
 const MANY = 12;
 /** A state must cover at least this fraction of a cell to be drawn in it. */
 const LEAST_SHARE = 0.1;
@@ -214,7 +214,9 @@ function stepText(
   return lines.join('\n');
 }
 
-/** The rule and the fix are not repeated while the causes stay the same. */
+/**
+ * Formats the explanation of a stuck object. Its rule and fix are omitted if the previous step showed the same causes.
+ */
 function stuckText({ subject, chain }: Stuck, before: StepReport | undefined, width: number, paint: Paint): string {
   const { causes, lines, rule, way } = condensed(chain);
   const earlier = before?.stuck.find((one) => one.subject === subject);
