@@ -50,7 +50,10 @@ export class NodeAdmission {
     return null;
   }
 
-  /** Counts a pod without checking it, for pods that are already running. */
+  /**
+   * Adds a pod's requests to the node's total without running the admission checks. Use it for pods that are already
+   * running.
+   */
   take(pod: KubeObject, requests = podRequests(pod.spec), ports: readonly string[] = portsOf(pod)): void {
     const uid = pod.metadata.uid ?? '';
     if (this.#pods.has(uid)) return;

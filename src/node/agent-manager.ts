@@ -22,7 +22,7 @@ import { AddressPool, createSimulatedRuntime, type Names } from './runtimes/simu
 import { checkedVolumes } from './volumes/checked-volumes.ts';
 import type { GrowFileSystem } from './volumes/file-system-growth.ts';
 
-/** Nodes annotated for kwok are simulated too. */
+/** The annotation that kwok uses for fake Nodes. A Node with this annotation also gets a simulated agent. */
 const FAKE_NODE = 'kwok.x-k8s.io/node';
 
 interface AgentManagerOptions {
@@ -40,7 +40,7 @@ interface AgentManagerOptions {
   readonly leaseMs?: number;
   /** The interval between Lease renewals. Defaults to a quarter of the Lease duration. */
   readonly heartbeatMs?: number;
-  /** Name resolution for simulated scripts. */
+  /** Resolves DNS names for simulated containers whose scripts wait for another service. */
   readonly names?: Names;
   /** The IP range of simulated pods. */
   readonly podCidr?: string;
@@ -307,7 +307,8 @@ class Manager implements AgentManager {
     const { client, clock, random, events, growFileSystem } = this.#options;
     const link = new Link(node.profile.name, client, this.#pods);
     this.#links.set(node.profile.name, link);
-    // An adopted node is a simulated Node that a client created. Its pods have no containers to report events about.
+    // Record no events for an adopted node, which is a simulated Node that a client created. Its pods have no real
+    // containers to report on.
     const recorder = node.adopted ? null : events?.recorder({ component: 'kubelet', host: node.profile.name });
     return createNodeAgent({
       client: link.client,

@@ -28,7 +28,9 @@ export interface NodeAgentOptions {
   readonly profile: NodeProfile;
   /** True if a client created the Node. The agent simulates it but does not change its labels or capacity. */
   readonly adopted?: boolean;
-  /** Real pods need `files` and `dialers`; simulated pods need neither. */
+  /**
+   * Access to the host's files. A node with real pods needs this option and `dialers`. A simulated node needs neither.
+   */
   readonly files?: FileSystem;
   readonly dialers?: Dialers;
   readonly volumes: VolumeManager;

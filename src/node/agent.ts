@@ -40,9 +40,12 @@ export interface NodeAgent extends NodeEndpoint {
   haltPods(longestMs: number): Promise<void>;
   /** Graceful node shutdown: rejects new pods, reports NotReady and terminates all pods, which become Failed. */
   shutDown(grace: ShutdownGrace): Promise<void>;
-  /** Stops watching and reporting. Containers keep running. */
+  /** Stops the agent's watches and status reports. The containers keep running. */
   stop(): Promise<void>;
-  /** Simulates a power loss: kills everything without reporting it. A new agent is needed to start the node again. */
+  /**
+   * Simulates a power loss by killing all containers without reporting their exits. Starting the node again requires a
+   * new agent.
+   */
   powerOff(): Promise<void>;
   /** Whether anything on this node is waiting for a claim. If not, claim events can be skipped. */
   readonly awaitsClaims: boolean;
@@ -91,7 +94,10 @@ class Agent implements NodeAgent {
   readonly #host: PodHost;
   readonly #pressure: NodePressure;
   #found: { sandboxes: Map<string, Sandbox>; containers: Map<string, ContainerState[]> } | null = null;
-  /** Containers that exited before a worker adopted them. Null once adoption is finished. */
+  /**
+   * The containers that exited while the agent was starting, before their pod's worker took them over. Null once all
+   * existing containers have been taken over.
+   */
   #exits: Map<string, ContainerState> | null = new Map();
   /** True once all containers of pods that are no longer in the API have been removed. */
   #straysRemoved = false;
@@ -380,8 +386,8 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Retries admission against a fresh Node. The scheduler may have seen a newer version than our cache, and rejecting
-   * on stale data would only get the replacement pod rejected too.
+   * Repeats a failed pod admission after rereading the Node from the API. The scheduler may have seen a newer Node than
+   * the agent has. If the agent relied on its stale copy, it would reject this pod and then the pod's replacement too.
    */
   async #retryAdmission(worker: PodWorker, known: KubeObject, rejection: Refusal): Promise<void> {
     const node = await this.#registration.reread();

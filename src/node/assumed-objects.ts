@@ -8,13 +8,15 @@ import { referencesOfPod } from './volumes/checked-volumes.ts';
 const PLURALS = { ConfigMap: 'configmaps', Secret: 'secrets' } as const;
 type AssumedKind = keyof typeof PLURALS;
 const KINDS = Object.keys(PLURALS) as AssumedKind[];
-/** The cache of checked accounts is cleared when it reaches this size. */
+/**
+ * The maximum number of service accounts whose permission checks are remembered. At this size, the cache is cleared.
+ */
 const MAX_CHECKED = 10_000;
 
 /**
  * Simulates the Secrets and ConfigMaps that workloads would create, such as certificates from hook Jobs and passwords
- * from operators. Once a simulated pod has run, missing objects count as present wherever its service account may
- * create them. This does not apply on real nodes.
+ * from operators. Once a simulated pod has run, a missing Secret or ConfigMap counts as present if that pod's service
+ * account is allowed to create it. Real nodes make no such assumption.
  */
 export class AssumedObjects {
   readonly #client: Client;
@@ -33,8 +35,9 @@ export class AssumedObjects {
   }
 
   /**
-   * Assumes that a Secret or ConfigMap exists if it is referenced by a pod that ran before this process started. The
-   * pod that was assumed to have created the object may be gone by now.
+   * Restores the assumptions after a restart. If a pod has already run, the Secrets and ConfigMaps that it references
+   * count as present. They cannot be derived from service accounts again, because the pod that supposedly created them
+   * may be gone.
    */
   recall(pods: readonly KubeObject[], lookup: Lookup): void {
     for (const pod of pods) {
@@ -55,8 +58,8 @@ export class AssumedObjects {
     if (this.#checked.size >= MAX_CHECKED) this.#checked.clear();
     this.#checked.add(accountKey);
     for (const kind of KINDS) {
-      // Check the account's own namespace first. An account can create the kind cluster-wide only if it can do so
-      // there.
+      // Check the service account's own namespace before checking all namespaces (''). If the first check fails, the
+      // second cannot succeed.
       for (const where of [namespace, '']) {
         if (this.#assumed.has(`${kind}/`) || this.#assumed.has(`${kind}/${where}`)) continue;
         if (!(await this.#mayCreate(kind, where, namespace, account))) break;

@@ -44,10 +44,11 @@ export function createEndpoint(options: EndpointOptions): Omit<NodeEndpoint, 'pa
   return {
     async logs(pod, container, wanted) {
       const record = recordOf(pod, container);
-      // The node rejected the pod, or has already forgotten it.
+      // There is no record if the node rejected the pod, or has already cleaned it up.
       if (record === undefined)
         throw badRequest(`container "${container}" in pod "${pod.metadata.name}" is not available`);
-      // As in the pod status, an exited instance that is waiting to restart counts as the previous one.
+      // While a container waits to restart, `--previous` selects the instance that just exited. The pod status treats
+      // that instance as the previous one too.
       const waits = hasExited(record) && record.waiting !== null;
       if (wanted.previous && !waits && record.last === null) {
         throw badRequest(`previous terminated container "${container}" in pod "${pod.metadata.name}" not found`);

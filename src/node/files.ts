@@ -39,7 +39,7 @@ export interface FileSystem {
   /** Removes recursively. Succeeds if the path does not exist. */
   remove(path: string): Promise<void>;
   setMode(path: string, mode: number): Promise<void>;
-  /** An ID of -1 is left unchanged. */
+  /** Changes a file's owner and group. Pass -1 as `uid` or `gid` to keep the current value. */
   setOwner(path: string, uid: number, gid: number): Promise<void>;
   /** Empties the file. An appending writer continues at offset 0. */
   truncate(path: string): Promise<void>;

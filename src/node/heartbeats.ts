@@ -22,7 +22,10 @@ export interface LeaseTerms {
   sending(): Readonly<Record<string, string | null>>;
   /** Called when the renewal sent at `sentAt` (monotonic milliseconds) was accepted. */
   renewed(sentAt: number, lease: KubeObject): void;
-  /** Called when the node was fenced. Resolves once the node runs no pod that may have been restarted elsewhere. */
+  /**
+   * Called when the agent learns that its node was declared fenced. Resolves once the node has stopped every pod that
+   * may have a replacement on another node.
+   */
   yield(): Promise<void>;
 }
 
@@ -51,7 +54,10 @@ export class Heartbeats {
     this.leaseMs = leaseMs;
   }
 
-  /** Renews the node's Lease now and then periodically, calling `tick` each period. Returns a function that stops this. */
+  /**
+   * Renews the node's Lease now and then periodically, calling `tick` each period. Returns a function that stops the
+   * renewals.
+   */
   add(client: Client, node: KubeObject, terms: LeaseTerms, tick: () => void): () => void {
     const name = node.metadata.name ?? '';
     const beat: Beat = { client, node, terms, tick, lease: null, busy: false };
@@ -97,7 +103,10 @@ export class Heartbeats {
     }
   }
 
-  /** Retries at once after a conflict. The other writer may have fenced the node, which the agent must learn quickly. */
+  /**
+   * Retries a Lease renewal immediately after a write conflict. The conflicting write may have declared the node
+   * fenced, and the agent must find that out quickly.
+   */
   #retryAfterConflict(name: string, beat: Beat): Promise<KubeObject | null> {
     return beat.client
       .get<KubeObject>(LEASES, name)
@@ -115,7 +124,7 @@ export class Heartbeats {
     const sentAt = this.#clock.monotonic();
     const annotations = withChanges(known?.metadata.annotations ?? {}, { ...terms.sending(), [GIVEN_UP]: null });
     const ownerReferences = [{ apiVersion: 'v1', kind: 'Node', name, uid: node.metadata.uid ?? '' }];
-    // Omitting managedFields leaves them unchanged and saves the server from parsing them.
+    // Leave managedFields out of the update. The API server then keeps the stored value, and has less to parse.
     const {
       annotations: _,
       managedFields: _managers,

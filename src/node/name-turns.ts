@@ -5,7 +5,7 @@ export class NameTurns {
   readonly #byName = new Map<string, PodWorker[]>();
   readonly #run: (worker: PodWorker) => void;
 
-  /** `run` may be called again for a worker that is already running. */
+  /** `run` starts a pod's worker. It must tolerate being called for a worker that is already running. */
   constructor(run: (worker: PodWorker) => void) {
     this.#run = run;
   }
@@ -16,7 +16,7 @@ export class NameTurns {
     else others.push(worker);
   }
 
-  /** Runs the worker if it is the first in line for its name. */
+  /** Runs the worker, unless an earlier pod with the same name is still on the node. */
   offer(worker: PodWorker): void {
     if (this.#byName.get(worker.key)?.[0] === worker) this.#run(worker);
   }

@@ -67,8 +67,8 @@ export class NodeRegistration {
   }
 
   /**
-   * Posts the status if it is due, or always with `force`. Throws API errors. A call made while a report is in flight
-   * only schedules one more.
+   * Writes the Node status if a report is due or `force` is true. If a report is already in flight, the call schedules
+   * one more report and returns. Throws API errors.
    */
   async report(force = false): Promise<void> {
     if (this.node === null) return;

@@ -9,7 +9,10 @@ import type { Runtime } from './runtimes/runtime.ts';
 const LEASE_MS = 40_000;
 /** After the Lease expires, stateful pods get this fraction of its duration to stop. The runtime then kills them. */
 const STOP_PART = 0.25;
-/** The fencing deadline advertised in the Lease, in Lease durations. It leaves the runtime time to kill the pods. */
+/**
+ * The fencing deadline that the node advertises in its Lease, as a multiple of the Lease duration. It is later than the
+ * end of the pods' grace period (STOP_PART), so that the runtime has time to kill them.
+ */
 const PROMISE_LEASES = 1.5;
 
 interface SelfFencingOptions {

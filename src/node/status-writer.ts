@@ -9,8 +9,8 @@ const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 30_000;
 /**
  * The minimum time before an externally requested deletion is confirmed. `kubectl delete` deletes the pod, then lists
- * it and waits for it to disappear. If a new pod with the same name has replaced it by then, kubectl waits forever for
- * the new pod to disappear. Nodes that take time to stop a pod do not have this race.
+ * it and waits for it to disappear. If the pod is replaced under the same name before kubectl lists it, kubectl waits
+ * forever for the new pod to disappear. This race occurs only when a pod stops almost instantly.
  */
 const DELETE_CONFIRM_DELAY_MS = 500;
 
@@ -173,10 +173,12 @@ export class StatusWriter {
     try {
       if (status !== null) {
         const result = await this.#client.update(target, { ...worker.pod, status }, 'status');
-        // If the statuses are equal, keep the server's copy, which is in memory anyway.
+        // If the server stored exactly the status that was sent, keep a reference to the server's copy. That saves
+        // holding two equal objects in memory.
         entry.written = deepEqual(status, result.status) ? (result.status ?? null) : status;
         entry.revision = result.metadata.resourceVersion ?? '';
-        // Another client wrote after us, and its event arrived before the response to our write.
+        // Write the status again if another client updated the pod after this write. The watch event for that update
+        // can arrive before the response to this write.
         if (Number(worker.pod.metadata.resourceVersion) > Number(entry.revision)) {
           entry.written = null;
           entry.dirty = true;
@@ -207,7 +209,7 @@ export class StatusWriter {
         return;
       } catch (unread) {
         if (isStatus(unread, 'NotFound')) return;
-        // The current state is unknown, so retry below.
+        // The pod could not be read, so fall through to the delayed retry.
       }
     }
     const delay = Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** entry.failures++);

@@ -22,7 +22,10 @@ export interface Sysctl {
   readonly value: string;
 }
 
-/** Converts a name to dotted form. As in sysctl(8), a name may use slashes instead, and its dots are then literal. */
+/**
+ * Converts a sysctl name to its dot-separated form. As in sysctl(8), the input may use slashes as separators, in which
+ * case its dots are part of the components.
+ */
 function dotted(name: string): string {
   const first = /[./]/.exec(name)?.[0];
   return first === '/' ? name.replace(/[./]/g, (one) => (one === '/' ? '.' : '/')) : name;

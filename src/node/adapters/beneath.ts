@@ -84,7 +84,8 @@ async function enter(parent: FileHandle, name: string, mode: number | null): Pro
     if (codeOf(error) !== 'EEXIST') throw error;
   });
   const opened = await open(path, DIRECTORY);
-  // Undo the umask, and keep the setgid bit inherited from the volume.
+  // Set the mode again, because mkdir applied the umask. Keep the setgid bit that the directory inherited from the
+  // volume.
   await opened.chmod(mode | ((await opened.stat()).mode & SETGID));
   return opened;
 }
@@ -129,7 +130,7 @@ async function giveDirectory(directory: FileHandle, gid: number): Promise<void> 
   if (before !== gid || (mode & 0o7777) !== wanted) await directory.chmod(wanted);
   for (const name of await readdir(itself(directory))) {
     const file = await open(entry(directory, name), PATH_ONLY).catch((error: unknown) => {
-      // The entry was deleted concurrently.
+      // Skip an entry that was deleted after the directory was listed.
       if (codeOf(error) === 'ENOENT') return null;
       throw error;
     });

@@ -45,7 +45,10 @@ async function http(call: HttpRequest, signal: AbortSignal): Promise<HttpAnswer>
   });
 }
 
-/** Repeated headers are sent as separate lines. */
+/**
+ * Groups the request's headers by name. The values of a repeated header become an array, so that each is sent on its
+ * own line.
+ */
 function headersFor(call: HttpRequest): Record<string, string | string[]> {
   const all = new Map<string, [name: string, values: string[]]>();
   for (const [name, value] of call.headers) {

@@ -1,6 +1,6 @@
 /**
- * Replaces `$(NAME)` with the result of `lookup`. Unknown names are left unchanged, and `$$` is a literal `$` (field
- * docs of core/v1 EnvVar.value and Container.command).
+ * Replaces `$(NAME)` with the result of `lookup`. A reference to an undefined variable is left unchanged, and `$$` is a
+ * literal `$` (field docs of core/v1 EnvVar.value and Container.command).
  */
 export function expand(text: string, lookup: (name: string) => string | undefined): string {
   if (!text.includes('$')) return text;

@@ -39,7 +39,8 @@ export function builtInImages(host: Machine): ImageEntry[] {
     path: nodePath.path,
     expose: [...nodePath.expose, host.packageDirectory],
   }));
-  // The package's dependencies are inside it, or next to it if it is installed in a node_modules directory.
+  // Find a directory that contains both the Perdure package and its dependencies. If Perdure is installed in a
+  // node_modules directory, its dependencies are its siblings. Otherwise they are inside the package.
   const beside = dirname(host.packageDirectory);
   const withDependencies = basename(beside) === 'node_modules' ? beside : host.packageDirectory;
   entries.push({
@@ -88,7 +89,10 @@ export function builtInImages(host: Machine): ImageEntry[] {
   return entries;
 }
 
-/** Mimics the official images: if the first argument is a command, it is run; otherwise the arguments go to `program`. */
+/**
+ * Builds an entrypoint like those of the official Docker images. If the first argument names a command, that command is
+ * run. Otherwise all arguments are passed to `program`.
+ */
 function openEntry(program: string, options = ''): Pick<ImageEntry, 'command' | 'args'> {
   const script = `case "$1" in -*) set -- ${program} "$@" ;; esac
 command -v "$1" > /dev/null && [ ! -d "$1" ] || set -- ${program} "$@"

@@ -13,7 +13,7 @@ export class ImageCatalog {
   readonly #entries: readonly ImageEntry[];
   readonly #userFile: string;
 
-  /** `userFile` is named in the error for a reference that matches no entry. */
+  /** `userFile` is the name of the user's catalog file. It appears in the error message when an image is not found. */
   constructor(entries: readonly ImageEntry[], userFile = 'images.yaml') {
     this.#entries = entries;
     this.#userFile = userFile;

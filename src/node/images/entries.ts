@@ -23,7 +23,10 @@ export interface ImageEntry {
   /** Recorded as a Warning event when a container starts from this image. */
   readonly notice?: ImageNotice;
   readonly stopSignal?: string;
-  /** Set if the entry substitutes a host binary for a real image, regardless of the requested version. */
+  /**
+   * Present if the entry runs a host binary in place of a real image. The binary is used whichever image version the
+   * pod requests.
+   */
   readonly standIn?: StandIn;
 }
 

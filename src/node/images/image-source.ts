@@ -79,7 +79,7 @@ export class ImageSource {
     try {
       user = userOfImage(User ?? '', this.reader(image.layers)).uid;
     } catch {
-      // A user that cannot be resolved is reported later, when the container starts.
+      // Ignore an unknown image user for now. The error is reported when the container starts.
     }
     return {
       image: reference.normalised,
@@ -99,8 +99,8 @@ export class ImageSource {
   }
 
   /**
-   * Like `paths`, for rootless containers with subordinate IDs. Adds directories that give files their real owner where
-   * that owner is not root.
+   * Like `paths`, but for rootless containers with subordinate IDs. A layer with non-root files gets an extra directory
+   * above it, which holds copies of those files with the correct owners.
    */
   async pathsWithOwners(layers: readonly string[], others: OtherUsers): Promise<string[]> {
     const paths: string[] = [];
@@ -111,7 +111,10 @@ export class ImageSource {
     return paths;
   }
 
-  /** Returns a lookup of a file's owner in the image by host path, for stores in which the files on disk do not show it. */
+  /**
+   * Returns a function that maps a layer file's host path to the UID and GID that the image gives the file. A rootless
+   * store needs this, because its files on disk do not have their real owners.
+   */
   ownerOf(layers: readonly string[]): (path: string) => readonly [number, number] {
     const known = layers.map((layer) => ({
       folder: `${this.paths([layer])[0]}/`,

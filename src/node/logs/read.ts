@@ -90,7 +90,8 @@ class LogStream extends Readable {
     try {
       if (!this.#started) await this.#begin();
       while (this.#wanted && this.#changed && !this.destroyed) {
-        // A change during this step sets the flag again and triggers another step.
+        // Clear the flag before reading. If the log changes during the read, the flag is set again and the loop
+        // repeats.
         this.#changed = false;
         const { more, ended } = await this.#step();
         if (ended) {
@@ -148,8 +149,9 @@ class LogStream extends Readable {
   }
 
   /**
-   * Finds the file being read, and the ID of the next newer one. Rotation renames the log to `.1`, then `.2` and so on,
-   * and reading continues there. If the file has been deleted, reading skips to the oldest one left.
+   * Finds the current path of the log file that is being read, and the ID of the next newer file. The path changes when
+   * rotation renames the file to `.1`, then `.2` and so on. If the file has been deleted, the oldest remaining file is
+   * returned instead.
    */
   async #place(): Promise<{ path: string; info: FileInfo; next: string | null } | null> {
     const { files, path } = this.#source;

@@ -13,7 +13,7 @@ export interface VolumeUsage {
 /** Measures a volume directory. This may walk all its files. */
 export type MeasureVolume = (path: string) => Promise<VolumeUsage>;
 
-/** Matches how long the kubelet caches volume stats. */
+/** How long a volume's measured usage is cached. The kubelet uses the same period. */
 const KEEP_MS = 60_000;
 
 interface Measured {

@@ -16,7 +16,7 @@ function resourcesOf(worker: PodState, { name, template }: ContainerRecord): Con
 
 /** Adopts the containers that a restarted agent found for a pod, so that none is started twice. */
 export function adoptContainers(host: PodHost, worker: PodState, states: readonly ContainerState[]): void {
-  // The pod may have changed while no agent was running.
+  // Pass on the current Pod object, because it may have changed while no agent was running.
   host.runtime.podChanged?.(worker.pod);
   host.volumes.podChanged?.(worker.pod);
   for (const record of worker.records) {
@@ -32,7 +32,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
     record.resources = resourcesOf(worker, record);
     if (newest.phase === 'running') watchContainer(host, worker, record);
   }
-  // The previous agent may have exited while it was restarting containers after a power loss.
+  // Also restore the containers that the runtime does not know. After a power loss, the previous agent may have exited
+  // before it had restarted all of them.
   recallContainers(host, worker);
 }
 
@@ -40,8 +41,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
 const LOST = { exitCode: 255, reason: 'Unknown' };
 
 /**
- * Restores from the last pod status the containers that the runtime lost in a power failure. They are recreated and
- * their restart counts continue, unless the pod's restartPolicy is Never.
+ * Uses the last pod status to rebuild the records of containers that the runtime lost in a power failure. The
+ * containers are recreated and their restart counts continue, unless the pod's restartPolicy is Never.
  */
 export function recallContainers(host: PodHost, worker: PodState): void {
   const { containerStatuses = [], initContainerStatuses = [] } = worker.pod.status ?? {};

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
 /**
- * The longest time that the timer is set for, equal to the longest backoff. A longer delay means that the wall clock
- * jumped, and the clock may jump back.
+ * The maximum delay of the timer, which equals the longest restart backoff. Only a jump of the wall clock can produce a
+ * longer delay. Such a delay is capped, because the clock may jump back.
  */
 const LONGEST_SLEEP_MS = 300_000;
 

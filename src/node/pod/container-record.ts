@@ -99,7 +99,10 @@ export function terminatedOf(record: ContainerRecord): Terminated | null {
   };
 }
 
-/** Builds an exited instance for a container that the runtime does not know. The ID and image use the status field names. */
+/**
+ * Builds the state of an exited container that the runtime has no record of. The last argument uses the field names of
+ * a ContainerStatus.
+ */
 export function endedInstance(
   podUid: string,
   { name, attempt }: ContainerRecord,

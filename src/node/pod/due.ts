@@ -6,7 +6,7 @@ type Due =
   | { readonly kind: 'end'; readonly graceMs: number }
   /** The pod exceeded `activeDeadlineSeconds`. */
   | { readonly kind: 'overdue' }
-  /** `until` is the latest time to check again, or null if only a change to the pod matters. */
+  /** The containers may keep running. Check again by the time `until` or, if that is null, when the pod changes. */
   | { readonly kind: 'go on'; readonly until: number | null };
 
 /** The spec's termination grace period, in milliseconds. */

@@ -42,7 +42,10 @@ export interface PodHost {
   startProbes(worker: PodState, record: ContainerRecord, listener: ProbeListener): ContainerProbes | null;
   /** Reports that the pod's status may have changed. */
   changed(worker: PodState): void;
-  /** Sets whether the pod is waiting for a missing object. If so, it is retried when an object appears. */
+  /**
+   * Records whether the pod is waiting for a missing API object, such as a Secret. A waiting pod is retried when such
+   * an object appears.
+   */
   stuck(worker: PodState, value: boolean): void;
   /** Drops the worker, once the pod is fully cleaned up and has no more status to report. */
   forget(worker: PodState): void;

@@ -14,9 +14,12 @@ export interface Plan {
   readonly start: ContainerRecord | null;
   /** The containers in crash backoff, each with the time at which its backoff ends. */
   readonly backingOff: readonly { readonly record: ContainerRecord; readonly until: number }[];
-  /** No container will start again. Any that still run are stopped, and the pod is finished. */
+  /**
+   * True if no container will start again. The worker then stops any containers that still run, and the pod is
+   * finished.
+   */
   readonly complete: boolean;
-  /** A container's rule requests an in-place restart of all containers. */
+  /** True if a container's exit matched a RestartAllContainers rule, so all containers must be restarted in place. */
   readonly restartAll: boolean;
   /** When to plan again, or null to wait for an event. */
   readonly wakeAt: number | null;
@@ -61,7 +64,8 @@ export function planPod({ init, apps, ephemeral, restartPolicy, now }: PlanInput
     start: busy ? null : start,
     backingOff,
     complete,
-    // A start in progress cannot be cancelled, so wait for it and then stop that container with the others.
+    // Postpone the restart while a container is starting. A start cannot be cancelled, so that container must finish
+    // starting before all containers can be stopped.
     restartAll: restartAll && !busy,
     wakeAt,
   });

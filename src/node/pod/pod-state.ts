@@ -38,7 +38,10 @@ export interface PodState {
   readonly holds: number;
   /** Whether the pod's processes are paused now. */
   readonly held: boolean;
-  /** Whether the node stopped the containers (see `PodWorker.halt`). They may be restarted. */
+  /**
+   * Whether the node stopped the pod's containers without terminating the pod (see `PodWorker.halt`). The containers
+   * may be restarted later.
+   */
   readonly halted: boolean;
   /** Whether all containers are being stopped for a restart. Nothing is started meanwhile. */
   restartingAll: boolean;

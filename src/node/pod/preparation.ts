@@ -45,7 +45,7 @@ export class Preparation {
     this.#adopted = true;
   }
 
-  /** Clears the retry delay, because a missing object may now exist. */
+  /** Cancels the retry delay. Call it when an API object that the pod was waiting for may have appeared. */
   retryNow(): void {
     this.#retryAt = 0;
   }
@@ -126,7 +126,7 @@ export class Preparation {
   async giveBack(): Promise<void> {
     const { runtime, volumes } = this.#host;
     const { uid, pod } = this.#worker;
-    // A sandbox that is being created can only be removed once it exists.
+    // Wait for any sandbox creation in progress, because the sandbox cannot be removed until it exists.
     await this.#creatingSandbox;
     if (this.#hadSandbox) await this.#retryUntilDone(() => runtime.removeSandbox(uid));
     this.#sandbox = null;

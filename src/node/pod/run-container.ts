@@ -14,7 +14,10 @@ const NOT_STARTED = { exitCode: 128, reason: 'StartError' };
 const runsAgain = (worker: PodState, record: ContainerRecord, exitCode: number): boolean =>
   wantsRestart(record, worker.pod.spec.restartPolicy ?? 'Always', exitCode);
 
-/** Starts the container in the runtime. A start cannot be cancelled, so it is recorded for pod termination to wait on. */
+/**
+ * Starts the container in the runtime. A start cannot be cancelled, so its promise is kept in `worker.launching`, where
+ * pod termination can wait for it.
+ */
 async function launch(host: PodHost, worker: PodState, spec: ContainerSpec): Promise<ContainerState> {
   const started = host.runtime.startContainer(spec);
   if (host.runtime.simulated !== true) worker.launching = started;
@@ -48,7 +51,7 @@ export async function runContainer(host: PodHost, worker: PodState, record: Cont
     record.attempt = state.attempt;
     record.begun = true;
     record.waiting = null;
-    // The exit may already have been recorded.
+    // If the container has already exited and that exit was recorded, do not overwrite it with the older state.
     if (record.state?.id !== state.id) record.state = state;
     host.stuck(worker, false);
     // The node halted its pods while this container was starting.
@@ -121,7 +124,7 @@ function startFailed(
         : record.pullFailure === null
           ? 0
           : record.pullBackoff.readyAt(record.pullFailure.at);
-    // Show ErrImagePull for a second before it turns into ImagePullBackOff.
+    // Retry after one second, so that the pod status briefly shows ErrImagePull before it changes to ImagePullBackOff.
     record.retryAt =
       reason === 'ErrImagePull'
         ? clock.now() + 1000

@@ -136,7 +136,10 @@ async function mountsAndEnvironment(host: PodHost, worker: PodState, record: Con
 const NO_MOUNTS: readonly MountSpec[] = [];
 const NO_WORDS: readonly string[] = [];
 
-/** Chooses a container's PID namespace. A debug container joins that of its target. Throws ConfigError. */
+/**
+ * Chooses a container's PID namespace. An ephemeral container joins the namespace of its target container. Throws
+ * ConfigError.
+ */
 function pidNamespaceOf(worker: PodState, template: ContainerTemplate): NonNullable<ContainerSpec['pidNamespace']> {
   const { hostPID, shareProcessNamespace } = worker.pod.spec;
   if (hostPID === true) return 'node';

@@ -6,7 +6,10 @@ import { stopRecord } from './stop-containers.ts';
 
 const titleOf = (kind: string): string => `${kind[0]!.toUpperCase()}${kind.slice(1)} probe`;
 
-/** Starts tracking a new instance's readiness, from results that the runtime pushes or else by running its probes. */
+/**
+ * Starts tracking the readiness of a newly started container. If the runtime supplies probe results itself
+ * (`pushedProbe`), they are used. Otherwise the agent runs the container's probes.
+ */
 export function watchContainer(host: PodHost, worker: PodState, record: ContainerRecord): void {
   const { runtime } = host;
   const { template } = record;
@@ -63,7 +66,7 @@ function probeFailed(
   );
 }
 
-/** Rereads the probe results of a runtime that pushes them. */
+/** Reads the container's current probe results from `Runtime.pushedProbe`, and acts on them. */
 export function probeAnswered(host: PodHost, worker: PodState, record: ContainerRecord): void {
   if (!isRunning(record) || record.task !== null) return;
   const { runtime } = host;

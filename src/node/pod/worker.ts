@@ -91,7 +91,10 @@ export class PodWorker implements PodState {
     };
   }
 
-  /** Whether the node stopped the containers (see `halt`). They may be restarted. */
+  /**
+   * Whether the node stopped the pod's containers without terminating the pod (see `halt`). The containers may be
+   * restarted later.
+   */
   get halted(): boolean {
     return this.stage === 'halted';
   }
@@ -173,7 +176,7 @@ export class PodWorker implements PodState {
     return containerExited(this.#host, this, state);
   }
 
-  /** Called when a probe result that the runtime pushes may have changed. */
+  /** Called when the result of `Runtime.pushedProbe` may have changed for the named container. */
   probeChanged(name: string): void {
     const record = this.record(name);
     if (record !== undefined) probeAnswered(this.#host, this, record);

@@ -39,7 +39,7 @@ const containersOf = ({ spec }: KubeObject): Container[] => [
 
 const limitOf = (container: Container): number => amountsOf(container.resources?.limits).ephemeral;
 
-/** Whether a pod has any local storage limit. Pods without one need not be measured. */
+/** Whether a pod has any local storage limit. The disk usage of a pod without a limit need not be measured. */
 export function hasStorageLimits(pod: KubeObject): boolean {
   if (emptyDirsOf(pod).some(([, { sizeLimit }]) => sizeLimit !== undefined)) return true;
   return containersOf(pod).some((container) => limitOf(container) > 0);

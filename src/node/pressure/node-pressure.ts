@@ -9,7 +9,10 @@ import { hasStorageLimits, overLimit, type PodDirectories, podStorage } from './
 import { type Candidate, evictionMessage, isCritical, victimOf } from './rank.ts';
 import { type Observation, type PressureType, type Shortage, shortages, type Threshold } from './thresholds.ts';
 
-/** A pressure condition stays set this long after the pressure ends, so that it does not flap. */
+/**
+ * A Node condition such as MemoryPressure stays True for this long after the shortage ends, so that the condition does
+ * not flap.
+ */
 const HOLD_MS = 300_000;
 /** The grace period of an evicted pod. It is short because the node is out of resources. */
 const GRACE_MS = 1_000;
@@ -119,7 +122,7 @@ export class NodePressure {
   }
 
   async #relieve(shortage: Shortage): Promise<void> {
-    // Wait until the previous victim is cleaned up and its resources are free.
+    // Evict no further pod until the previously evicted pod is cleaned up and its resources are free.
     if (this.#victim !== null && !this.#victim.cleaned) return;
     this.#victim = null;
     const { nodeEvent } = this.#options;

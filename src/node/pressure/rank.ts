@@ -34,7 +34,7 @@ export function victimOf(candidates: readonly Candidate[]): Candidate | null {
   return candidates.filter(({ pod }) => !isCritical(pod)).sort(order)[0] ?? null;
 }
 
-/** Matches upstream's message, including the trailing space. */
+/** Builds the message for an evicted pod. The text matches the kubelet's exactly, including the trailing space. */
 export function evictionMessage(shortage: Shortage, victim: Candidate): string {
   const { resource, threshold, available } = shortage;
   const text = (amount: number): string => amountText(resource, amount);

@@ -19,7 +19,7 @@ export interface Threshold {
   readonly limit: { readonly amount: number } | { readonly percent: number };
 }
 
-/** A threshold that is met. */
+/** An eviction threshold that the node's available resources have fallen below. */
 export interface Shortage {
   readonly signal: Signal;
   readonly pressure: PressureType;
@@ -68,7 +68,10 @@ function limitOf(value: string): Threshold['limit'] {
   return { percent };
 }
 
-/** The thresholds that are met. Memory comes first because it is the most urgent. */
+/**
+ * Returns the eviction thresholds that the node has fallen below. Memory is listed first, because it is the most
+ * urgent.
+ */
 export function shortages(thresholds: readonly Threshold[], observed: Observation): Shortage[] {
   const met: Shortage[] = [];
   for (const { signal, limit } of thresholds) {

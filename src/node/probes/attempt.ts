@@ -56,8 +56,8 @@ export interface AttemptContext {
 const OUTPUT_BYTES = 10 * 1024;
 const MOST_REQUESTS = 10;
 /**
- * The exit code and output of a command that could not be started. The output distinguishes such a command from a shell
- * that exits 127.
+ * If a command cannot be started, its exit code is NOT_FOUND and its output matches NOT_STARTED. Both are checked,
+ * because a shell that did start can also exit with 127.
  */
 const NOT_FOUND = 127;
 const NOT_STARTED = /^exec: "/;
@@ -288,7 +288,10 @@ async function exec(
   }
 }
 
-/** Runs a probe once (pkg/kubelet/prober). An error is tried up to three times; a failure is not retried. */
+/**
+ * Runs one probe attempt (pkg/kubelet/prober). If the probe cannot be run at all, it is tried up to three times. If it
+ * runs and fails, it is not retried.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: probes as stored
 export async function attempt(context: AttemptContext, probe: any): Promise<Outcome> {
   const timeoutMs = (probe.timeoutSeconds || 1) * 1000;

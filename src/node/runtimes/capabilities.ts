@@ -1,6 +1,6 @@
 /**
- * The default capabilities: the usual container engine set without `MKNOD`, because device files created in a container
- * cannot be opened here.
+ * A container's default capabilities. They match the usual defaults of container engines, except that `MKNOD` is left
+ * out. Device files that a container creates cannot be opened under Perdure anyway.
  */
 export const DEFAULT_CAPABILITIES: readonly string[] = [
   'AUDIT_WRITE',

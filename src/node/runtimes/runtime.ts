@@ -32,7 +32,9 @@ export interface ResolvedImage {
   readonly user: number;
   /** Recorded as a Warning event when a container starts from this image. */
   readonly notice?: ImageNotice;
-  /** Set if the image's user is a name rather than a UID, in which case it cannot be verified as non-root. */
+  /**
+   * The image's user, if the image gives a name instead of a UID. A named user cannot be checked against runAsNonRoot.
+   */
   readonly userName?: string;
   /** A message saying which host binary runs in place of the image, if one does. */
   readonly standIn?: string;
@@ -204,7 +206,7 @@ export interface Runtime {
   removeSandbox(uid: string): Promise<void>;
   /** Releases the network of a pod whose containers have all exited. The containers still appear in `list`. */
   releaseSandbox?(uid: string): Promise<void>;
-  /** Creates and starts. Throws RuntimeError CreateContainerError or RunContainerError. */
+  /** Creates and starts a container. Throws RuntimeError CreateContainerError or RunContainerError. */
   startContainer(spec: ContainerSpec): Promise<ContainerState>;
   /**
    * Sends the stop signal (default SIGTERM), then SIGKILL after `graceMs`. Resolves when the container has exited. A
@@ -226,7 +228,10 @@ export interface Runtime {
   connect(podUid: string, port: number, host?: string): Promise<Duplex>;
   /** Lets a simulated runtime supply a probe result. Null means that the real probe should run. */
   probe?(podUid: string, container: string, kind: 'startup' | 'readiness' | 'liveness'): Promise<boolean | null>;
-  /** The current probe result, bypassing periods and thresholds. Null means that the probe should run as specified. */
+  /**
+   * Returns a probe result that the agent applies immediately, ignoring the probe's period and thresholds. If the
+   * result is null, the agent runs the probe as the pod spec defines it.
+   */
   pushedProbe?(podUid: string, container: string, kind: 'startup' | 'readiness' | 'liveness'): boolean | null;
   /**
    * Arms the fencing watchdog, or disarms it with null. Unless this is called again within `afterMs`, the containers of
@@ -234,9 +239,15 @@ export interface Runtime {
    * agent is dead. A runtime without this method cannot guarantee fencing.
    */
   watchdog?(afterMs: number | null): void;
-  /** For simulated runtimes: whether this container's preStop hook runs. If omitted, it does not. */
+  /**
+   * Whether a simulated container's preStop hook should run. If a simulated runtime omits this method, the hook is
+   * skipped.
+   */
   runsHooks?(podUid: string, container: string): boolean;
-  /** Called when the pod object changes, because its annotations control simulated runtimes. */
+  /**
+   * Called when a Pod object changes. A simulated runtime needs the update, because the pod's annotations control the
+   * simulation.
+   */
   podChanged?(pod: PodView): void;
   /** The memory and CPU usage of a pod's containers, for metrics and eviction. */
   stats(

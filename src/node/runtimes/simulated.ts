@@ -37,11 +37,17 @@ interface SimulatedOptions {
   readonly onRun?: (namespace: string, pod: PodView) => void;
 }
 
-/** Only these fields of the specs are kept, to save memory with very many pods. */
+/**
+ * The fields of a container spec and a sandbox spec that the runtime stores. The rest are dropped to save memory in
+ * large clusters.
+ */
 type KeptSpec = Pick<ContainerSpec, 'podUid' | 'name' | 'attempt' | 'env' | 'limits'>;
 type KeptSandbox = Pick<SandboxSpec, 'hostname' | 'namespace'>;
 
-/** Keeps only the fields that determine behaviour. Keeping the whole pod would retain an old version and its status. */
+/**
+ * Returns only the pod fields that determine the simulated behaviour. Storing the whole Pod would keep an outdated
+ * object, including its status, in memory.
+ */
 function keptOf({ metadata, spec }: PodView): PodView {
   const { name, annotations, ownerReferences } = metadata;
   return { metadata: { name, annotations, ownerReferences }, spec };
@@ -193,7 +199,8 @@ class SimulatedRuntime implements Runtime {
       this.#containers.delete(container.state.id);
       restarted ||= container.spec.attempt > 0;
     }
-    // Earlier instances of restarted containers are recorded only in `#containers`, so scan that map.
+    // If any container was restarted, also delete its earlier instances. They are listed only in `#containers`, so the
+    // whole map must be scanned.
     if (restarted) for (const [id, { spec }] of this.#containers) if (spec.podUid === uid) this.#containers.delete(id);
     for (const timer of pod.timers?.values() ?? []) timer.cancel();
     this.#pods.delete(uid);
@@ -206,7 +213,7 @@ class SimulatedRuntime implements Runtime {
       if (known !== undefined) known.pod = keptOf(pod);
       return;
     }
-    // Account for the CPU time so far at the old rate.
+    // Add up the CPU time used so far, before the new annotations change the simulated CPU usage.
     for (const container of known.containers.values()) this.#countCpu(known, container);
     known.pod = keptOf(pod);
     for (const container of known.containers.values()) {
@@ -321,7 +328,8 @@ class SimulatedRuntime implements Runtime {
   }
 
   #answer(behaviour: Behaviour, container: SimulatedContainer, kind: 'startup' | 'readiness' | 'liveness'): boolean {
-    // Round up: a timer may fire slightly early, and the probe is not evaluated again afterwards.
+    // Round the container's age up. The timer that triggers this evaluation may fire slightly early, and no later
+    // evaluation would correct the result.
     const age = Math.ceil(this.#clock.monotonic() - container.sinceMs);
     if (age < behaviour.recovery) return false;
     if (kind === 'liveness') return behaviour.livenessFailAfter === null || age < behaviour.livenessFailAfter;

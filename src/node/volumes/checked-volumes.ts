@@ -56,7 +56,10 @@ export function checkReferences(pod: KubeObject, volume: any, lookup: Lookup): v
   }
 }
 
-/** The automatic API access volume. It is not checked, because a simulated pod never reads it. */
+/**
+ * Matches the service account token volume that is added to pods automatically. That volume's sources are not checked,
+ * because a simulated pod never reads it.
+ */
 const API_ACCESS = /^kube-api-access-[a-z0-9]{5}$/;
 
 /** The volume manager for simulated pods. It checks that referenced objects exist, and creates nothing. */

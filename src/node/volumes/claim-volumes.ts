@@ -17,7 +17,7 @@ export interface MountedClaim extends ClaimOfPod {
 }
 
 interface ClaimVolumesOptions {
-  /** Sets up the volumes once they are ready to be mounted. */
+  /** The wrapped volume manager, which sets up the volumes once they are ready to be mounted. */
   readonly inner: VolumeManager;
   readonly client: Client;
   readonly lookup: Lookup;
@@ -49,7 +49,10 @@ export class ClaimVolumes implements VolumeManager {
   readonly #users = new Map<string, { readonly pod: KubeObject; readonly claims: readonly ClaimOfPod[] }>();
   /** The pod that holds each ReadWriteOncePod volume, by volume name. */
   readonly #holders = new Map<string, string>();
-  /** Volumes that no new pod may start using, with one promise for each active `hold`. */
+  /**
+   * The volumes that new pods must wait for. Each volume maps to one promise for each `hold` call that is still in
+   * effect.
+   */
   readonly #holds = new Map<string, Set<Promise<void>>>();
 
   constructor(options: ClaimVolumesOptions) {
@@ -73,7 +76,7 @@ export class ClaimVolumes implements VolumeManager {
       this.#fetching.delete(uid);
       throw error;
     }
-    // Skip if the pod was torn down in the meantime.
+    // Do not prepare the volumes if the pod was torn down while its claims were being fetched.
     if (this.#fetching.delete(uid)) await this.#prepareWith(pod, claims);
   }
 
@@ -145,7 +148,10 @@ export class ClaimVolumes implements VolumeManager {
     return claims.flatMap(({ volume }) => deviceNameOf(volume) ?? []);
   }
 
-  /** Checks the volumes' node affinity. A claim may have been recreated with a volume elsewhere since the pod was scheduled. */
+  /**
+   * Checks that each volume's node affinity allows this node. The scheduler's check is not enough, because a claim may
+   * since have been recreated and bound to a different volume.
+   */
   #checkNodeAffinity(claims: readonly ClaimOfPod[]): void {
     const node = this.#options.node();
     if (node === null) return;

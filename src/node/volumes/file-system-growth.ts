@@ -61,7 +61,8 @@ export class FileSystemGrowth {
     const key = claim.metadata.uid ?? '';
     const busy = this.#busy.get(key);
     if (busy !== undefined) {
-      // This pod may have replaced the one that the resize was started for.
+      // The claim is already being resized. Point that resize at this pod, because the pod that started it may have
+      // been replaced.
       Object.assign(busy, { pod, volume, mounted });
       return busy.work;
     }
@@ -78,7 +79,8 @@ export class FileSystemGrowth {
           await this.#once(growing.pod, claim, growing.volume);
           return;
         } catch (error) {
-          // Retry any other API or storage error.
+          // Give up if the size is infeasible, the volume must be remounted, or an API object is gone. Retry all other
+          // errors.
           if (['infeasible', 'in-use'].includes(kindOf(error)) || isStatus(error, 'NotFound')) return;
           const delay = Math.min(RETRY_MAX_MS, RETRY_MS * 2 ** attempt);
           await new Promise<void>((resolve) => this.#options.clock.setTimer(delay, resolve));
@@ -106,7 +108,8 @@ export class FileSystemGrowth {
       const why = (error as Error).message;
       const message = `NodeExpandVolume.NodeExpandVolume failed for volume "${name}" : ${why}`;
       for (const subject of [pod, claim]) event(subject, 'Warning', 'VolumeResizeFailed', message);
-      // Leave the claim's condition, which says that the pod must be restarted.
+      // If the volume must be remounted, keep the claim's existing condition, which already tells the user to restart
+      // the pod.
       if (kindOf(error) === 'in-use') throw error;
       const infeasible = kindOf(error) === 'infeasible';
       const condition = { type: 'NodeResizeError', message: `failed to expand pvc with ${why}` } as const;

@@ -171,7 +171,10 @@ class HostVolumes implements VolumeManager {
     return path;
   }
 
-  /** Throws if a provisioned volume's data is missing. With an empty directory, the pod would silently start from scratch. */
+  /**
+   * Throws if a provisioned volume's data is missing. Creating an empty directory instead would hide the loss, and the
+   * pod would start without its data.
+   */
   async #refuseMissing({ metadata }: KubeObject, path: string): Promise<void> {
     const stored = metadata.annotations?.['perdure.dev/size-limit'] === 'file-system' ? `${path}.img` : path;
     if ((await this.#options.files.info(stored)) !== null) return;
@@ -213,8 +216,8 @@ class HostVolumes implements VolumeManager {
     const gid: number | undefined = pod.spec.securityContext?.fsGroup;
     const owner = gid === undefined || gid === null || !this.#options.canChangeOwner ? null : { gid };
     if ((await files.info(root)) === null) {
-      // Use the same modes as the kubelet does for its directory or tmpfs. Programs that check modes, such as ssh,
-      // refuse both modes.
+      // Use the kubelet's modes: 0777 for a ConfigMap volume, and 1777 for the volumes that the kubelet puts on a
+      // tmpfs. Programs that check permissions, such as ssh, reject both modes, as they do on a real cluster.
       await files.makeDirectory(root, (volume.configMap ? 0o777 : 0o1777) | (owner === null ? 0 : 0o2000));
       if (owner !== null) await files.setOwner(root, -1, owner.gid);
     }

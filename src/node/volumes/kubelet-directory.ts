@@ -1,4 +1,5 @@
-// Node agents such as Velero's look for pod volumes under /var/lib/kubelet. Perdure maps that to the node's directory.
+// Tools such as Velero's node agent look for pod volumes under /var/lib/kubelet. Perdure maps that path to the node's
+// data directory.
 import { posix } from 'node:path';
 import type { KubeObject } from '../../schema/object.ts';
 import type { FileSystem } from '../files.ts';
@@ -12,7 +13,10 @@ export function onHost(hostPath: string, nodeDirectory: string): string {
   return isInside ? nodeDirectory + path.slice(KUBELET_DIRECTORY.length) : hostPath;
 }
 
-/** The kubelet's path for a volume, relative to the pod's `volumes`. Null for types that node agents do not look for. */
+/**
+ * Returns the path at which the kubelet would put a volume, relative to the pod's `volumes` directory. Returns null for
+ * volume types that tools such as Velero do not look for.
+ */
 export function kubeletPath(
   volume: { readonly name: string; readonly emptyDir?: object },
   persistent?: KubeObject,
@@ -22,7 +26,10 @@ export function kubeletPath(
   return volume.emptyDir === undefined ? null : `kubernetes.io~empty-dir/${volume.name}`;
 }
 
-/** Replaces an earlier link, whose target is stale if the data directory has moved. */
+/**
+ * Creates a symlink at `path` to a volume. An existing link is replaced, because its target is stale if the data
+ * directory has moved.
+ */
 export async function linkVolume(files: FileSystem, target: string, path: string): Promise<void> {
   await files.makeDirectory(posix.dirname(path));
   await files.remove(path);

@@ -3,9 +3,10 @@ import type { KubeObject } from '../../schema/object.ts';
 const listed = (node: KubeObject | null): readonly { readonly name: string }[] => node?.status?.volumesAttached ?? [];
 
 /**
- * Tracks the node's `volumesInUse` and the controller's `volumesAttached`. A volume may be mounted only once the API
- * has it in both lists. This is safe because the controller detaches a volume only on a Node version that does not list
- * it as in use.
+ * Tracks two lists in the Node status: `volumesInUse`, which the agent writes, and `volumesAttached`, which the
+ * attach/detach controller writes. A volume may be mounted only once the API shows it in both lists. The mount then
+ * cannot race with a detach, because the controller detaches only if the Node version that it acts on does not list the
+ * volume as in use.
  */
 export class NodeAttachments {
   readonly #report: () => void;
@@ -23,7 +24,10 @@ export class NodeAttachments {
     this.#report = report;
   }
 
-  /** Call with the Node at registration. Its `volumesInUse` are kept until `adoptionDone`. */
+  /**
+   * Call this with the Node at registration. The volumes in its `status.volumesInUse` stay marked as in use until
+   * `adoptionDone` is called.
+   */
   found(node: KubeObject): void {
     this.#inherited = new Set<string>(node.status?.volumesInUse ?? []);
     this.#reported = this.#inherited;

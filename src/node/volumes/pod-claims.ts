@@ -27,7 +27,10 @@ export function claimNamesOf(pod: KubeObject): ClaimName[] {
   return names;
 }
 
-/** The claim of a generic ephemeral volume must be owned by the pod. */
+/**
+ * Whether the pod may use this claim. The claim of a generic ephemeral volume must be owned by the pod. Any other claim
+ * is allowed.
+ */
 function isMeantForPod(pod: KubeObject, volume: string, claim: KubeObject): boolean {
   const ephemeral = (pod.spec.volumes ?? []).some(
     (each: { name: string; ephemeral?: object }) => each.name === volume && each.ephemeral,
@@ -65,8 +68,8 @@ function checkVolume(name: ClaimName, key: string, claim: KubeObject, volume: Ku
 
 /**
  * Resolves a pod's claims and volumes for mounting. A stale cache could mount the volume of an earlier claim with the
- * same name, so upstream always reads both from the API. Here the cache is used if it is at least as new as the pod: a
- * claim that existed when the pod was bound lasts as long as the pod.
+ * same name, so upstream always reads both from the API. This class uses the cache if the cache is at least as new as
+ * the pod. That is safe because a claim that existed when the pod was scheduled cannot be removed before the pod is.
  */
 export class PodClaims {
   readonly #client: Client;

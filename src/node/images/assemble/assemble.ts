@@ -24,7 +24,7 @@ interface AssembleOptions {
 
 export interface Content {
   readonly descriptor: Descriptor;
-  /** Layers of the base image are downloaded only when this is called. */
+  /** Returns the content. A layer of the base image is not downloaded until this method is called. */
   read(): Promise<Buffer>;
 }
 

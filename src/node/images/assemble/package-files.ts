@@ -8,7 +8,10 @@ const PACKAGE_ROOT = 'usr/local/lib/node_modules/perdure';
  * loads it.
  */
 const NATIVE_DEPENDENCY = 'lmdb';
-/** The files to include. The single-file build is left out: its code cache works only with the Node.js that built it. */
+/**
+ * The files of the Perdure package that go into the image. The single-file build is left out, because its V8 code cache
+ * works only with the Node.js that built it.
+ */
 const OWN_FILES = /^(package\.json|LICENSE|NOTICE|bin\/[^/]+|dist\/[^/]+\.js|dist\/ui\/.+)$/;
 const NEVER_LOADED = /\.(d\.[cm]?ts|map)$|(^|\/)(readme|changelog)\.md$/i;
 

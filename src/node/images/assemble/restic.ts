@@ -30,7 +30,8 @@ export async function resticArchive(source: SourceImage, architecture: string): 
     if (data.length > 0)
       return writeTar([
         { name: 'usr/local/bin/restic', data, isExecutable: true },
-        // Go programs such as restic read every file in this directory, so the base image's own CA bundle stays in use.
+        // Add the CA certificates as a separate file instead of replacing the base image's bundle. Go programs such as
+        // restic read every file in /etc/ssl/certs.
         { name: 'etc/ssl/certs/nodejs-roots.crt', data: Buffer.from(`${rootCertificates.join('\n')}\n`) },
       ]);
   }

@@ -20,7 +20,7 @@ export interface Blob {
 }
 
 interface Request {
-  /** Default: GET. The others are used only to push. */
+  /** The HTTP method. The default is GET, and the methods listed here are used only to push images. */
   readonly method?: 'HEAD' | 'POST' | 'PUT';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;
@@ -193,7 +193,10 @@ export class RepositoryClient {
     return `${answer.status} ${answer.statusText}${words === '' ? '' : ` (${words.slice(0, 500)})`}`;
   }
 
-  /** Obtains the authorization that a challenge asks for. Returns false if there is nothing new to try. */
+  /**
+   * Obtains the authorization that a WWW-Authenticate header asks for. Returns false if no new authorization is
+   * available, in which case repeating the request is pointless.
+   */
   async #authorize(header: string, actions: string): Promise<boolean> {
     const challenge = parseChallenge(header);
     if (challenge === null) return false;

@@ -42,7 +42,8 @@ export class Puller implements Registries {
   async pull(reference: ImageReference, request: PullRequest | undefined): Promise<StoredImage> {
     request?.pulling?.();
     const secrets = request?.credentials ?? [];
-    // Share a pull only among pods with the same credentials, so that no pod gains access through another's.
+    // Include the pull secrets in the key. Pods then share a pull only if they have the same credentials, so no pod
+    // gets an image through another pod's credentials.
     const key = JSON.stringify([reference.normalised, ...secrets]);
     let running = this.#running.get(key);
     if (running === undefined) {
@@ -68,8 +69,8 @@ export class Puller implements Registries {
           );
         } catch (error) {
           const isRefusal = error instanceof RegistryError && error.kind === 'unauthorized';
-          // If a request with credentials was rejected, keep its error, which is more informative than the rejection of
-          // an anonymous request.
+          // If the registry rejects both the credentials and the anonymous request, report the first rejection, which
+          // is more informative.
           if (!isRefusal || credential !== null || credentials.length === 0) failures.set(host, error as Error);
           if (!isRefusal) break;
         }
@@ -146,7 +147,7 @@ export class Puller implements Registries {
   }
 }
 
-/** Words an error as container engines do, because tools match on that text. */
+/** Formats a pull error with the wording that container engines use, because other tools match on that text. */
 function explain({ normalised }: ImageReference, error: Error): string {
   const resolve = `failed to pull and unpack image "${normalised}": failed to resolve reference "${normalised}"`;
   if (error instanceof RegistryError) {

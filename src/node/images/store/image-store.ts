@@ -236,7 +236,7 @@ export class ImageStore {
     try {
       renameSync(folder, this.layerPath(digest));
     } catch (error) {
-      // Another process unpacked it first.
+      // The error is harmless if another process has unpacked the same layer in the meantime.
       if (!existsSync(this.layerPath(digest))) throw error;
     }
     if (!this.#helper.root && found.owners.size > 0)
@@ -270,7 +270,7 @@ export class ImageStore {
       mkdirSync(folder);
       chmodSync(folder, statSync(this.layerPath(layer)).mode & 0o7777);
       await giveToOwners(this.layerFiles(layer), folder, owners, this.#helper, others);
-      // Another caller may have created it first.
+      // Another caller may have created the directory in the meantime.
       if (!existsSync(path)) renameSync(folder, path);
     } finally {
       await this.#delete(work);
@@ -289,7 +289,10 @@ export class ImageStore {
     return layers.map((layer) => this.#note(layer)?.bytes ?? 0).reduce((sum, bytes) => sum + bytes, 0);
   }
 
-  /** Removes the names, then every layer that no name or container needs. Returns the number of bytes freed. */
+  /**
+   * Removes the given image names, and then deletes the layers that no remaining image or container uses. Returns the
+   * number of bytes freed.
+   */
   async remove(names: readonly string[]): Promise<number> {
     for (const name of names) rmSync(this.#nameFile(name), { force: true });
     return this.#sweep();
@@ -317,7 +320,8 @@ export class ImageStore {
           ),
         ].map(hex),
       );
-    // Clean up orphaned `owned` entries. Older releases leave them behind when they delete a layer.
+    // Delete the entries of the `owned` directory whose layer no longer exists. Older Perdure releases left them behind
+    // when deleting a layer.
     for (const layer of this.#names('owned').map((name) => name.replace('.json', '')))
       if (!existsSync(this.layerPath(layer))) await this.#deleteLayer(layer);
     for (const layer of this.#names('layers').filter((name) => !name.endsWith('.json'))) {

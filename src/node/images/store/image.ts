@@ -40,7 +40,7 @@ const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '3
 /** The host's architecture, under the Go name that images use. */
 export const ARCHITECTURE = ARCHITECTURES[process.arch] ?? process.arch;
 
-/** The image may be valid, but is for another platform. */
+/** Thrown for an image that was built for a different platform than this host's. */
 export class OtherPlatform extends Error {
   readonly platform: string;
 

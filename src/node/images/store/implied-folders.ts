@@ -33,7 +33,8 @@ export function ownersOfImplied(layers: readonly LayerFolders[]): FolderOwner[] 
       if (!info.isDirectory()) break;
       if (layer.implied.has(path)) continue;
       const [uid, gid] = layer.owners === null ? [info.uid, info.gid] : (layer.owners.get(path) ?? ROOT);
-      // The overlay already shows the top layer's metadata.
+      // No correction is needed if the entry is in the top layer, because the overlay shows that layer's owner and
+      // mode.
       if (at > 0) found.push({ path, mode: info.mode & 0o7777, uid, gid });
       break;
     }

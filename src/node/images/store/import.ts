@@ -69,7 +69,10 @@ async function digestOfFile(path: string): Promise<string> {
   return `sha256:${hash.digest('hex')}`;
 }
 
-/** Creates a single-layer image from an uncompressed root file system archive. Throws if the file is not one. */
+/**
+ * Creates a single-layer image from an uncompressed root file system archive. Throws if the file is not such an
+ * archive.
+ */
 export async function importImage(
   store: ImageStore,
   path: string,

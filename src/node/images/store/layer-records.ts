@@ -36,11 +36,17 @@ interface Stamp {
 }
 const NOTHING: Stamp = {};
 
-/** Converts the entries of a layer into records for the native helper to execute (`native/unpack.c`). */
+/**
+ * Converts the tar entries of a layer into records. Each record is an instruction for the native helper that writes the
+ * files (`native/unpack.c`).
+ */
 export class LayerRecords implements TarSink {
   readonly #limits: LayerLimits;
   readonly #folders = new Map<string, TarEntry>();
-  /** All parent directories seen, which may lack an entry of their own. */
+  /**
+   * The parent directories of all entries so far. The archive does not necessarily have an entry for each of these
+   * directories.
+   */
   readonly #parents = new Set<string>(['.']);
   #full: Buffer[] = [];
   #arena = Buffer.allocUnsafe(ARENA);

@@ -78,7 +78,10 @@ async function ofLayout(files: Files, index: { readonly manifests?: unknown }): 
   return found;
 }
 
-/** Ignores names that are only a tag, which some tools write. */
+/**
+ * Returns the names under which to store an image: `given` if it is set, or else the names in the archive. Some tools
+ * write a bare tag as the name, and such names are skipped.
+ */
 function namesOf({ names }: Found, given: string | null): ImageReference[] {
   const all = given === null ? names.filter((name) => /[/:]/.test(name)) : [given];
   return all.map(parseImageReference);

@@ -111,7 +111,8 @@ export async function imageForHost(text: string, documents: Documents, name: str
     const all = manifest.manifests.filter((entry: Descriptor | null) => typeof entry === 'object' && entry !== null);
     const entries = await presentAmong(all, documents);
     const wanted = checked(candidates(entries), name);
-    // Attestations have the platform unknown/unknown.
+    // Collect the other platforms that the image supports. Skip entries with the OS `unknown`, which are attestations
+    // and not images.
     for (const entry of entries)
       if (!wanted.includes(entry) && entry.platform?.os !== 'unknown') others.add(platformOf(entry));
     for (const { digest } of wanted) {

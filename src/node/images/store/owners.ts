@@ -21,7 +21,8 @@ export function* filesOfOthers(layer: string, owners: Owners): Generator<{ path:
     const known = visited.get(path);
     if (known !== undefined) return known;
     const slash = path.lastIndexOf('/');
-    // A later archive entry may have replaced a parent directory, or the parent may be a symlink.
+    // Check that each parent is still a real directory. It may be a symlink, or a later archive entry may have replaced
+    // it.
     const isFolder = (slash < 0 || (yield* visit(path.slice(0, slash)))) && kindOf(join(layer, asText(path)));
     visited.set(path, isFolder === 'folder');
     if (isFolder !== false) yield { path: asText(path), owner: owners.get(path) ?? ROOT };
@@ -33,7 +34,7 @@ export function* filesOfOthers(layer: string, owners: Owners): Generator<{ path:
 function kindOf(path: string): 'folder' | 'file' | false {
   try {
     const info = lstatSync(path);
-    // A character device is a whiteout.
+    // Skip character devices. In a layer they are whiteouts, which mark deleted files.
     if (info.isCharacterDevice()) return false;
     return info.isDirectory() ? 'folder' : 'file';
   } catch {

@@ -25,7 +25,10 @@ interface Unpacked {
   readonly owners: Owners;
 }
 
-/** Without root, the shim runs as root of a user namespace, and all files belong to the current user. */
+/**
+ * Starts the shim. If Perdure is not root, the shim runs as root of a new user namespace, so all files that it creates
+ * belong to Perdure's user.
+ */
 const start = ({ shim, root }: Helper, step: Step) =>
   begin(shim, [...(root ? [] : [['unshare', 'U'] as const, ['map', 0, 0] as const]), step]);
 

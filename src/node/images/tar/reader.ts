@@ -4,7 +4,7 @@ import { mapBefore, mapIn, type Part, partsOf } from './sparse.ts';
 
 type TarType = 'file' | 'hardlink' | 'symlink' | 'directory' | 'fifo' | 'other';
 
-/** Names are Latin-1 strings, with one character per byte. */
+/** One entry of a tar archive. Its file names are Latin-1 strings, with one character per byte. */
 export interface TarEntry {
   readonly name: string;
   readonly type: TarType;
@@ -47,8 +47,8 @@ const WITHOUT_DATA = '123456';
 type State = 'header' | 'meta' | 'more-map' | 'map' | 'data' | 'padding' | 'over';
 
 /**
- * A streaming tar reader for the ustar, pax and GNU formats. Existing libraries misread GNU sparse files and await a
- * promise for every small file. Throws on invalid input.
+ * A streaming tar reader for the ustar, pax and GNU formats. No tar library is used, because the existing ones misread
+ * GNU sparse files and await a promise for every small file. Throws on invalid input.
  */
 export class TarReader {
   readonly #sink: TarSink;
@@ -56,7 +56,10 @@ export class TarReader {
   /** The buffered part of the current block or, in the `meta` state, of the whole metadata entry. */
   #held: Buffer[] = [];
   #heldLength = 0;
-  /** The remaining bytes of the data, and then of its padding. */
+  /**
+   * `#left` counts the unread bytes of the current entry's data. `#padding` counts the padding bytes that follow the
+   * data.
+   */
   #left = 0;
   #padding = 0;
   #metaType = '';

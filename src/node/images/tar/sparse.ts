@@ -40,6 +40,6 @@ export function mapBefore(data: Buffer): number[] | null {
   const count = Number(lines[0]);
   if (lines.length === 1 && data.length < 32) return null;
   if (!Number.isInteger(count) || count < 0 || count > MOST_PARTS) throw new Error(DAMAGED);
-  // The last line is not terminated yet.
+  // Subtract two lines: the first holds the count, and the last has no newline yet and may be incomplete.
   return lines.length - 2 < 2 * count ? null : lines.slice(1, 1 + 2 * count).map(Number);
 }

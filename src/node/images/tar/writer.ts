@@ -1,4 +1,6 @@
-/** A name that ends in a slash is a directory. */
+/**
+ * A file, directory or symbolic link to write to an archive. A `name` that ends in a slash makes the entry a directory.
+ */
 export interface ArchiveEntry {
   readonly name: string;
   readonly data?: Buffer;
@@ -40,7 +42,10 @@ function headerOf({ name, data, isExecutable, target }: ArchiveEntry): Buffer {
   return header;
 }
 
-/** A ustar archive (POSIX.1-1988) whose entries belong to root and date from 1970, so that equal entries give equal bytes. */
+/**
+ * Builds a ustar archive (POSIX.1-1988). All entries belong to root and are dated 1970, so that the same input always
+ * produces the same bytes.
+ */
 export function writeTar(entries: readonly ArchiveEntry[]): Buffer {
   const blocks = entries.flatMap((entry) => {
     const { data = Buffer.alloc(0) } = entry;

@@ -18,7 +18,10 @@ export async function attachTo(
   return sessionOver(socket, { stdin: options.stdin && file.stdin, tty: file.tty, closed: 0 });
 }
 
-/** Connects through the directory's descriptor, because a Unix socket path is limited to 107 bytes. */
+/**
+ * Connects to the Unix socket `name` in `directory`. The full path might exceed the 107-byte limit on socket paths, so
+ * the directory is addressed through /proc/self/fd.
+ */
 async function connectIn(directory: string, name: string): Promise<Socket> {
   const folder = openSync(directory, 'r');
   try {

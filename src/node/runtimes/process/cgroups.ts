@@ -34,7 +34,10 @@ type Limits = ContainerSpec['limits'];
 /** Converts a CPU request to `cpu.shares`: 1024 per core, clamped to the kernel's range. */
 const sharesOf = (milliCpu: number): number => Math.min(262_144, Math.max(2, Math.trunc((milliCpu * 1024) / 1000)));
 
-/** Converts shares to `cpu.weight`, on a curve that maps the minimum, default and maximum to each other (KEP-2254). */
+/**
+ * Converts cgroup v1 `cpu.shares` to cgroup v2 `cpu.weight`. The curve maps the minimum, default and maximum shares to
+ * the minimum, default and maximum weight (KEP-2254).
+ */
 function weightOf(shares: number): number {
   const log = Math.log2(shares);
   return Math.min(10_000, Math.max(1, Math.ceil(10 ** ((log * log + 125 * log) / 612 - 7 / 34))));
@@ -81,7 +84,10 @@ export class Cgroups {
     return directories;
   }
 
-  /** A container's existing cgroup directories. A container from an earlier release has fewer. */
+  /**
+   * Returns those of a container's cgroup directories that exist. Some may be missing if an earlier Perdure release
+   * started the container.
+   */
   directories(id: string): string[] {
     return this.#version === 0 ? [] : this.#bases.map((base) => join(base, id)).filter(existsSync);
   }
@@ -163,7 +169,10 @@ function makeSplitBases(prefix: string): string[] {
   return [...new Set([...limiting, ...ALSO_JOINED.flatMap((name) => tryBase(name, prefix) ?? [])])];
 }
 
-/** Creates this instance's v2 cgroup. It is outside this process's cgroup, so pods outlive a systemd unit that crashes. */
+/**
+ * Creates the cgroup v2 parent of this Perdure instance's containers. It is not nested in this process's own cgroup, so
+ * the pods keep running if Perdure's systemd unit crashes.
+ */
 function makeUnifiedBase(prefix: string): string {
   const top = delegatedCgroup() ?? ROOT;
   const base = join(top, prefix);

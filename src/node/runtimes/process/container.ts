@@ -17,9 +17,12 @@ export interface ContainerFile {
   readonly uid: number;
   readonly gid: number;
   readonly groups: readonly number[];
-  /** Missing in records from earlier versions. */
+  /** The container's privileges. Records written by earlier Perdure releases lack this field. */
   readonly rights?: Privileges;
-  /** The pod's address, if it shares the host's network. Also missing in records from earlier versions. */
+  /**
+   * The pod's IP address, if the pod shares the host's network. Records written by earlier Perdure releases lack this
+   * field.
+   */
   readonly address?: string;
   readonly workingDir: string;
   /** Overrides the image's stop signal. */
@@ -31,7 +34,10 @@ export interface ContainerFile {
   readonly stdinOnce: boolean;
   /** The layers of each image volume. */
   readonly mountedImages?: readonly (readonly string[])[];
-  /** Set if the shim writes the log itself. Containers from 0.1.0 lack this and write raw files, which `LogPump` reads. */
+  /**
+   * True if the shim writes the container's log itself. A container started by Perdure 0.1.0 lacks this field, and
+   * writes raw output files that `LogPump` converts.
+   */
   readonly ownLog?: true;
 }
 
@@ -79,7 +85,7 @@ export class ProcessContainer {
     });
   }
 
-  /** Watches the files. Call before the shim starts. */
+  /** Starts watching the files in which the shim records the container's state. Call it before the shim starts. */
   follow(): void {
     this.#watcher = watch(this.directory, { persistent: false }, (_event, name) => {
       if (name === 'stdout' || name === 'stderr') this.logs?.wake();
@@ -97,8 +103,8 @@ export class ProcessContainer {
   }
 
   /**
-   * Adopts a container from an earlier Perdure. If the container has not started yet, it is prevented from ever
-   * starting.
+   * Takes over a container that an earlier Perdure process created. If the shim has not started the container yet, the
+   * start is cancelled for good.
    */
   adopt(): void {
     this.follow();
@@ -115,7 +121,7 @@ export class ProcessContainer {
     this.#checkLater();
   }
 
-  /** Brings the state up to date with the files. */
+  /** Reads the shim's files and updates the container's state from them. */
   look(): void {
     if (this.state.phase === 'exited') return;
     if (this.identity === null) this.identity = readIdentity(this.directory);
@@ -149,7 +155,8 @@ export class ProcessContainer {
       this.#check = null;
       this.look();
       if (this.state.phase !== 'exited' && (this.identity === null || !isAlive(this.identity))) {
-        // Defer, because the shim writes the exit code just after the process ends.
+        // Handle the exit slightly later, because the shim writes the exit code only after the container's process has
+        // ended.
         this.#clock.defer(() => this.shimExited());
       }
       this.#checkLater();
@@ -209,7 +216,10 @@ export class ProcessContainer {
   }
 }
 
-/** Prevents a late start. The shim creates the same directory before starting the container, and only one mkdir can succeed. */
+/**
+ * Prevents a shim from starting its container, and returns false if it is too late. This function and the shim both try
+ * to create the directory `go`, and the shim starts the container only if its own mkdir succeeds.
+ */
 function claimStart(directory: string): boolean {
   try {
     mkdirSync(join(directory, 'go'));

@@ -7,7 +7,10 @@ const TABLE = 'table inet perdure';
 /** The API server's NodePort range. Services listen on these ports on the host's addresses. */
 const NODE_PORTS = '30000-32767';
 
-/** Host addresses that pods can reach regardless of their policies, because the Service proxy enforces policies itself. */
+/**
+ * The host addresses that a pod's firewall allows regardless of NetworkPolicies. For Service traffic to these
+ * addresses, the Service proxy enforces the policies instead.
+ */
 interface HostAddresses {
   /** The host's address on the pod network. */
   readonly gateway: string;
@@ -76,7 +79,10 @@ export function firewallOf(traffic: PodTraffic | null, { gateway, services, node
   return `${TABLE} {}\ndelete ${TABLE}\n${body === '' ? '' : `${TABLE} {\n${body}}\n`}`;
 }
 
-/** Exercises every kind of match and verdict that `firewallOf` generates. */
+/**
+ * Sample traffic rules for testing the host's nftables support. They use every kind of match and verdict that
+ * `firewallOf` can generate.
+ */
 const SAMPLE: PodTraffic = {
   ingress: [
     {

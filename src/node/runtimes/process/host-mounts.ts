@@ -12,7 +12,10 @@ const NOT_FILES = new Set(
   ).split(' '),
 );
 
-/** Overlays under these paths are system extensions (systemd-sysext(8)). Any other overlay is some container's root. */
+/**
+ * An overlay mount under one of these paths is a system extension (systemd-sysext(8)), so containers should see it. Any
+ * other overlay mount on the host is taken to be a container's root file system.
+ */
 const SYSTEM = ['/etc', '/opt', '/usr'];
 
 export interface HostMount {

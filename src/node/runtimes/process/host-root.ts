@@ -6,7 +6,9 @@ import type { WritableLayer } from './writable-layers.ts';
 
 /** These directories are never taken from the host, because a container mounts its own. */
 const OWN = ['/proc', '/sys', '/dev'];
-/** Containers do not need /boot, and it is often a file system without link support. */
+/**
+ * The host's /boot is left out of containers. They do not need it, and its file system often does not support links.
+ */
 const BOOT = '/boot';
 
 /** A container root built from overlays on the host's file systems. */
@@ -33,8 +35,8 @@ function secrets(): string[] {
 }
 
 /**
- * Builds the root when running as root: one overlay on the host's root, and one on each file system mounted below it.
- * Device files in them work only for a `privileged` container.
+ * Builds a container's root file system from the host's files, when Perdure runs as root. The host's `/` and each file
+ * system mounted below it get one overlay each. Device files in these overlays work only in a `privileged` container.
  */
 export function hostRoot(
   mounts: readonly HostMount[],
@@ -59,7 +61,7 @@ export function hostRoot(
   return { steps, layers };
 }
 
-/** Builds the root from an image's layers (top first) and the container's writable layer. */
+/** Builds a container's root file system from an image's layers (top first) and the container's writable layer. */
 export function rootOfImage(layers: readonly string[], privileged: boolean, writable: WritableLayer): Step[] {
   // An image may have no files at all.
   if (layers.length === 0) return [writable.emptyAt('/', 0o755, 'k')];
@@ -67,9 +69,9 @@ export function rootOfImage(layers: readonly string[], privileged: boolean, writ
 }
 
 /**
- * Builds the root in a user namespace. There the kernel refuses an overlay on a directory with mounts below it, because
- * the overlay would expose the files that those mounts hide. Such directories are recreated, and their entries are
- * added one by one.
+ * Builds a rootless container's root file system from the host's files. In a user namespace, the kernel refuses an
+ * overlay on a directory with mounts below it, because the overlay would expose the files that those mounts hide. Such
+ * directories are recreated, and their entries are added one by one.
  */
 export function rootOfUser(mounts: readonly HostMount[], hidden: readonly string[], writable: WritableLayer): HostRoot {
   const layers = new Map<string, string>();
@@ -136,8 +138,8 @@ function withoutLinks(path: string): string {
 }
 
 /**
- * Pre-creates mount points and files in the upper layers. In a user namespace the host's root-owned directories are not
- * writable, but those in an upper layer are.
+ * Creates mount points and files directly in the overlays' upper layers. In a user namespace, they could not be created
+ * through the overlay, because the host's root-owned directories are not writable.
  */
 export function upperSteps(
   { layers }: HostRoot,

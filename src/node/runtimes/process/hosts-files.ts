@@ -82,7 +82,7 @@ function writeInPlace(path: string, text: string): void {
   try {
     file = openSync(path, 'r+');
   } catch {
-    // The pod's directory was removed before its sandbox.
+    // There is no file to update if the pod's directory was removed before the pod's sandbox.
     return;
   }
   try {

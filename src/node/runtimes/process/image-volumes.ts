@@ -12,7 +12,10 @@ interface Source {
   readonly owners: readonly FolderOwner[];
   /** Whether this process is root and can chown files. */
   readonly root: boolean;
-  /** For rootless containers, where files can be chowned only inside the container: returns a file's owner by host path. */
+  /**
+   * Maps a file's host path to the UID and GID that the image gives it. Only rootless containers need this, because
+   * their files can be chowned only from inside the container.
+   */
   readonly ownerOf: ((path: string) => readonly [number, number]) | null;
 }
 

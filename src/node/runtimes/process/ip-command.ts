@@ -24,7 +24,7 @@ export function runIp(args: readonly string[], input = ''): Promise<string> {
       if (error === null) resolve(stdout);
       else reject(new RuntimeError('CreatePodSandboxError', `ip ${args.join(' ')}: ${stderr.trim() || error.message}`));
     });
-    // If ip fails before reading its input, the exit status reports the cause.
+    // Ignore write errors. If ip(8) exits before reading its input, its exit status reports the cause.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(input);
   });

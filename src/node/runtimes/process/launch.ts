@@ -67,7 +67,8 @@ function containerSteps(what: Launch): Step[] {
     ...what.cgroups.map((directory): Step => ['cgroup', `${directory}/cgroup.procs`]),
     ['fork'],
     ...(what.netns === null ? [] : [['join', what.netns] as const]),
-    // Set the network sysctls now: from its own user namespace, the container cannot configure the pod's network.
+    // A rootless container must set the network sysctls before it enters its own user namespace. Afterwards it lacks
+    // permission to configure the pod's network.
     ...(support.root ? [] : networkSysctlSteps(what)),
     ...(what.ipc === null ? [] : [['join', what.ipc.namespace] as const]),
     ...namespaceSteps(support, identity, what.processes, what.ipc === null ? 'mui' : 'mu'),
@@ -96,7 +97,10 @@ function rootSteps(what: Launch): Step[] {
   return what.layers === null ? hostRootSteps(what) : imageRootSteps(what, what.layers);
 }
 
-/** Builds a root from an image. It has no host files except the pod's own mounts. */
+/**
+ * Builds a container's root file system from an image. The container sees no host files, except through the pod's
+ * mounts.
+ */
 function imageRootSteps(what: Launch, layers: readonly string[]): Step[] {
   return [
     ...rootOfImage(layers, what.spec.privileged, what.writable),

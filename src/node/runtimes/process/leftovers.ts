@@ -1,7 +1,7 @@
 import { closeSync, openSync, readlinkSync } from 'node:fs';
 import { isAlive, namespaceOf, type ProcessIdentity, processIds, send } from './processes.ts';
 
-/** Processes can fork while the others are being killed, so scan several times. */
+/** The maximum number of scans for processes to kill. One scan is not enough, because a process can fork during it. */
 const MAX_SCANS = 20;
 
 /**

@@ -99,7 +99,10 @@ export class LogPump {
     }
   }
 
-  /** Overwrites in place at a fixed length, because a recreated file would be empty on a full disk. */
+  /**
+   * Saves the read position by overwriting the file in place, always with the same length. On a full disk, recreating
+   * the file would leave it empty.
+   */
   #keepPosition(): void {
     const file = openSync(this.#positionFile, constants.O_RDWR | constants.O_CREAT, 0o600);
     try {

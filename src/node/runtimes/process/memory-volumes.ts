@@ -9,7 +9,7 @@ import { carryOut } from './tasks.ts';
 export function memoryVolumes(shim: string): MemoryVolumes {
   return {
     mount(path, bytes) {
-      // Already mounted, from before Perdure restarted.
+      // Do nothing if the tmpfs is already mounted, as it is after a restart of Perdure.
       if (lstatSync(path).dev !== lstatSync(dirname(path)).dev) return;
       const size = bytes === null ? '' : `,size=${Math.max(4096, bytes)}`;
       carryOut(shim, [['mount', 'tmpfs', path, 'sd', `mode=1777${size}`]]);

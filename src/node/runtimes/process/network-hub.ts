@@ -2,7 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { ipBatch, ipEnsure, runIp } from './ip-command.ts';
 
 export const BRIDGE = 'pods';
-/** The name prefix of the host's link to a cluster's hub. */
+/** The name prefix of the host interface that leads to a cluster's hub (see `Hub`). */
 export const LINK_PREFIX = 'perdure-';
 const UPLINK = 'machine';
 /** Routing rule priorities, chosen to come before the rules of VPNs and similar software. */
@@ -22,7 +22,7 @@ export class Hub {
   readonly name: string;
   /** The MAC address of the host's end. It is fixed, so that pods' ARP entries stay valid when the link is recreated. */
   readonly #hardware: string;
-  /** The network interfaces that an earlier process left in the namespace. */
+  /** The network interfaces that an earlier Perdure process left in the hub namespace. */
   #found: readonly string[] = [];
 
   constructor(tag: string) {
@@ -39,7 +39,8 @@ export class Hub {
         this.#found = [...output.matchAll(/^\d+: ([^:@]+)[:@]/gm)].map((match) => match[1]!);
         return this.#found.includes(UPLINK);
       }
-      // The file has outlived its namespace, as in a restarted container.
+      // The file in /run/netns no longer refers to a namespace, so delete it. This happens when Perdure runs in a
+      // container that was restarted.
       await runIp(['netns', 'delete', this.name]).catch(() => undefined);
       rmSync(file, { force: true });
     }
@@ -60,7 +61,8 @@ export class Hub {
     ];
     await ipBatch(link).catch(async (error: Error) => {
       if (!error.message.includes('File exists')) throw error;
-      // A stale link disappears with its peer's namespace, but the kernel does that asynchronously.
+      // A link of this name is left from an earlier hub. The kernel removes such a link only some time after the hub's
+      // namespace is deleted, so delete it now and retry.
       await runIp(['link', 'delete', this.name]).catch(() => undefined);
       await ipBatch(link);
     });
@@ -102,7 +104,10 @@ export class Hub {
     await ipBatch(undo, ['-force']).catch(() => undefined);
   }
 
-  /** Whether the link of an adopted pod was lost along with its previous hub. */
+  /**
+   * Whether an adopted pod's link is missing from the hub. The link is lost when the previous hub namespace is
+   * destroyed.
+   */
   hasLost(link: string): boolean {
     return !this.#found.includes(link);
   }

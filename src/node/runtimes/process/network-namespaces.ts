@@ -95,7 +95,10 @@ export class NamespaceNetwork implements Network {
     return this.#services;
   }
 
-  /** The Service range that an earlier process claimed. Its route lasts as long as the host's link to the hub. */
+  /**
+   * Returns the Service range that an earlier Perdure process claimed, or null. The range is read from its local route,
+   * which exists for as long as the host's link to the hub does.
+   */
   async #heldRange(): Promise<string | null> {
     const query = ['-4', 'route', 'show', 'table', 'local', 'type', 'local', 'dev', this.#hub.name];
     const routes = await runIp(query).catch(() => '');
@@ -106,7 +109,8 @@ export class NamespaceNetwork implements Network {
     for (const range of wanted === null ? SERVICE_RANGES : [wanted, ...SERVICE_RANGES]) {
       if (this.#links.includes(` inet ${range.split('.').slice(0, 2).join('.')}.`)) continue;
       try {
-        // A local route assigns the whole range to the host at once. It fails if the range is already claimed.
+        // A local route makes every address in the range an address of the host. Adding the route fails if the range is
+        // already claimed.
         await ipBatch([`route add local ${range} dev ${this.#hub.name}`, guard('replace', range)]);
         return range;
       } catch (error) {
@@ -166,7 +170,8 @@ export class NamespaceNetwork implements Network {
 
   async remove(uid: string): Promise<void> {
     const name = this.#name(uid);
-    // Delete the link first: a process that is slow to die would keep the namespace, and its address, alive.
+    // Delete the pod's link before its namespace. A process that is slow to exit keeps the namespace alive, and with
+    // the link in place the pod's IP address would remain in use.
     await runIp(['-n', this.#hub.name, 'link', 'delete', this.#link(uid)]).catch(() => undefined);
     if (existsSync(namespaceFile(name))) await runIp(['netns', 'delete', name]);
   }

@@ -19,7 +19,10 @@ export interface Plug {
 export interface Network {
   readonly mode: 'namespaces' | 'loopback';
   readonly description: string;
-  /** The host's link to the pods, which its firewall must allow. Null if pods share the host's network. */
+  /**
+   * The name of the host interface that leads to the pods. The host's firewall must allow traffic on this interface.
+   * Null if pods share the host's network.
+   */
   readonly link: string | null;
   /** Returns null if pods share the host's network. */
   plugOf(uid: string): Plug | null;
@@ -43,15 +46,18 @@ export interface Network {
   readonly withoutRules: string | null;
   /** Limits a pod's new connections to `traffic`; null allows all. `nodes` lists additional host addresses. */
   restrict(uid: string, traffic: PodTraffic | null, nodes: readonly string[]): Promise<void>;
-  /** Removes the networks of all pods except these. A killed process may have created one without recording it. */
+  /**
+   * Removes the networks of all pods that are not in `uids`. A killed Perdure process may have created a pod's network
+   * without recording it.
+   */
   sweep(uids: readonly string[]): Promise<void>;
   /** Releases the resources that the pods shared. Call it when no pod is left. */
   close(): Promise<void>;
 }
 
 /**
- * Gives each pod an address in 127.128.0.0/9 (LOOPBACK_PODS, which endpoints may use). A process that binds the
- * wildcard address is bound to its pod's address instead.
+ * Gives each pod an address in 127.128.0.0/9 (LOOPBACK_PODS). Unlike other loopback addresses, these are allowed in
+ * Service endpoints. A process that binds the wildcard address is bound to its pod's address instead.
  */
 export class LoopbackNetwork implements Network {
   readonly mode = 'loopback';

@@ -105,7 +105,10 @@ export function otherUsers(): OtherUsers | null {
   return found;
 }
 
-/** Root of a user namespace can delegate that namespace's other IDs, and the shim writes the maps directly. */
+/**
+ * Finds the IDs for containers when Perdure runs as root of a user namespace. All IDs of that namespace except 0 are
+ * available, and the shim writes the ID maps itself instead of running newuidmap.
+ */
 function ofOwnNamespace(): OtherUsers | null {
   const [users, groups] = ['uid_map', 'gid_map'].map((file) =>
     mappedIds(textOf(`/proc/self/${file}`))

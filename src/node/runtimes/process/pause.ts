@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { childrenOf, namespaceOf, processIds, send } from './processes.ts';
 
-/** Processes can fork while the others are being stopped, so scan several times. */
+/** The maximum number of scans for processes to stop. One scan is not enough, because a process can fork during it. */
 const MAX_SCANS = 20;
 const READS = 5_000;
 

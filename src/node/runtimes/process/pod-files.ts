@@ -39,7 +39,10 @@ function hostsFile(spec: SandboxSpec, ip: string): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** The pod's FQDN and short name; `spec.hostname` may be either. `<ns>.svc.<domain>` is in every cluster pod's search path. */
+/**
+ * Returns the pod's FQDN and short name for its /etc/hosts entry. `spec.hostname` may hold either form. The cluster
+ * domain is taken from the pod's DNS search path, which contains `<ns>.svc.<domain>` if the pod uses cluster DNS.
+ */
 function names(spec: SandboxSpec, subdomain: string | undefined): string {
   const short = spec.hostname.split('.')[0]!;
   if (!subdomain) return spec.hostname;

@@ -47,7 +47,7 @@ import { WritableLayers } from './writable-layers.ts';
 interface ProcessRuntimeOptions {
   readonly clock: Clock;
   readonly catalog: ImageCatalog;
-  /** The store for real images. */
+  /** The store that holds pulled and loaded container images. */
   readonly store?: ImageStore;
   /** The registries to pull missing images from. */
   readonly registries?: Registries;
@@ -61,7 +61,7 @@ interface ProcessRuntimeOptions {
   readonly network?: SharedNetwork | NetworkChoice;
   /** Cluster names to write into pods' hosts files, when no DNS server serves them. */
   readonly names?: PodNames;
-  /** The result of `detectSupport`, if it was already called. */
+  /** The result of `detectSupport`, if the caller has already run that function. */
   readonly support?: Support;
   /** If false, limits are enforced without cgroups, as on hosts where cgroups are not writable. */
   readonly controlGroups?: boolean;
@@ -156,7 +156,7 @@ export class ProcessRuntime implements Runtime {
       }
       const container = this.#track(id, file);
       container.adopt();
-      // An earlier Perdure may have exited while this container was paused.
+      // Resume the container, in case the previous Perdure process paused it and then exited.
       if (container.identity !== null && container.state.phase === 'running') resumeProcesses(container.identity.pid);
     }
     const alive = [...this.#containers.values()].filter(({ state }) => state.phase !== 'exited');
@@ -228,7 +228,7 @@ export class ProcessRuntime implements Runtime {
     saveRecord(join(directory, 'state.json'), file);
     const container = this.#track(key, file);
     try {
-      // The sandbox may have been released while the files were prepared.
+      // Check again, because the node may have been powered off while the container's files were being prepared.
       this.#refuseWhenOff();
       container.follow();
       start(directory).onExit(() => container.shimExited());
@@ -276,8 +276,8 @@ export class ProcessRuntime implements Runtime {
   }
 
   /**
-   * The watchdog dies with this process. That is safe because the control plane runs in the same process, so no pod is
-   * restarted elsewhere.
+   * Arms the fencing watchdog. It is only a timer in this process, so it cannot fire after the process dies. That is
+   * safe because the control plane dies with the same process, and so cannot start replacement pods.
    */
   watchdog(afterMs: number | null): void {
     this.#watchdog.arm(afterMs);
@@ -352,7 +352,10 @@ export class ProcessRuntime implements Runtime {
     return new Map(running.map(({ state }) => [state.name, this.#writable.pathOf(keyOf(state.id))]));
   }
 
-  /** Cached, because stats are requested for all pods at once. */
+  /**
+   * Returns a scan of the host's processes. The scan is cached briefly, because the stats of all pods are requested
+   * together.
+   */
   #processTable(): ProcessTable {
     const now = this.#options.clock.monotonic();
     if (this.#table === null || now - this.#table.at > TABLE_MS)

@@ -8,8 +8,9 @@ function isFirst(pid: number): boolean {
 }
 
 /**
- * A snapshot of the processes in each PID and mount namespace. The descendants of a container's first process are not
- * enough: exec'd commands have parents outside the container, and orphans are reparented.
+ * A snapshot of the host's processes, grouped by PID namespace and by mount namespace. It is used to find a container's
+ * processes. Walking the process tree would miss exec'd commands, whose parents are outside the container, and orphans
+ * that were reparented.
  */
 export class ProcessTable {
   readonly #members = new Map<string, number[]>();

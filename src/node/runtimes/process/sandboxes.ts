@@ -25,7 +25,7 @@ export interface SandboxRecord {
   readonly hosts: PodHosts;
   /** Whether the pod is subject to fencing (`isFencedPod`): two copies of it must never run. */
   readonly member?: boolean;
-  /** The sysctls for its containers. */
+  /** The sysctls to set in the pod's containers. */
   readonly sysctls?: readonly Sysctl[];
   /** The directory of the pod's files. */
   readonly directory?: string;
@@ -34,7 +34,7 @@ export interface SandboxRecord {
 }
 
 interface SandboxesOptions {
-  /** Holds one record per pod, named by UID. */
+  /** The directory that holds one record file per pod, named after the pod's UID. */
   readonly directory: string;
   readonly network: SharedNetwork;
   readonly hosts: HostsFiles | null;
@@ -86,7 +86,10 @@ export class Sandboxes {
     await this.#options.network.restore(uid, record.network, pid).catch(() => undefined);
   }
 
-  /** `check` throws if the pod may no longer start. */
+  /**
+   * Creates a pod's sandbox. The caller can abort the creation by throwing from `check`, if the pod may no longer
+   * start.
+   */
   async create(spec: SandboxSpec, check: () => void): Promise<SandboxRecord> {
     const present = this.#records.get(spec.uid);
     if (present !== undefined) return present;
@@ -152,7 +155,10 @@ export class Sandboxes {
     return record.pause;
   }
 
-  /** Returns null without root, because a rootless mount cannot outlive its container. */
+  /**
+   * Returns the /dev/shm and IPC namespace that the pod's containers share. Returns null if Perdure is not root,
+   * because sharing needs mounts that outlive a container.
+   */
   ipcOf({ uid }: SandboxRecord): PodIpc | null {
     const { support, shim, directory } = this.#options;
     return support.root ? openPodIpc(shim, join(directory, `${uid}.ipc`)) : null;

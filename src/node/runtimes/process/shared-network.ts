@@ -77,7 +77,7 @@ export class SharedNetwork {
     this.#taken.add(ip);
   }
 
-  /** Removes the leftover networks of all pods except these. Call after `open`. */
+  /** Removes the leftover networks of all pods that are not in `uids`. Call it after `open`. */
   sweep(uids: readonly string[]): Promise<void> {
     return this.#network.sweep(uids);
   }
@@ -147,7 +147,10 @@ export class SharedNetwork {
     await this.#network.close();
   }
 
-  /** Starts from a hash of the UID, so that a pod usually gets the same address again. */
+  /**
+   * Picks a free pod IP. The search starts at a hash of the pod's UID, so the same pod usually gets the same address
+   * again.
+   */
   #pick(uid: string): string {
     const start = createHash('sha256').update(uid).digest().readUInt16BE(0);
     for (let step = 0; step < 65536; step++) {

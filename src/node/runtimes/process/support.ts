@@ -6,7 +6,7 @@ import { tryOut } from './tasks.ts';
 
 /** The container features that this host supports. */
 export interface Support {
-  /** Root of the host, not only of a user namespace. */
+  /** Whether Perdure runs as the host's root user. Being root only inside a user namespace does not count. */
   readonly root: boolean;
   readonly missing: readonly string[];
   /** The subordinate IDs available to rootless containers. */
@@ -35,7 +35,10 @@ const scratchSteps = (root: boolean): Step[] => [...namespacesFor({ root }), ['m
 /** Why this process cannot create a container's namespaces and mount in them; null if it can. */
 export const namespaceFailure = (root: boolean): string | null => tryOut(scratchSteps(root));
 
-/** Why this process cannot mount an overlay, or null if it can. Only a real mount can tell, as it loads the kernel module. */
+/**
+ * Returns the reason why this process cannot mount an overlay, or null if it can. The test makes a real mount, because
+ * the kernel may not load the overlay module until then.
+ */
 export const overlayFailure = (root: boolean): string | null =>
   tryOut([
     ...scratchSteps(root),

@@ -30,6 +30,7 @@ export async function takeVolumes(
   if (hostUid === null) return;
   for (const { hostPath, layers, readOnly } of mounts)
     if (layers === undefined && !readOnly && hasFilesOf(hostPath, hostUid))
-      // In the map that covers all IDs, container ID n is n + 1 and Perdure's user is 0.
+      // This step runs with the ID map from `linesOfAll`, in which container ID n appears as n + 1 and Perdure's user
+      // as 0.
       await onFilesOfOthers(['pass', hostPath, uid + 1, 0, gid + 1, 0]);
 }

@@ -12,7 +12,10 @@ export interface WritableLayer {
   readonly stage: Step;
   /** The mount options of the container's overlays. */
   readonly options: string;
-  /** Mounts an empty directory of the layer. `flags` are letters of the `bind` and `mount` steps. */
+  /**
+   * Returns the shim step that mounts an empty directory from this layer at `path`. `flags` has the same one-letter
+   * flags as the shim's `bind` and `mount` steps.
+   */
   emptyAt(path: string, mode: number, flags: string): Step;
 }
 
@@ -92,7 +95,7 @@ export class WritableLayers {
     try {
       renameSync(this.pathOf(key), path);
     } catch {
-      // The disk is full.
+      // Renaming can fail on a full disk. Delete the layer under its original name instead.
       path = this.pathOf(key);
     }
     // If the removal fails, it is retried when Perdure next starts.

@@ -27,13 +27,16 @@ export interface Behaviour {
   readonly cpuMilli: number;
   /** The time from running until the liveness probe starts failing. */
   readonly livenessFailAfter: number | null;
-  /** A host name that must resolve, or the container exits with 1 on start. The pod with that hostname is exempt. */
+  /**
+   * A host name that the container depends on. If the name does not resolve, the container exits with code 1 on start.
+   * A pod does not depend on its own hostname.
+   */
   readonly needs: string | null;
   /** Pulling the image fails with this text. */
   readonly imageError: string | null;
-  /** Probes run on the schedule in the pod spec instead of reporting at once. */
+  /** If true, probes run on the schedule in the pod spec. If false, their results take effect immediately. */
   readonly honorProbes: boolean;
-  /** preStop hooks run, and `sleep` in them takes the given time. */
+  /** If true, preStop hooks are run, and `sleep N` in a hook takes N seconds. */
   readonly honorHooks: boolean;
 }
 

@@ -6,7 +6,9 @@ export interface End {
   readonly code: number;
 }
 
-/** Long enough for the container to be observed as running. */
+/**
+ * The default run time of a container that exits by itself. It is long enough for clients to see the container running.
+ */
 const SHORT_MS = 500;
 const SLEEP = /\bsleep\s+(infinity|inf|\d+(?:\.\d+)?)([smhd]?)(?![\w.])/g;
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };

@@ -46,7 +46,8 @@ function hostsIn(condition: string): string[] {
     if (word.startsWith('-')) continue;
     const host = hostOf(word);
     const looksLikeName = word.includes('://') || (host?.includes('.') ?? false);
-    // A file name such as ready.sh has a dot too, but cluster names never end in a file suffix.
+    // Skip file names such as ready.sh, which look like host names because of the dot. Cluster DNS names never end in a
+    // file suffix.
     if ((expect || looksLikeName) && !FILE_SUFFIX.test(host ?? '')) add(host);
     expect = false;
   }
