@@ -6,13 +6,13 @@ export class BodyKind {
   readonly group: string;
   readonly version: string;
   readonly kind: string;
-  /** Earlier versions with the same fields, which clients still send. */
+  /** Earlier API versions of this kind that clients still send. These versions have the same fields as `version`. */
   readonly earlier: readonly string[];
-  /** Set for custom resources, which have their own decoder. */
+  /** The decoder of a custom resource; null for built-in kinds. */
   readonly custom: CustomKind | null;
   readonly #structure: () => StructInfo;
 
-  /** `structure` is not called until a body arrives, which keeps startup fast. */
+  /** The `structure` callback is not called until a request body has to be decoded. This keeps startup fast. */
   constructor(
     {
       group,

@@ -18,7 +18,7 @@ export interface Call {
   /** The field manager, if the request specifies one. */
   readonly fieldManager?: string | undefined;
   readonly dryRun: boolean;
-  /** Set if this delete is part of a deletecollection. */
+  /** True if this delete is part of a deletecollection request. */
   readonly ofCollection?: true;
   readonly fieldValidation: FieldValidation;
   /** Adds a `Warning` header to the response. */
@@ -53,7 +53,7 @@ export interface Answer {
   readonly code: number;
   readonly object: KubeObject;
   readonly bytes: Buffer | null;
-  /** The object is a Status, which is never converted to a Table or to metadata. */
+  /** True if the object is a Status. A Status is never converted to a Table or a PartialObjectMetadata. */
   readonly isStatus?: boolean;
   /** The Table columns, if the object is not of the resource's own kind. */
   readonly columns?: readonly Column[];
@@ -64,6 +64,6 @@ export interface Body {
   readonly json: unknown;
   /** The strict decoding errors, such as `duplicate field "x"`. */
   readonly strictErrors: readonly string[];
-  /** Numbers written in a non-canonical form, from `parseBody`. */
+  /** The numbers that the request body wrote in a non-canonical form, as reported by `parseBody`. */
   readonly forms?: readonly NumberForm[];
 }

@@ -22,7 +22,7 @@ export interface ServedKind {
   readonly singular: string;
   /** The kind that request bodies are decoded as. */
   readonly body: BodyKind;
-  /** Set for kinds defined by a CRD; null for built-in kinds. */
+  /** The CRD-specific behaviour of a custom kind; null for built-in kinds. */
   readonly custom: CustomKind | null;
 }
 

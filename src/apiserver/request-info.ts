@@ -59,7 +59,10 @@ function decoded(segment: string): string {
   }
 }
 
-/** A field selector of just `metadata.name=x` supplies the object name for authorization. */
+/**
+ * Returns `x` if the field selector is exactly `metadata.name=x`, and an empty string otherwise. Authorization uses the
+ * result as the object name.
+ */
 function nameOfSelector(query: URLSearchParams): string {
   const match = /^metadata\.name==?([^,=!/%]+)$/.exec(query.get('fieldSelector') ?? '');
   return match?.[1] ?? '';

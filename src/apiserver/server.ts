@@ -150,7 +150,8 @@ export class ApiServer {
     this.#verbs = new ResourceHandler(this.resources, new FlushQueue(clock), options.nodes ?? (() => null));
     this.#aggregator = new Aggregator(core, {
       identity: options.proxyIdentity ?? null,
-      // If webhooks are simulated, extension API servers get no network access either.
+      // A custom `webhookPost` means that webhook calls are simulated. In that case, block requests to extension API
+      // servers too, so that nothing reaches the network.
       send: options.webhookPost === undefined ? httpsSend : () => Promise.reject(new Error('no network')),
     });
     this.#handler = this.#makeHandler();
@@ -229,7 +230,10 @@ export class ApiServer {
     return this.#requests.inFlight.mutating > 0;
   }
 
-  /** GETs JSON from an extension API server, for another part of the process. Null if no APIService covers the path. */
+  /**
+   * Lets another component of this process GET JSON from an extension API server. Resolves with null if no APIService
+   * covers the path.
+   */
   readExtension(path: string, user: UserInfo): Promise<unknown> {
     return this.#aggregator.read(path, user);
   }
@@ -239,7 +243,7 @@ export class ApiServer {
     this.#otherMetrics.push(write);
   }
 
-  /** Serves POST requests to a path for another part of the process. */
+  /** Lets another component of this process handle the POST requests to `path`. */
   alsoServe(path: string, procedure: Procedure): void {
     this.#procedures.set(path, procedure);
   }

@@ -7,7 +7,10 @@ import type { AdmissionPlugin, Attributes } from './plugin.ts';
 const GROUP = 'certificates.k8s.io';
 const CLIENT = 'kubernetes.io/kube-apiserver-client';
 
-/** Whether the user is authorized for `verb` on a signer, by its name or by its domain (`example.com/*`). */
+/**
+ * Whether the user is authorized for `verb` on a signer. The permission may name the signer exactly or cover the
+ * signer's whole domain (`example.com/*`).
+ */
 function mayUse({ core, user }: Attributes, verb: 'approve' | 'sign', signer: string): boolean {
   return [signer, `${signer.split('/', 1)[0]}/*`].some(
     (name) =>

@@ -19,8 +19,8 @@ interface Requirements {
 }
 
 /**
- * Returns the violations of a LimitRange's minimum or maximum. `needed` names the value that is mandatory. Both the
- * request and the limit are checked against the bound.
+ * Returns the violations of a LimitRange's minimum or maximum. `needed` selects whether the request or the limit must
+ * be set. Both the request and the limit are checked against the bound.
  */
 function boundViolations(
   amounts: Requirements,

@@ -8,8 +8,8 @@ import type { AdmissionPlugin, Attributes } from './plugin.ts';
 const ANNOTATION = 'kubernetes.io/limit-ranger';
 
 /**
- * Returns `spec.limits` of each LimitRange that applies to the request. Ordinary pod updates and terminating objects
- * are exempt.
+ * Returns `spec.limits` of each LimitRange that applies to the request. No LimitRange applies to a terminating object,
+ * or to a pod update that does not go through a subresource.
  */
 function rangesOf({ core, kind, namespace, subresource, old }: Attributes): readonly (readonly LimitItem[])[] {
   if (old !== null && kind.definition.kind === 'Pod' && subresource === '') return [];
@@ -17,7 +17,10 @@ function rangesOf({ core, kind, namespace, subresource, old }: Attributes): read
   return lookupAll(core, 'limitranges', '', namespace).map((range) => range.spec?.limits ?? []);
 }
 
-/** Sets default requests and limits on containers that omit them, and records this in an annotation. */
+/**
+ * Sets default requests and limits on containers that omit them. An annotation on the pod lists the defaults that were
+ * applied.
+ */
 function applyDefaults(pod: Draft, items: readonly LimitItem[]): void {
   const merged = (field: 'default' | 'defaultRequest'): Record<string, string> =>
     Object.assign({}, ...items.filter(({ type }) => type === 'Container').map((item) => item[field]));

@@ -10,7 +10,10 @@ const CONTAINER_LISTS = {
   ephemeralContainers: 'ephemeral container',
 };
 
-/** The Secrets that a pod's volumes and environment variables use, each with a description for error messages. */
+/**
+ * Yields the name of each Secret that a pod references in a volume or environment variable. Each name comes with a
+ * description of the reference, for error messages.
+ */
 function* secretUses(spec: Json): Generator<readonly [secret: string | undefined, use: string]> {
   for (const { secret } of spec.volumes ?? []) if (secret) yield [secret.secretName, 'volume with'];
   for (const [list, noun] of Object.entries(CONTAINER_LISTS)) {

@@ -36,7 +36,8 @@ export interface Attributes {
 }
 
 /**
- * An in-process admission hook that runs after all plugins, policies and webhooks. Both methods return null if there is nothing to await.
+ * An in-process admission hook that runs after all plugins, policies and webhooks. Each method returns null instead of
+ * a promise if it finishes synchronously.
  */
 export interface Judge {
   /** Changes the object in place. */
@@ -59,8 +60,8 @@ export interface AdmissionPlugin {
   validate?(attributes: Attributes): void;
   /**
    * Checks the object against the remaining quota after all other admission has passed; denies the request by throwing
-   * a StatusError. Returns callbacks that record the usage. Call them in the same event loop turn, once the store has
-   * accepted the object.
+   * a StatusError. Returns callbacks that record the usage. Call the callbacks after the store has accepted the object,
+   * in the same event loop turn as this check.
    */
   charge?(attributes: Attributes): readonly Booking[];
 }

@@ -44,7 +44,10 @@ function warn(attributes: Attributes, standard: Standard, spec: Spec, annotation
   }
 }
 
-/** An update is re-evaluated only if it changes an image or the number of containers. */
+/**
+ * Whether two pod specs have the same number of containers and the same images. Pod Security does not re-evaluate an
+ * update that changes neither.
+ */
 function isSame(spec: Spec, old: Spec): boolean {
   return ['containers', 'initContainers', 'ephemeralContainers'].every((list) => {
     const now: readonly Spec[] = spec[list] ?? [];
@@ -67,7 +70,10 @@ function validatePod(attributes: Attributes): void {
   warn(attributes, policy.warn, spec, annotations);
 }
 
-/** Pod templates only get a warning; the level is enforced when their pods are created. */
+/**
+ * Warns if a workload's pod template violates the Pod Security level. The workload is not rejected, because the level
+ * is enforced on its pods when they are created.
+ */
 function validateController(attributes: Attributes): void {
   const { plural } = attributes.kind.definition;
   const template = (TEMPLATE[plural] ?? ((object: Spec) => object.spec?.template))(attributes.object);
@@ -75,7 +81,10 @@ function validateController(attributes: Attributes): void {
   warn(attributes, policyFor(attributes).warn, template.spec, template.metadata?.annotations ?? NONE);
 }
 
-/** Warns about existing pods that violate the new level, with one line per distinct set of reasons. */
+/**
+ * Warns about existing pods that violate the namespace's new enforce level. Pods with the same violations share one
+ * warning.
+ */
 function warnOfPods(attributes: Attributes, standard: Standard): void {
   const namesOf = new Map<string, string[]>();
   for (const pod of lookupAll(attributes.core, 'pods', '', attributes.name)) {

@@ -56,7 +56,7 @@ export const priority: AdmissionPlugin = {
       resolve(attributes);
       return;
     }
-    // On update, keep the resolved values if the client omits them.
+    // If an update omits `priority` or `preemptionPolicy`, keep the value that was resolved when the pod was created.
     if (old?.spec?.priority !== undefined) object!.spec.priority ??= old.spec.priority;
     if (old?.spec?.preemptionPolicy !== undefined) object!.spec.preemptionPolicy ??= old.spec.preemptionPolicy;
   },

@@ -24,7 +24,10 @@ function mayDo({ core, user, namespace }: Attributes, verb: string, resource: st
   }).allowed;
 }
 
-/** An aggregated role can gain any rules later through labels, so an aggregationRule requires cluster-admin privileges. */
+/**
+ * Requires cluster-admin privileges to write a role that has an aggregationRule. Such a role inherits the rules of
+ * every role that its selectors match, so it could gain any permission later.
+ */
 function checkAggregation(attributes: Attributes): void {
   const { core, user, old, object, kind, namespace } = attributes;
   if ((object?.aggregationRule ?? old?.aggregationRule ?? null) === null) return;

@@ -11,7 +11,10 @@ const NOTHING: readonly Booking[] = [];
 /** The only subresource that counts against quota: in-place pod resize. */
 const RESIZE = 'resize';
 
-/** The usage that a write adds to a quota: the object's full usage if it was not in scope before, otherwise the increase. */
+/**
+ * Returns the usage that a write adds to a quota. If the object was already in the quota's scope, only the increase
+ * counts. Otherwise the object's full usage counts.
+ */
 function delta(attributes: Attributes, quota: KubeObject): Usage {
   const { definition } = attributes.kind;
   const nowMs = attributes.core.clock.now();
@@ -61,8 +64,8 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // A limit that is in the spec but not yet in the status is not enforced. Its usage is still recorded, because the
-  // quota controller's first count may already be in progress.
+  // A limit that is in the quota's spec but not yet in its status is not enforced. Record the usage anyway, because the
+  // quota controller may have started its first count before this object existed.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -5,7 +5,10 @@ import type { Attributes } from './plugin.ts';
 
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale' };
 
-/** Presents a `/scale` write to policies and webhooks as a Scale. Internally, the server updates the parent object. */
+/**
+ * Returns the attributes of a `/scale` write with the objects converted to Scales, which policies and webhooks expect.
+ * Internally, the server treats the write as an update of the scaled object.
+ */
 export function withScale(attributes: Attributes): Attributes {
   const { subresource, kind, object, old } = attributes;
   const mapping = kind.definition.scale;

@@ -165,7 +165,8 @@ export class Aggregator implements RemoteGroups {
     // Ignore status-only updates, which this server writes itself.
     if (before !== undefined && deepEqual(before.service.spec, service.spec)) return;
     before?.timer?.cancel();
-    // Keep the previous availability until the next probe, so that a priority change does not interrupt clients.
+    // Keep the previous availability until the next probe, so that an edit to the APIService, such as a new priority,
+    // does not interrupt clients.
     const { availability = null, resources = [] } = before ?? {};
     const known: Known = { service, availability, resources, timer: null };
     this.#known.set(object.metadata.name!, known);

@@ -30,7 +30,7 @@ interface Sent {
   readonly body: NodeJS.ReadableStream | null;
 }
 
-/** Sends a request. `started` receives a function that aborts it. */
+/** Sends a request to an extension API server. The `started` callback receives a function that aborts the request. */
 export type Send = (
   target: Target,
   request: Sent,
@@ -128,7 +128,7 @@ export async function forward(
     }
   });
   const done = (): void => timer?.cancel();
-  // The timeout also covers the body, because a response may start and never finish.
+  // Keep the timer running until the response closes, because a server may send the headers and never finish the body.
   answer.then((begun) => begun.once('close', done), done);
   return answer;
 }

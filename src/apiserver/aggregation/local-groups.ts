@@ -9,8 +9,9 @@ import { remove } from '../resources/delete.ts';
 const RESOURCE = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices' };
 const PREFIX = `${RESOURCE.group}/${RESOURCE.resource}/`;
 /**
- * Marks the APIServices that this server manages. With the value `onstart`, the APIService is created at startup and
- * then left to the administrator. With `true`, the APIService exists as long as the corresponding CRD exists.
+ * This label marks the APIServices that this server manages. With the value `onstart`, the APIService is created at
+ * startup and then left to the administrator. With `true`, the APIService exists as long as the corresponding CRD
+ * exists.
  */
 const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const CUSTOM = { groupPriorityMinimum: 1000, versionPriority: 100 };
@@ -23,8 +24,8 @@ const VERSION_PRIORITY: Readonly<Record<string, number>> = {
 };
 
 /**
- * The APIServices for locally served groups; built-in groups are included only if `starting`. Excludes metrics.k8s.io, whose APIService is
- * installed with metrics-server.
+ * Builds an APIService for each group version that this server serves itself. Built-in groups are included only if
+ * `starting` is true. metrics.k8s.io is excluded, because installing metrics-server creates that APIService.
  */
 function localGroups({ kinds }: Core, starting: boolean): readonly BootstrapObject[] {
   const out = new Map<string, BootstrapObject>();

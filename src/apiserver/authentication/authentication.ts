@@ -37,7 +37,10 @@ export class Authentication {
     return this.known(token) ?? (await this.#accounts?.authenticate(token))?.user ?? null;
   }
 
-  /** Authenticates a token for the requested audiences (default: the API server). Also returns the audiences that match. */
+  /**
+   * Authenticates a token. Returns the user and the requested audiences for which the token is valid. If `requested` is
+   * empty, the API server is the audience.
+   */
   async review(
     token: string,
     requested: readonly string[],

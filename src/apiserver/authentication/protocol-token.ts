@@ -15,7 +15,7 @@ export function takeProtocolToken(headers: IncomingHttpHeaders): string | null |
   const others = all.filter((name) => name !== '' && !name.startsWith(PREFIX));
   headers[HEADER] = others.join(', ');
   const [encoded = ''] = tokens.map((name) => name.slice(PREFIX.length));
-  // The client must offer at least one other subprotocol for the response to select.
+  // The client must offer a real subprotocol besides the token, because the response has to select a subprotocol.
   if (tokens.length > 1 || others.length === 0 || !/^[\w-]+$/.test(encoded)) return null;
   return Buffer.from(encoded, 'base64url').toString('utf8');
 }

@@ -100,7 +100,7 @@ interface Role {
   readonly name: string;
   readonly rules: readonly PolicyRule[];
   readonly labels?: Readonly<Record<string, string>>;
-  /** Aggregates all roles labelled `aggregate-to-<this value>`. */
+  /** If present, this role inherits the rules of all roles labelled `aggregate-to-<this value>`. */
   readonly aggregate?: string;
 }
 

@@ -7,7 +7,10 @@ export interface BootstrapObject {
   readonly resource: string;
   readonly namespace?: string;
   readonly object: { readonly metadata: { readonly name: string } };
-  /** Update the stored object at startup if its content differs. */
+  /**
+   * If true, the server overwrites a stored copy that differs from `object` at startup. Otherwise the server only
+   * creates the object if it is missing.
+   */
   readonly current?: true;
 }
 

@@ -80,7 +80,7 @@ export async function convertByWebhook(
     const text = await core.webhooks.call(core, clientConfig, JSON.stringify(review), TIMEOUT_SECONDS);
     answers = convertedBy(text, version, uid);
   } catch (error) {
-    // A webhook backed by simulated pods is treated as changing only the apiVersion.
+    // Simulated pods cannot run the webhook, so convert the objects by changing only their apiVersion.
     if (error instanceof OnlySimulated) return objects.map((object) => ({ ...object, apiVersion }));
     throw internalError(`${webhookName} failed: ${error instanceof Error ? error.message : String(error)}`);
   }

@@ -6,7 +6,10 @@ import type { ConversionWebhook } from './conversion.ts';
 export interface CustomKind {
   /** OpenAPI v3 schema of this version. */
   readonly openApiSchema: Readonly<Record<string, unknown>>;
-  /** Prunes and defaults an object by the schema. Throws DecodeError for invalid metadata. `keepNulls` leaves nulls for validation. */
+  /**
+   * Prunes and defaults an object by the schema. Throws DecodeError for invalid metadata. With `keepNulls`, null values
+   * are not dropped, so that validation sees them.
+   */
   decode(
     json: Record<string, unknown>,
     keepNulls?: boolean,

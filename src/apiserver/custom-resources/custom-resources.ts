@@ -65,8 +65,8 @@ export class CustomResources {
   }
 
   /**
-   * Serves the kinds of these CRDs without storing the CRDs, so clients can still create a CRD of the same name. A
-   * stored CRD replaces the default for as long as it exists. Call this method before `start`.
+   * Registers default CRDs. Their kinds are served, but the CRDs are not stored, so a client can still create a CRD of
+   * the same name. While such a stored CRD exists, it overrides the default CRD. Call this method before `start`.
    */
   addDefaults(crds: readonly KubeObject[]): void {
     for (const crd of crds) {
@@ -92,7 +92,7 @@ export class CustomResources {
     });
   }
 
-  /** Writes accepted names and conditions. */
+  /** Writes the CRD's `status.acceptedNames` and its NamesAccepted and Established conditions. */
   async #accept(entry: Entry<KubeObject>): Promise<void> {
     const crd = entry.value;
     const now = rfc3339(this.#core.clock.now());

@@ -86,7 +86,7 @@ function selectableOf(version: Version): KindDefinition['selectableFields'] {
   );
 }
 
-/** Decodes, prunes and defaults one version. */
+/** Builds the CustomKind that decodes, prunes and defaults the objects of one CRD version. */
 function customKind(apiVersion: string, schemas: Schemas, webhook: ConversionWebhook | null): CustomKind {
   const schema = schemas.get(apiVersion)!;
   const reader = new VersionReader(apiVersion, schemas);
@@ -111,7 +111,10 @@ function customKind(apiVersion: string, schemas: Schemas, webhook: ConversionWeb
   };
 }
 
-/** The object for schema validation. Metadata is reduced to the name, because it is validated elsewhere. */
+/**
+ * Returns the part of the object that is validated against the CRD's schema. Of the metadata, only the name is kept,
+ * because metadata is validated separately.
+ */
 function body(object: KubeObject): Record<string, unknown> {
   const { apiVersion, kind, metadata, ...rest } = object;
   return { ...rest, apiVersion, kind, metadata: { name: metadata.name } };

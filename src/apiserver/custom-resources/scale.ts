@@ -44,7 +44,11 @@ export function scaleMapping(scale: ScalePaths): ScaleMapping {
   };
 }
 
-/** Validates that the values at the scale paths fit a Scale. Unchanged values pass, because earlier releases did not validate them. */
+/**
+ * Returns a validator for the replica counts and the label selector that a CRD's scale subresource points to. A value
+ * that an update leaves unchanged always passes, because earlier Perdure releases stored these values without
+ * validation.
+ */
 export function scaleValidator(
   scale: ScalePaths,
 ): (object: KubeObject, old: KubeObject | undefined, errors: FieldErrors) => void {

@@ -15,8 +15,8 @@ const DEDUCED: TypeRef = {
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
 /**
- * The type of a string that has a `format`. It is declared as a time so that server-side apply accepts any scalar for
- * it. Validation rejects non-strings later.
+ * The type for string fields whose schema has a `format`. The type is declared as `time`, whatever the format, because
+ * server-side apply accepts any scalar as a time. Validation rejects non-strings later.
  */
 const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {

@@ -19,7 +19,10 @@ export function verbsOf(kind: ServedKind): readonly string[] {
   return kind.definition.verbs ?? ALL_VERBS;
 }
 
-/** Kinds that upstream still stores in an older version, which affects their storageVersionHash. */
+/**
+ * The kinds that upstream still stores in an older API version. Their storageVersionHash is computed from that older
+ * version.
+ */
 const STORED_AS: Readonly<Record<string, string>> = {
   CustomResourceDefinition: 'v1beta1',
   MutatingAdmissionPolicy: 'v1beta1',

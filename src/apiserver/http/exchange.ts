@@ -46,7 +46,10 @@ export interface Exchange {
   /** Whether the response is streamed. */
   readonly streamed: boolean;
   respond(code: number, headers: ResponseHeaders, body: Buffer | null): void;
-  /** Starts a streaming response. With `messages`, it can also be sent over a WebSocket. */
+  /**
+   * Starts a streaming response. If `messages` is given, the response can be sent over a WebSocket as well as over
+   * plain HTTP.
+   */
   stream(code: number, headers: ResponseHeaders, messages?: Messages): Outgoing;
   onClose(callback: () => void): void;
 }

@@ -6,7 +6,8 @@ export interface Flushable {
 
 /**
  * If at most this many watchers have pending events, the events are sent before the writing client gets its response.
- * Operators read their own writes from a watch-fed cache, and repeat an action if that cache lags.
+ * The order matters to operators: they read from a watch-fed cache, and repeat a write that the cache does not show
+ * yet.
  */
 const FEW = 32;
 /** If a flush to more than FEW watchers takes longer than this, the next flush is delayed. */
@@ -76,7 +77,10 @@ export class FlushQueue {
     this.#dirty.delete(stream);
   }
 
-  /** Concatenates frames. Adjacent watchers in the queue usually have the same frames, and share the result. */
+  /**
+   * Concatenates watch frames. The last result is cached, because the next watcher in the queue usually has the same
+   * frames.
+   */
   join(parts: readonly Buffer[]): Buffer {
     if (parts.length === 1) return parts[0]!;
     const last = this.#lastJoined;

@@ -39,10 +39,10 @@ interface HandlerParts {
 
 const SWITCHING_PROTOCOLS = 101;
 const NO_QUERY = new URLSearchParams();
-/** Methods that no resource supports. */
+/** The HTTP methods that resource URLs generally do not support. */
 const SILENT_METHODS: ReadonlySet<string> = new Set(['HEAD', 'OPTIONS', 'TRACE', 'CONNECT']);
 
-/** Methods that the proxy subresource still forwards. */
+/** The methods in SILENT_METHODS that are allowed on the proxy subresource, which forwards them. */
 const PROXIED_METHODS: ReadonlySet<string> = new Set(['HEAD', 'OPTIONS']);
 
 /** The request pipeline: parse the request info, authenticate, authorize, then dispatch to a handler. */
@@ -165,7 +165,10 @@ export class RequestHandler {
     await this.#parts.resources.handle(kind, request);
   }
 
-  /** Throws 404 for a cluster-scoped kind under a namespace, and for a namespaced object without a namespace. */
+  /**
+   * Throws 404 if the URL has a namespace although the kind is cluster-scoped, or if the URL names a namespaced object
+   * without its namespace.
+   */
   #checkScope(kind: ServedKind, info: RequestInfo): void {
     if (info.namespace === '.' || info.namespace === '..') {
       throw new StatusError(500, '', `invalid key: "/${info.resource}/${info.namespace}"`);
@@ -185,7 +188,10 @@ export class RequestHandler {
 const isOutOfScope = ({ definition }: ServedKind, { namespace, verb }: RequestInfo): boolean =>
   definition.namespaced ? namespace === '' && verb !== 'list' && verb !== 'watch' : namespace !== '';
 
-/** Like upstream, returns BadRequest instead of NotFound for a name that is not a valid path segment. */
+/**
+ * Converts a NotFound error to BadRequest if the object's name is not a valid path segment, as upstream does. Other
+ * errors are returned unchanged.
+ */
 function blameName(error: unknown): unknown {
   const name = isStatus(error, 'NotFound') ? error.status.details?.name : undefined;
   const messages = pathSegment(name ?? '');
@@ -198,7 +204,8 @@ const isLongRunning = ({ verb, subresource }: RequestInfo): boolean =>
 
 function allowedOnMain(kind: ServedKind, info: RequestInfo): boolean {
   if (!verbsOf(kind).includes(info.verb as never)) return false;
-  // POST applies to the collection, PUT and PATCH to one object. For custom resources, a missing name gets a 400 later.
+  // A POST needs a collection URL, and a PUT or PATCH needs an object name. For a custom resource, a PUT or PATCH
+  // without a name passes this check and is rejected later with 400.
   if (info.verb === 'create') return info.name === '' && (!kind.definition.namespaced || info.namespace !== '');
   if (info.verb === 'update' || info.verb === 'patch') return info.name !== '' || kind.custom !== null;
   return info.verb !== 'deletecollection' || !kind.definition.namespaced || info.namespace !== '';

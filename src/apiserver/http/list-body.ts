@@ -133,7 +133,7 @@ function pump(chunks: Iterator<Buffer>, sink: Sink): void {
   }
 }
 
-/** Sends a body. A large one is compressed if the client accepts gzip. */
+/** Sends a response body. A large body is compressed if the client accepts gzip. */
 export function sendBody(exchange: Exchange, headers: ResponseHeaders, code: number, body: Buffer): void {
   if (code === 200 && body.length > GZIP_FROM_BYTES) sendChunks(exchange, headers, body.length, [body]);
   else exchange.respond(code, headers, body);

@@ -17,9 +17,15 @@ export interface ListenOptions {
   readonly key: string;
   /** The CAs (PEM) trusted for client certificates. */
   readonly clientAuthorities: readonly string[];
-  /** An additional listen address on the same port, restricted to the clients that `admits` accepts. */
+  /**
+   * A second address to listen on, with the same port. Only clients for which `admits` returns true may connect to this
+   * address.
+   */
   readonly inner?: { readonly host: string; admits(client: string): boolean };
-  /** Called before each request is handled. The returned function is called afterwards. */
+  /**
+   * Called before each request is handled. The callback returns a function, which is called after the request has been
+   * handled.
+   */
   readonly onRequest?: (exchange: Exchange) => () => void;
 }
 

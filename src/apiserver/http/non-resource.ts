@@ -83,7 +83,10 @@ export class NonResourceHandler {
     else if (!this.#answerForIssuer(request)) this.#discover(request);
   }
 
-  /** Upstream's router checks the method and the Accept header on these paths only. */
+  /**
+   * Whether upstream serves the path through its router. Upstream checks the HTTP method and the Accept header only for
+   * such paths.
+   */
   #isRouted(path: string): boolean {
     const [root = '', group, version, ...rest] = path.split('/').filter((part) => part !== '');
     if (ISSUER_PATHS.includes(path)) return true;

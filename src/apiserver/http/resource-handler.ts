@@ -102,7 +102,8 @@ export class ResourceHandler {
     const { info, query } = request;
     const { core } = this.#resources;
     if (query.has('resourceVersion')) {
-      // Events are the one kind that upstream does not read from its watch cache.
+      // An invalid resourceVersion gets a different error for Events, because they are the only kind that upstream does
+      // not read from its watch cache.
       const parse = kind.stored.definition.kind === 'Event' && kind.custom === null ? listRevision : watchRevision;
       const revision = parse(query.get('resourceVersion') ?? '');
       if (revision > core.store.revision) throw tooLargeRevision(revision, core.store.revision);
@@ -213,8 +214,8 @@ export class ResourceHandler {
   }
 
   /**
-   * Tells the pod's node agent that a client is about to delete the pod. This must happen before the delete, because
-   * the agent sees the deletion before the client gets its response.
+   * Tells the pod's node agent that a client is about to delete the pod. Telling the agent after the delete would be
+   * too late, because the agent sees the deletion before the client gets its response.
    */
   #announceDeletion(kind: ServedKind, { info }: ApiRequest): void {
     const { store } = this.#resources.core;

@@ -109,8 +109,8 @@ export class StreamingHandler {
   }
 
   /**
-   * Returns a 404 if the pod's node does not exist. As upstream, the message says that a pod was not found, but gives
-   * the node's name.
+   * Replaces a 500 error with a 404 if the pod's node does not exist. The 404 copies an upstream quirk: its message
+   * reports a missing pod, but gives the name of the node.
    */
   #missingNodeError(pod: KubeObject, error: unknown): unknown {
     const node: string = pod.spec?.nodeName ?? '';

@@ -42,7 +42,10 @@ export function rejectFormatMismatch(kind: ServedKind, format: Format, list: boo
   throw new StatusError(406, 'NotAcceptable', text);
 }
 
-/** Converts an object to a Table or to metadata if requested; otherwise returns it unchanged. */
+/**
+ * Converts an object to a Table or a PartialObjectMetadata if the client requested that form. Otherwise returns the
+ * object unchanged.
+ */
 export function transformObject(
   kind: TableKind,
   object: KubeObject,

@@ -6,7 +6,7 @@ import { requestedProtocols } from '../streaming/protocols.ts';
 import { openWebSocket } from '../streaming/websocket.ts';
 import { type Exchange, http1Exchange, type Messages, type Outgoing, type ResponseHeaders } from './exchange.ts';
 
-/** Discards the output when no WebSocket could be opened. */
+/** An output stream that discards all data. It is used when the WebSocket could not be opened. */
 const NOWHERE: Outgoing = { write: () => true, end() {}, destroy() {}, buffered: () => 0, drained() {} };
 
 /**

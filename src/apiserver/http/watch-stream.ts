@@ -146,7 +146,8 @@ export class WatchStream implements Flushable {
       this.#state = this.#stateFrames(now);
       this.#queue.add(this);
     }
-    // A selector on version-specific fields is applied later, after conversion.
+    // A selector on version-specific fields cannot be evaluated on stored objects. In that case, watch every object,
+    // and let `#convert` filter the converted objects.
     const first = selection.ofVersion ? { ...selection, everything: true } : selection;
     const place = { kind: this.#kind, namespace: this.#namespace, selection: first };
     const after = initial || revision === 0 ? now : revision;
@@ -191,7 +192,10 @@ export class WatchStream implements Flushable {
     );
   }
 
-  /** Resolves with the changes to send once they are converted. Returns null if `changes` can be sent as is. */
+  /**
+   * Converts the changed objects to the watch's API version, and resolves with the changes to send. Returns null if
+   * `changes` needs no conversion.
+   */
   #convert(
     changes: readonly WatchChange[],
     raw: readonly StoreEvent<KubeObject>[],

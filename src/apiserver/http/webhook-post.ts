@@ -33,7 +33,8 @@ export function httpsPost(clock: Clock): Post {
         method: 'POST',
         agent,
         ...(connect === null ? {} : { hostname: connect.host, port: connect.port, servername: hostname }),
-        // As in Go, any certificate in the bundle is a trust anchor, including an intermediate or the server's own.
+        // As in Go, any certificate in the CA bundle is a trust anchor, even an intermediate CA or the webhook server's
+        // own certificate.
         ...(authority === null ? {} : { ca: authority, allowPartialTrustChain: true }),
         headers: {
           'content-type': 'application/json',

@@ -20,7 +20,7 @@ interface RequestSeries {
   /** Response counts by HTTP status code. */
   readonly codes: Map<number, number>;
   readonly seconds: Histogram;
-  /** Watches and streams that are open now. */
+  /** The number of watches and streams that are currently open. */
   open: number;
 }
 

@@ -17,7 +17,9 @@ export interface MetricsPages {
   own(): Promise<string>;
   /** The object state metrics. */
   objects(): Promise<string>;
-  /** The other scrape targets. `host` is the address that the client connected to. */
+  /**
+   * Renders the list of nodes and pods for Prometheus to scrape. `host` is the address that the client connected to.
+   */
   targets(host: string): Promise<string>;
 }
 

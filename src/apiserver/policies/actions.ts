@@ -18,7 +18,10 @@ export interface Action {
   warn(text: string): void;
 }
 
-/** Runs admission policies and webhooks for an action; they may mutate `object`. Returns null if none are configured. */
+/**
+ * Runs admission policies and webhooks for an action. Admission may mutate `object`. Returns null if no policy or
+ * webhook is configured.
+ */
 export function admitAction(
   core: Core,
   action: Action,

@@ -119,7 +119,10 @@ function refuse({ kind, name, object }: Attributes, { policy, binding }: Bound<S
   });
 }
 
-/** Objects for which admission is being reinvoked after a policy changed them. */
+/**
+ * The objects that are in their second round of admission, which runs when a policy changed the object in the first
+ * round.
+ */
 const again = new WeakSet<Draft>();
 
 /** Applies MutatingAdmissionPolicies (KEP-3962) in sequence. */

@@ -46,7 +46,10 @@ function messageOf({ expression, message = '', messageExpression = '' }: Validat
   return message.trim() === '' ? `failed expression: ${expression.trim()}` : message.trim();
 }
 
-/** Runs `run`. A CEL error denies the request unless the failurePolicy is Ignore. */
+/**
+ * Returns the denials from `run`. If `run` throws a CelError, that error becomes a denial, unless the policy's
+ * failurePolicy is Ignore.
+ */
 function guarded(spec: Spec, run: () => readonly Refusal[]): readonly Refusal[] {
   try {
     return run();

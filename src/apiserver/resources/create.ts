@@ -54,7 +54,7 @@ export async function createDraft(
   if (!isPost(call)) writeRevision(sent);
   fillSystemFields(draft, core.clock.now(), core.random);
   const stored = toStored(kind, draft);
-  // Generate the name before the strategies run: a Job's labels are derived from it.
+  // Generate the name before the kind's create strategy runs, because the Job strategy derives labels from the name.
   nameIt(core, call, stored);
   prepare(core, call, stored);
   const context = strategyContext(core, call.user, call.dryRun);
@@ -91,8 +91,8 @@ export async function createDraft(
 const isPost = (call: Call): boolean => call.name === '';
 
 /**
- * Rejects a new object that has a resourceVersion, as upstream's storage layer does. Only a POST still has the field
- * set when it reaches that layer.
+ * Rejects a new object that has a resourceVersion, as upstream's storage layer does. This applies only to a POST. When
+ * a PUT or an apply creates an object, upstream clears the field before the object reaches storage.
  */
 function refuseResourceVersion(version = ''): void {
   if (/^0*[1-9]\d*$/.test(version)) {

@@ -59,7 +59,10 @@ export function judgeStrict(errors: readonly string[], call: Call, refuse: (text
   for (const error of errors.slice(0, MAX_STRICT_ERRORS)) call.warn(error);
 }
 
-/** Decodes JSON into a type-checked and pruned draft of the kind, without defaults. Errors are thrown unwrapped. */
+/**
+ * Decodes JSON into a type-checked and pruned draft of the kind, without defaults. Decoding errors are thrown as they
+ * are, without conversion to a StatusError.
+ */
 export function decodeRaw(
   json: unknown,
   expected: BodyKind,
@@ -77,8 +80,9 @@ export function decodeRaw(
 }
 
 /**
- * Like `decodeRaw`, for a body sent by a client. A custom resource keeps its apiVersion and kind for `validateType`. If
- * the body names an unexpected kind, no schema applies, so unknown fields are reported only for the metadata.
+ * Like `decodeRaw`, for a body sent by a client. A custom resource keeps the apiVersion and kind that the client sent,
+ * so that `validateType` can check them. If the body names an unexpected kind, no schema applies, so unknown fields are
+ * reported only for the metadata.
  */
 export function decodeSent(
   json: unknown,

@@ -18,7 +18,10 @@ type Propagation = 'Foreground' | 'Background' | 'Orphan';
 
 /** `DeleteOptions` after parsing; see `deleteOptions`. */
 export interface Deletion {
-  /** The request was admitted as the creation of an Eviction. As upstream, it is not admitted again as a delete. */
+  /**
+   * True if the delete comes from an Eviction, which has already passed admission. As in upstream, admission does not
+   * run again for the delete.
+   */
   readonly isEviction?: boolean;
   readonly gracePeriodSeconds?: number | undefined;
   readonly propagationPolicy?: Propagation | undefined;
@@ -32,8 +35,9 @@ export interface Deletion {
 export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
 /**
- * The delay between a pod's final update and its removal. Upstream's two writes are milliseconds apart, and operators depend on that: some
- * act only on a pod that is still terminating, and Zalando's Postgres operator drops an event that arrives together with the previous one.
+ * The delay between a pod's final update and its removal. Upstream's two writes are milliseconds apart, and operators
+ * depend on that gap. Some operators act only on a pod that is still terminating. Zalando's Postgres operator drops an
+ * event that arrives together with the previous one.
  */
 const SEEN_MS = 8;
 
@@ -133,7 +137,10 @@ function warnOfOrphans(call: Call, { propagationPolicy, orphanDependents }: Dele
     call.warn(ORPHANS_PODS);
 }
 
-/** Upstream has a separate code path for the first DELETE of a single CRD, which ignores the propagation policy. */
+/**
+ * Whether this request is the first DELETE of a CRD and is not part of a deletecollection. Upstream handles such a
+ * request in a separate code path and ignores its propagation policy.
+ */
 const startsCleanup = (call: Call, old: KubeObject): boolean =>
   call.kind.prefix === DEFINITIONS && call.ofCollection !== true && old.metadata.deletionTimestamp === undefined;
 
@@ -309,7 +316,7 @@ async function removeNow(
   return { code: 200, object: deletedStatus(call, old) as unknown as KubeObject, bytes: null, isStatus: true };
 }
 
-/** The object with its grace period set to end now. */
+/** Returns a copy of the object whose deletion grace period ends now. */
 function endOfGrace(core: Core, old: KubeObject): KubeObject {
   const generation = old.metadata.generation ?? 0;
   const started = old.metadata.deletionTimestamp !== undefined;

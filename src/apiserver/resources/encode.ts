@@ -31,7 +31,10 @@ function orderedMetadata(metadata: Record<string, unknown>, resourceVersion: str
   return out;
 }
 
-/** The object in its stored form. kind and apiVersion come first, so that lists can cut them from the bytes. */
+/**
+ * Returns the object in its stored form. `kind` and `apiVersion` come first, so that a list response can omit them by
+ * skipping a fixed prefix of the stored JSON.
+ */
 export function finished(kind: ServedKind, draft: Draft | KubeObject, resourceVersion: string): KubeObject {
   const out: Record<string, unknown> = {
     kind: kind.definition.kind,

@@ -2,7 +2,10 @@ import { FieldErrors, invalidStatus } from '../../schema/field-errors.ts';
 import { parseFieldSelector, parseLabelSelector } from '../../schema/selectors.ts';
 import { badRequest, StatusError } from '../../schema/status.ts';
 
-/** The query parameters of list and watch. Those whose meaning depends on the verb remain strings. */
+/**
+ * The query parameters of list and watch requests. A parameter stays an unparsed string if lists and watches interpret
+ * it differently.
+ */
 export interface ListQuery {
   readonly labelSelector?: string | undefined;
   readonly fieldSelector?: string | undefined;
@@ -82,7 +85,8 @@ export function checkWatchQuery(query: ListQuery): void {
     errors.forbidden(field, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided');
   }
   if (match !== '' && match !== 'NotOlderThan') errors.notSupported(field, match, ['NotOlderThan']);
-  // A watch that starts with the current state gets NotOlderThan by default.
+  // If a watch starts with the current state, resourceVersionMatch defaults to NotOlderThan. That default conflicts
+  // with `continue` just as an explicit value does.
   const defaulted = sendInitialEvents === undefined && (version === '' || version === '0');
   if (query.continue && (match !== '' || defaulted))
     errors.forbidden(field, 'resourceVersionMatch is forbidden when continue is provided');

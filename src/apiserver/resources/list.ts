@@ -68,7 +68,7 @@ export function list(core: Core, kind: ServedKind, namespace: string, query: Lis
     return { revision, entries, continue: '', remaining: undefined };
   }
   const prefix = listPrefix(kind, namespace);
-  // A token holds the key relative to the collection: `namespace/name`.
+  // A continue token holds only `namespace/name`. Add the collection's prefix to get the store key.
   const start = after === null ? undefined : kind.prefix + after;
   try {
     const snapshot = core.store.list<KubeObject>(prefix, {
@@ -99,7 +99,8 @@ export async function listConverted(
   checkListQuery(query);
   if (selectionOf(kind, query.labelSelector, query.fieldSelector).ofVersion) {
     const { fieldSelector: _, limit: __, ...all } = query;
-    // Repeat, because objects written during the conversion must be converted too.
+    // Repeat until no object needs conversion, because clients may write more objects while the conversion webhook
+    // runs.
     for (;;) {
       const values = list(core, kind, namespace, all).entries.map(({ value }) => value);
       const converting = ready(core, kind, values);

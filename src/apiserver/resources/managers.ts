@@ -6,7 +6,10 @@ import { wasSentEmpty } from '../../schema/sent-empty.ts';
 import type { Call } from '../call.ts';
 import type { Core } from '../core.ts';
 
-/** The field paths that managedFields never attributes to a write through this endpoint (KEP-555). */
+/**
+ * Returns the field paths that a write through this endpoint cannot own in managedFields, such as `spec` for a status
+ * update (KEP-555).
+ */
 export function resetPaths(call: Call): readonly (readonly string[])[] {
   const { definition } = call.kind;
   const own = definition.resetFields?.[call.subresource === '' ? 'main' : call.subresource];

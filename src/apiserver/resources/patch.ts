@@ -41,7 +41,10 @@ function patched(target: BodyKind, live: KubeObject, patch: Patch): unknown {
   return applyStrategicMerge(live, patch.body.json, target.struct);
 }
 
-/** The patched document as upstream prints it: Go sorts the keys of modified objects, and the root is always modified. */
+/**
+ * Serializes a patched document for error messages, with the top-level keys sorted as in upstream's messages. Upstream
+ * sorts the keys of each JSON object that a patch modifies, which always includes the top-level object.
+ */
 function shownText(json: unknown): string {
   if (!isRecord(json)) return JSON.stringify(json);
   return JSON.stringify(
@@ -142,8 +145,8 @@ const hasNull = (value: unknown): boolean =>
   value === null || (typeof value === 'object' && Object.values(value).some(hasNull));
 
 /**
- * Drops metadata fields that cannot be decoded, such as a malformed timestamp. Server-side apply to a custom resource
- * requires this.
+ * Drops metadata fields that cannot be decoded, such as a malformed timestamp. Server-side apply uses this function on
+ * the merged result for a custom resource.
  */
 function withSoundMetadata(merged: JsonRecord): JsonRecord {
   const fields = Object.entries(merged.metadata ?? {});

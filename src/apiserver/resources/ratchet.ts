@@ -35,8 +35,9 @@ export function validateChange(
   strategy.validate?.(object, stored, again, context);
   if (call.subresource === 'status') strategy.validate?.(stored, stored, inherited, context);
   else call.kind.stored.definition.create?.validate?.(stored, inherited, context);
-  // Existing errors in the status are excused only for status updates. Such an error need not come from an earlier
-  // release, because the status subresource can still store a status that does not match the spec.
+  // Ignore errors in the stored status only if this request is a status update. Such an error does not prove that an
+  // earlier Perdure release wrote the object: even this release lets the status subresource store a status that does
+  // not match the spec.
   const own = inherited.list.filter(({ field }) => call.subresource === 'status' || !field.startsWith('status.'));
   const place = ({ kind, field }: FieldError): string => `${kind} ${field}`;
   const [remaining, excused] = [new Set(again.list.map(place)), new Set(own.map(fieldErrorText))];

@@ -124,13 +124,14 @@ export class Resources {
 
   /** Deletes all objects that match the query, and returns them (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    // Always set a limit, because upstream lists in pages here. With a limit, a resourceVersion without
-    // resourceVersionMatch means that exact revision.
+    // Always set a limit, because upstream's deletecollection lists in pages. The limit affects the result: in a paged
+    // list, a resourceVersion without resourceVersionMatch selects exactly that revision.
     const listing = await this.listConverted(call.kind, call.namespace, {
       ...query,
       limit: query.limit || Number.MAX_SAFE_INTEGER,
     });
-    // With preconditions, the first object that fails them ends the request.
+    // If the request has preconditions, delete one object at a time, so that the request stops at the first object that
+    // fails them.
     const { uid, resourceVersion } = deletion.preconditions ?? {};
     const size = uid === undefined && resourceVersion === undefined ? DELETIONS_AT_ONCE : 1;
     for (let i = 0; i < listing.entries.length; i += size) {

@@ -16,7 +16,10 @@ export interface Selection {
   readonly name: string | undefined;
   /** The namespace, if the field selector requires an exact `metadata.namespace`. */
   readonly namespace: string | undefined;
-  /** The selector uses version-specific fields of a custom resource, so `ready` must convert objects before `matches` is called. */
+  /**
+   * True if the selector uses version-specific fields of a custom resource. The caller must then convert objects with
+   * `ready` (versions.ts) before it calls `matches`.
+   */
   readonly ofVersion: boolean;
   matches(object: KubeObject): boolean;
 }
@@ -36,8 +39,8 @@ function readField(kind: ServedKind, object: KubeObject, key: string): string {
 }
 
 /**
- * Whether a field is selectable. Cluster-scoped kinds with their own selectable fields reject `metadata.namespace` (k8s.io/apiserver
- * pkg/registry/generic/matcher.go).
+ * Whether a field selector may use the field `key`. `metadata.namespace` is not allowed for a cluster-scoped kind that
+ * defines its own selectable fields (k8s.io/apiserver pkg/registry/generic/matcher.go).
  */
 function known(kind: ServedKind, key: string): boolean {
   const own = kind.definition.selectableFields;

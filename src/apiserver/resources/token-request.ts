@@ -20,7 +20,10 @@ export const TOKEN_REQUEST = new BodyKind({ group: 'authentication.k8s.io', vers
 const DEFAULT_SECONDS = 3600;
 const MIN_SECONDS = 600;
 const MAX_SECONDS = 2 ** 32;
-/** The lifetime that the kubelet requests by default. Such a token is extended to a year, with a `warnafter` claim. */
+/**
+ * The token lifetime that the kubelet requests by default. A token requested with exactly this lifetime is extended to
+ * a year and gets a `warnafter` claim.
+ */
 const KUBELET_TOKEN_SECONDS = 3607;
 const EXTENDED_SECONDS = 365 * 24 * 3600;
 

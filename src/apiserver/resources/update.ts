@@ -42,8 +42,8 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
   const entry = core.store.getPending<KubeObject>(objectKey(call.kind, call.namespace, call.name));
   const back = sendsBack('spec', call, body, entry?.value);
   const sameMetadata = sendsBack('metadata', call, body, entry?.value);
-  // Replace the parts that need no decoding with empty objects. Removing them instead would change the order of the
-  // keys.
+  // If the spec or metadata is unchanged, decode an empty object in its place. Removing the key instead would change
+  // the key order of the stored object.
   const places = { ...(back ? { spec: {} } : {}), ...(sameMetadata ? { metadata: {} } : {}) };
   const read = back || sameMetadata ? { ...body, json: { ...(body.json as object), ...places } } : body;
   const draft = decodeBody(read, call.kind.body, call, core.kinds);
@@ -62,8 +62,9 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
 }
 
 /**
- * Whether a status update from an in-process controller contains the same spec or metadata object (by reference) as the
- * store. If so, that part needs no decoding or defaulting, because this endpoint changes only the status.
+ * Whether this is a status update whose `part` is the same JavaScript object as in the store. That happens when an
+ * in-process controller sends back an object that it read. The part then needs no decoding or defaulting, because a
+ * status update changes only the status.
  */
 function sendsBack(
   part: 'spec' | 'metadata',

@@ -12,7 +12,10 @@ export interface WatchChange {
   readonly type: ChangeType;
   /** The object to send. For DELETED, this is its last state with the revision of the change. */
   readonly entry: Entry<KubeObject>;
-  /** The store event, on which frames are cached for other watchers; null for synthetic events. */
+  /**
+   * The store event that caused this change; null for a synthetic change. Encoded frames are cached per store event, so
+   * that watchers can share them.
+   */
   readonly event: StoreEvent<KubeObject> | null;
 }
 

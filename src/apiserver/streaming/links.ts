@@ -66,7 +66,10 @@ export class Links {
     );
   }
 
-  /** A stream that rewrites the links in an HTML page. It preserves all other bytes: markup is ASCII in every common page encoding. */
+  /**
+   * Returns a stream that rewrites the links in an HTML page and leaves all other bytes unchanged. The page's encoding
+   * does not matter, because markup is ASCII in every common encoding.
+   */
   page(): Transform {
     let rest = '';
     const rewritten = (text: string): string => {

@@ -29,7 +29,7 @@ export interface PodUsage {
     /** Milliseconds since the epoch. */
     readonly startedAt: number;
     readonly memoryBytes: number;
-    /** The CPU time used since the container started. */
+    /** The CPU time that the container has used since it started. */
     readonly cpuNanos: number;
   }[];
 }

@@ -101,7 +101,7 @@ async function forward(
     // until the error stream has ended.
     error.end();
   } catch (failure) {
-    // A reset of the client's connection ends both directions. Report only a reset by the pod.
+    // Report an error only if the pod reset its connection. A reset by the client just ends both directions.
     if ((failure as NodeJS.ErrnoException).code === 'ECONNRESET') error.end(failureText(port, target, failure));
     else error.end();
   }
@@ -173,7 +173,7 @@ export async function servePortForwardChannels(
       try {
         const remote = await target.connect(port);
         void closed.then(() => remote.destroy());
-        // Channels cannot be half-closed, so input also stops when the pod's output ends.
+        // A WebSocket channel cannot be half-closed, so forwarding to the pod stops as soon as the pod's output ends.
         pipeline(sources[index]!, remote).catch(() => undefined);
         await pipeline(remote, socket.sink(2 * index));
       } catch (error) {

@@ -18,7 +18,10 @@ interface ProxyRequest {
   readonly body: Readable;
   readonly pod: KubeObject;
   readonly port: number;
-  /** Use TLS. The certificate is not verified, because pods are identified by their IP address. */
+  /**
+   * Whether to connect to the pod with TLS. The pod's certificate is not verified, because the pod is identified by its
+   * IP address.
+   */
   readonly secure: boolean;
   readonly endpoint: NodeEndpoint | null;
 }

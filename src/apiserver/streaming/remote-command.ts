@@ -79,7 +79,7 @@ export async function joinCommand(
   if (end !== 'left') await Promise.race([Promise.all(outputs), left]);
   if (end === 'left') session.kill();
   else {
-    // Drain stdin, because the client's close may be queued behind input that the command never read.
+    // Drain stdin, because the client's close message may be queued behind input that the command never read.
     channels.stdin?.unpipe().resume();
     channels.finish(end);
   }
@@ -103,7 +103,8 @@ async function flow(from: Readable, to: Writable | null): Promise<void> {
   if (to === null) from.resume();
   else {
     from.pipe(to);
-    // Keep draining, or the command would block forever on a stream that the client has closed.
+    // If the client closes its stream, keep reading and discarding the output. Otherwise the command would block
+    // forever on a write.
     to.on('error', () => from.resume()).on('close', () => from.resume());
   }
   await finished(from).catch(() => undefined);

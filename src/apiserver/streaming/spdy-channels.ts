@@ -83,7 +83,8 @@ function channels(
     onResize(callback) {
       let text = '';
       streams.get('resize')?.on('data', (chunk: Buffer) => {
-        // Messages are concatenated JSON objects, and a chunk can end anywhere.
+        // Resize messages are concatenated JSON objects. Buffer the text, because a chunk can end in the middle of a
+        // message.
         text += chunk.toString();
         for (let end = text.indexOf('}'); end >= 0; end = text.indexOf('}')) {
           const size = parseResize(text.slice(0, end + 1));

@@ -58,7 +58,10 @@ export class ChannelSocket {
     });
   }
 
-  /** A sink for this channel. Chunks that arrive while the transport is busy go out as one message, which costs far less. */
+  /**
+   * Returns a Writable that sends on `channel`. Chunks written while the socket is busy are combined into one message,
+   * which is much cheaper than one message per chunk.
+   */
   sink(channel: number): Writable {
     return new Writable({
       highWaterMark: BATCH_BYTES,
@@ -71,7 +74,10 @@ export class ChannelSocket {
     });
   }
 
-  /** A source fed by messages; a slow reader pauses the whole socket. */
+  /**
+   * Returns a Readable that emits the payloads passed to its `feed` method. While its buffer is full, the whole
+   * WebSocket is paused.
+   */
   source(): Readable & { feed(payload: Buffer): void } {
     const release = (): void => {
       this.#full.delete(readable);

@@ -47,7 +47,8 @@ function endpointsOf(
 }
 
 /**
- * Cleans the path as upstream's client does with Go's `path.Join`. Test frameworks write `https://HOST//PATH`, which Go servers redirect.
+ * Removes empty segments from a webhook's path, as upstream's client does with Go's `path.Join`. Test frameworks
+ * configure URLs such as `https://HOST//PATH`, and a Go server would respond to that path with a redirect.
  */
 const joined = (path: string): string =>
   `/${path

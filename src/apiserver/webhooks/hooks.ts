@@ -6,7 +6,10 @@ import { type ServedKind, storePrefix } from '../registry.ts';
 
 const GROUP = 'admissionregistration.k8s.io';
 const PLURALS = { mutating: 'mutatingwebhookconfigurations', validating: 'validatingwebhookconfigurations' } as const;
-/** Webhooks never apply to admission configuration, so that a broken webhook can always be fixed. */
+/**
+ * The resources that configure admission. Webhooks are never called for these resources, so a broken webhook cannot
+ * block the change that would fix it.
+ */
 const EXEMPT: ReadonlySet<string> = new Set([
   PLURALS.mutating,
   PLURALS.validating,
@@ -24,7 +27,7 @@ export interface Rule {
   readonly apiVersions: readonly string[];
   readonly resources: readonly string[];
   readonly scope?: '*' | 'Cluster' | 'Namespaced';
-  /** Used only by admission policies. */
+  /** Only admission policies use this field; webhook rules do not have it. */
   readonly resourceNames?: readonly string[];
 }
 
@@ -54,7 +57,7 @@ export interface Hook {
   readonly matchConditions?: readonly { readonly name: string; readonly expression: string }[];
 }
 
-/** A webhook to call, and the version of the resource that its rules match. */
+/** A webhook to call. `kind` is the API version of the resource that the webhook's rules matched. */
 export interface Match {
   readonly hook: Hook;
   readonly kind: ServedKind;

@@ -42,7 +42,10 @@ export class Webhooks {
     return this.#post(addressOf(core, hook), body, timeoutSeconds * 1000);
   }
 
-  /** `again` reruns the built-in plugins on the mutated object. */
+  /**
+   * Runs the mutating webhooks and then the in-process hook. The `again` callback reruns the built-in admission plugins
+   * on an object that a webhook has changed.
+   */
   mutate(attributes: Attributes, again: () => void): Promise<void> | null {
     const pending = this.#mutating(attributes, again);
     const { judge } = this;
@@ -99,7 +102,8 @@ export class Webhooks {
       const asked = hooksFor('validating', seen);
       return asked.length === 0 ? null : this.#validate(asked, seen);
     }
-    // Webhooks see the version of the request, which may differ from the storage version.
+    // Convert the objects from the storage version to the API version of the request, which is the version that
+    // webhooks expect.
     const served = {
       ...attributes,
       object: object === null ? null : (toServed(kind, object as unknown as KubeObject) as unknown as Draft),

@@ -33,7 +33,10 @@ export const containersNamed = (containers: readonly Spec[]): string =>
 
 export const sorted = (texts: Iterable<string>): readonly string[] => [...new Set(texts)].sort(compareText);
 
-/** Describes where a field is set: on the pod, on containers, or both. Empty if it is not set. */
+/**
+ * Names the places that set a field, for a violation message: the pod, its containers, or both. Returns an empty string
+ * if there are no such places.
+ */
 export function setters(pod: boolean, containers: readonly Spec[]): string {
   const out = pod ? ['pod'] : [];
   if (containers.length > 0) out.push(containersNamed(containers));

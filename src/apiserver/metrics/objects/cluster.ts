@@ -127,7 +127,7 @@ const info = (group: string, plural: string, name: string, ...families: Measured
 
 const known = ['info', 'Information about the object; always 1.', () => labelled({})] as const;
 
-/** Kinds other than workloads, pods and storage. */
+/** The metric definitions for all exported kinds except workloads, pods and storage. */
 export const CLUSTER: readonly MeasuredKind[] = [
   NODES,
   BUDGETS,

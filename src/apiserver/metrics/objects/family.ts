@@ -13,7 +13,7 @@ export interface MeasuredKind {
   readonly group: string;
   readonly plural: string;
   readonly prefix: string;
-  /** The label that holds the object's name. The namespace has a separate label. */
+  /** The metric label that holds the object's name. The object's namespace is in a separate metric label. */
   readonly label: string;
   readonly families: readonly Family[];
 }

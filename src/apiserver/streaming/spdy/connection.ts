@@ -40,7 +40,7 @@ export class SpdyConnection implements StreamOwner {
     this.closed = new Promise((resolve) => transport.once('close', resolve));
     const received = this.#receive();
     void this.closed.then(() => {
-      // Process the data that has already arrived, without waiting for readers.
+      // The transport has closed. Process the frames that have already arrived, even if a stream's read buffer is full.
       this.#gone = true;
       for (const stream of this.#streams.values()) stream.release();
       void received.then(() => this.#shutDown());
@@ -93,8 +93,8 @@ export class SpdyConnection implements StreamOwner {
 
   sendReset(streamId: number, status: number): void {
     const frame = controlFrame(FRAME.rstStream, 0, words(streamId, status));
-    // Wait until any pending reply has been sent. If the reset arrived first, the peer would conclude that the stream
-    // was refused.
+    // If the stream's SYN_REPLY is still pending, send the reset after it. If the reset arrived first, the peer would
+    // conclude that the stream was refused.
     const reply = this.#replying.get(streamId);
     if (reply === undefined) this.#write(frame);
     else void reply.then(() => this.#write(frame));
@@ -170,7 +170,8 @@ export class SpdyConnection implements StreamOwner {
 
   async #opened(payload: Buffer, flags: number): Promise<void> {
     const id = streamIdOf(payload);
-    // The block is decompressed even for a stream that is refused: the compression state must stay in step.
+    // Decompress the headers even if the stream will be refused. All header blocks share one zlib stream, so skipping a
+    // block would corrupt the later blocks.
     const headers = decodeHeaderBlock(await this.#inflate.run(payload.subarray(10)));
     const ours = (id & 1) === (this.#nextId & 1);
     if (ours || id <= this.#lastPeerId) {

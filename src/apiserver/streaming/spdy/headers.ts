@@ -4,7 +4,7 @@ import { SPDY3_DICTIONARY } from './dictionary.ts';
 /** Header names are lower case; several values of one name are kept in order. */
 export type SpdyHeaders = ReadonlyMap<string, readonly string[]>;
 
-/** Larger than any real client's header block. The limit protects against decompression bombs. */
+/** The size limit for a header block, which protects against decompression bombs. Real clients send smaller blocks. */
 const MAX_BLOCK_BYTES = 64 * 1024;
 
 export function encodeHeaderBlock(headers: SpdyHeaders): Buffer {
@@ -62,7 +62,10 @@ export class HeaderCodec {
     return result;
   }
 
-  /** The output buffer is larger than the limit, so all output is available when the write completes. */
+  /**
+   * Passes one header block through zlib. zlib's output buffer is larger than MAX_BLOCK_BYTES, so all output is
+   * available when the write completes.
+   */
   #pass(block: Buffer): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const zlib = this.#zlib;

@@ -12,8 +12,9 @@ export interface StreamOwner {
 }
 
 /**
- * The unread bytes that one stream may buffer before it blocks the whole connection. The limit is high because a client may send data on
- * one stream before opening the next, and that open must still be processed.
+ * The unread bytes that one stream may buffer before it blocks the whole connection. The limit is high because a client
+ * may send data on one stream before it opens the next stream. A blocked connection could not read the frame that opens
+ * the next stream.
  */
 const MAX_UNREAD_BYTES = 4 << 20;
 
