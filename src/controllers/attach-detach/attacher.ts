@@ -15,7 +15,10 @@ interface AttacherOptions extends ControllerOptions {
   readonly backend: VolumeBackend;
 }
 
-/** Attaches volumes for our driver's VolumeAttachments and detaches them on deletion (pkg/controller/volume/attachdetach). */
+/**
+ * Attaches volumes for the VolumeAttachments of Perdure's CSI driver, and detaches a volume when its VolumeAttachment
+ * is deleted (pkg/controller/volume/attachdetach).
+ */
 export function createAttacher({ client, informers, clock, hooks, backend }: AttacherOptions): Controller {
   const attachments = informers.informer<VolumeAttachment>(VOLUME_ATTACHMENTS);
   const volumes = informers.informer<PersistentVolume>(PERSISTENT_VOLUMES);
@@ -24,8 +27,8 @@ export function createAttacher({ client, informers, clock, hooks, backend }: Att
     client.update<VolumeAttachment>(VOLUME_ATTACHMENTS, { ...attachment, status }, 'status');
   const failure = (error: unknown) => ({ time: rfc3339(clock.now()), message: faultMessage(error) });
   /**
-   * Returns the volume handle. If the PersistentVolume was deleted, returns its name, which Perdure's driver uses as
-   * the handle.
+   * Returns the volume handle. If the PersistentVolume was deleted, returns the PersistentVolume's name, because
+   * Perdure's driver uses that name as the handle.
    */
   const handleOf = ({ spec: { source } }: VolumeAttachment): string =>
     volumes.get(undefined, source.persistentVolumeName ?? '')?.spec.csi?.volumeHandle ??
@@ -84,7 +87,8 @@ export function createAttacher({ client, informers, clock, hooks, backend }: Att
   attachments.on({
     add: enqueue,
     update: (attachment, previous) => {
-      // Ignore our own error status updates: failures are retried with backoff.
+      // Requeue only when deletion starts. This controller writes errors to the status, and requeueing on those updates
+      // would bypass the retry backoff.
       if (attachment.metadata.deletionTimestamp !== previous.metadata.deletionTimestamp) enqueue(attachment);
     },
   });

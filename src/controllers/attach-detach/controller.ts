@@ -85,7 +85,10 @@ class AttachDetach {
     this.#listenToAttachments();
   }
 
-  /** Most pods have no attachable volume; a few cache lookups filter them out. */
+  /**
+   * Requeues a volume when an object that uses it changes. Most pods have no attachable volume, and their events cost
+   * only a few cache lookups.
+   */
   #listenToUsers(): void {
     const ofPod = (pod: Pod) => {
       for (const key of claimKeysOf(pod)) {
@@ -161,7 +164,10 @@ class AttachDetach {
       this.reconciler.queue.add(VOLUME + (spec.source.persistentVolumeName ?? ''));
   }
 
-  /** A deleted PersistentVolume must still be detached. Our driver uses the name as the volume handle. */
+  /**
+   * Returns the PersistentVolume, or a placeholder if it was deleted, because a deleted volume must still be detached.
+   * The name is enough to build the placeholder: Perdure's driver uses the name as the volume handle.
+   */
   #volume(name: string): PersistentVolume {
     const known = this.#volumes.get(undefined, name);
     if (known !== undefined && deviceNameOf(known) !== null) return known;
@@ -228,7 +234,10 @@ class AttachDetach {
     this.reconciler.queue.add(NODE + attachment.spec.nodeName);
   }
 
-  /** Adds a deletionTimestamp if we sent a delete that the cache does not show yet. */
+  /**
+   * Returns the attachment with a deletionTimestamp added if this controller has sent a delete that the cache does not
+   * show yet.
+   */
   #asSent(attachment: VolumeAttachment): VolumeAttachment {
     const leaving = this.#leaving.get(lifeOf(attachment));
     if (leaving === undefined || leaving === 'withdrawing' || attachment.metadata.deletionTimestamp !== undefined)
@@ -241,7 +250,8 @@ class AttachDetach {
     const key = lifeOf(attachment);
     this.#leaving.set(key, 'deleting');
     await this.#writer.delete(attachment);
-    // The watch may have delivered the deletion before the response arrived.
+    // The entry is already gone if the watch reported the deletion before the response arrived. Do not add the entry
+    // back.
     if (this.#leaving.has(key)) this.#leaving.set(key, 'deleted');
   }
 

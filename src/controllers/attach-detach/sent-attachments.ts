@@ -6,8 +6,8 @@ import { isStatus } from '../../schema/status.ts';
 import type { VolumeAttachment } from '../framework/volumes.ts';
 
 /**
- * Tracks attachments that were created but may not be in the cache yet. Without this, a volume could be attached to a second node
- * before the watch delivers the first attachment.
+ * Tracks attachments that were created but may not be in the cache yet. Without this tracking, a volume could be
+ * attached to a second node before the watch delivers the first attachment.
  */
 export class SentAttachments {
   readonly #client: Client;

@@ -53,9 +53,12 @@ export class AttachmentWriter {
   }
 
   /**
-   * Removes the volume from the node's volumesAttached. Returns false if the node reports it in use, unless `forced`. The node
-   * reports a volume as in use before mounting it, and our write is conditional on the resourceVersion: either the node sees the
-   * removal first and does not mount, or we see that it is about to mount.
+   * Removes the volume from the node's volumesAttached. Returns false instead if the node reports the volume as in use
+   * and `forced` is false.
+   *
+   * The removal cannot race with a mount. A node reports a volume as in use before mounting it, and this write is
+   * conditional on the Node's resourceVersion. Either the node sees the removal and does not mount, or this controller
+   * sees the report and does not remove the volume.
    */
   withdraw(cached: Node, volume: PersistentVolume, forced: boolean): Promise<boolean> {
     return this.#serialized(cached, () => this.#withdraw(cached, deviceNameOf(volume) ?? '', forced));
@@ -69,8 +72,8 @@ export class AttachmentWriter {
       const left = attached.filter(({ name }) => name !== device);
       try {
         if (left.length < attached.length) await this.#setAttached(node, left);
-        // The cached node does not list the volume, but the previous leader may have added it since. Check the live
-        // node.
+        // The cached node does not list the volume, but the controller instance that was leader before this one may
+        // have added the volume since the node was cached. Check the live node.
         else if (attempt === 1) {
           node = await this.#client.get<Node>(NODES, node.metadata.name ?? '');
           continue;

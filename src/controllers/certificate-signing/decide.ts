@@ -36,7 +36,10 @@ type Check = (request: CertificateRequest, usages: readonly string[]) => Refusal
 const hasName = ({ names }: CertificateRequest, ...tags: readonly number[]): boolean =>
   names.some(({ tag }) => tags.includes(tag));
 
-/** Requires `purpose` and `digital signature`. `key encipherment` is optional: only RSA keys need it. */
+/**
+ * Checks a CSR's key usages, which must include `purpose` and `digital signature`. The only other usage allowed is `key
+ * encipherment`, which is optional because only RSA keys need it.
+ */
 function usagesMatch(usages: readonly string[], purpose: string): Refusal {
   const rest = new Set(usages);
   const complete = rest.delete(purpose) && rest.delete('digital signature');
@@ -86,7 +89,10 @@ const SIGNERS: Readonly<Record<string, Check>> = {
 const holds = ({ status }: SigningRequest, type: string): boolean =>
   (status?.conditions ?? []).some((condition) => condition.type === type && condition.status !== 'False');
 
-/** A permission that grants auto-approval: `create` on this subresource of certificatesigningrequests. */
+/**
+ * A rule for automatic approval. A CSR is approved if its requester may `create` this subresource of
+ * certificatesigningrequests.
+ */
 export interface Recognition {
   readonly subresource: 'selfnodeclient' | 'nodeclient';
   readonly message: string;

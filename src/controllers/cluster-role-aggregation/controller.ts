@@ -28,7 +28,10 @@ export function createClusterRoleAggregation({ client, informers, clock, hooks }
       return undefined;
     },
   });
-  /** Any role's current or previous labels may match any aggregated role, so requeue them all. */
+  /**
+   * Requeue every aggregated role when any ClusterRole changes, because any of their selectors may match the changed
+   * role's old or new labels.
+   */
   const enqueue = (): void => {
     for (const role of roles.list()) if (role.aggregationRule !== undefined) reconciler.queue.add(keyOf(role));
   };

@@ -96,7 +96,7 @@ class CronJobController {
       const wait = nextStartInMs(cron, parseSchedule(cron.spec.schedule), this.#clock.now());
       if (wait !== null) queue.addAfter(keyOf(cron), wait);
     } catch {
-      // The reconcile pass reports the invalid schedule.
+      // The schedule is invalid. Queue the CronJob now, so that the reconcile pass reports the error.
       queue.add(keyOf(cron));
     }
   }

@@ -39,7 +39,10 @@ export const referenceTo = ({ metadata }: Job): JobReference => ({
 const normal = (reason: string, message: string): CronJobEvent => ({ type: 'Normal', reason, message });
 const warning = (reason: string, message: string): CronJobEvent => ({ type: 'Warning', reason, message });
 
-/** The name is derived from the scheduled time, so that a run is never started twice. */
+/**
+ * Returns the Job name for a scheduled time. The same time always gives the same name, so a second attempt to start
+ * that run cannot create a second Job.
+ */
 export const jobName = (cron: KubeObject, at: number): string => `${cron.metadata.name}-${Math.floor(at / 60_000)}`;
 
 function beyond(jobs: readonly Job[], limit: number | undefined): readonly Job[] {

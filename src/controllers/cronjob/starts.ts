@@ -19,8 +19,8 @@ export interface Starts {
 class ScheduleWithoutTimes extends Error {}
 
 /**
- * Finds the most recent scheduled time (upstream: pkg/controller/cronjob/utils.go, mostRecentScheduleTime). Missed starts are
- * estimated, not enumerated: they may span decades.
+ * Finds the most recent scheduled time (upstream: pkg/controller/cronjob/utils.go, mostRecentScheduleTime). The number
+ * of missed starts is only estimated, because counting them could mean stepping through decades of scheduled times.
  */
 export function startsOf(cron: CronJob, schedule: Schedule, now: number, withDeadline: boolean): Starts {
   const { startingDeadlineSeconds: deadline } = cron.spec;
@@ -37,7 +37,8 @@ export function startsOf(cron: CronJob, schedule: Schedule, now: number, withDea
   const interval = second - first;
   const count = Math.floor((now - first) / interval) + 1;
   let latest: number | null = null;
-  // Start one interval earlier than the estimate, because intervals vary in length.
+  // Begin the search one interval before the estimated latest start, because the gaps between scheduled times are not
+  // all equal.
   for (let at = next(first + (count - 2) * interval); at !== null && at <= now; at = next(at)) latest = at;
   return { earliest, latest, missed: count > MANY ? 'many' : 'few' };
 }

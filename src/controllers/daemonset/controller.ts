@@ -93,7 +93,8 @@ class DaemonSetController {
 
   async #reconcile(key: string): Promise<ReconcileResult | undefined> {
     const set = this.#sets.current(key);
-    // A terminating set may already have lost its revisions, so its pods cannot be classified.
+    // Skip a terminating DaemonSet. Its ControllerRevisions may already be deleted, and they are needed to distinguish
+    // old pods from updated pods.
     if (set === undefined || isTerminating(set)) return undefined;
     const checkLive = this.#ownership.liveCheck(set);
     const updateStatus = async (status: DaemonSetStatus): Promise<void> =>

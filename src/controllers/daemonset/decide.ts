@@ -38,7 +38,10 @@ export function decide(observed: Observed, now: number): Plan {
   };
 }
 
-/** Percentages are relative to the number of nodes that should run a pod, and round up. */
+/**
+ * Resolves maxSurge and maxUnavailable to pod counts. A percentage refers to the number of nodes that should run a pod,
+ * and is rounded up.
+ */
 function limitsOf({ set, places }: Observed): { readonly maxSurge: number; readonly maxUnavailable: number } {
   const wanted = places.nodes.filter((place) => place.wanted).length;
   const { maxSurge = 0, maxUnavailable = 0 } = set.spec.updateStrategy?.rollingUpdate ?? {};
@@ -100,7 +103,10 @@ function beyondSurge({ set, hash }: Observed, running: readonly Pod[], now: numb
   return isReplaced ? [...others, old] : others;
 }
 
-/** A node's non-terminating pods: at most one new and one old. Returns null if there are more. */
+/**
+ * Returns the node's updated pod and its outdated pod, ignoring terminating pods. Returns null if the node has more
+ * than one pod of either sort.
+ */
 function pairOn({ set, hash }: Observed, { pods }: Place): { readonly newer?: Pod; readonly older?: Pod } | null {
   const staying = pods.filter((pod) => !isTerminating(pod));
   const [newer, ...moreNew] = staying.filter((pod) => isUpdated(set, pod, hash));
@@ -156,7 +162,8 @@ function surged(observed: Observed, maxSurge: number, now: number): Pick<Plan, '
     } else if (place.wanted) (serves(older) ? candidates : free).push(place.node);
     else (serves(older) ? misplaced : remove).push(older);
   }
-  // An available pod on a node that is no longer eligible is deleted only while there are more available pods than desired.
+  // `misplaced` holds the available pods on nodes that should no longer run a pod. Delete these pods only while the
+  // DaemonSet has more available pods than it needs.
   const wanted = observed.places.nodes.filter((place) => place.wanted).length;
   return {
     create: [...free, ...candidates.slice(0, Math.max(0, maxSurge - surge))],

@@ -24,7 +24,9 @@ export class Failures {
     for (const each of this.#last.keys()) this.#current(each, now);
   }
 
-  /** Returns the last failure, and forgets it once it is old enough. */
+  /**
+   * Returns the last failure recorded for `key`. A failure older than twice the maximum backoff is discarded instead.
+   */
   #current(key: string, now: number): Failure | undefined {
     const last = this.#last.get(key);
     if (last === undefined || now - last.at <= 2 * LONGEST_MS) return last;

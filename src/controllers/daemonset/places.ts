@@ -9,9 +9,11 @@ import type { DaemonSet } from './types.ts';
 /** The state of one node for a DaemonSet. */
 export interface Place {
   readonly node: string;
-  /** The node should run a pod. */
+  /** True if the node should run a pod of the DaemonSet. */
   readonly wanted: boolean;
-  /** An existing pod may keep running. True even if the node has an untolerated NoSchedule taint. */
+  /**
+   * True if a pod that is already on the node may keep running. Unlike `wanted`, this field ignores NoSchedule taints.
+   */
   readonly mayStay: boolean;
   /** Pods on the node or targeted at it: scheduled ones first, then oldest first. */
   readonly pods: readonly Pod[];

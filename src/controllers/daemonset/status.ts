@@ -3,7 +3,10 @@ import type { Places } from './places.ts';
 import { isUpdated } from './pod.ts';
 import { type DaemonSet, type DaemonSetStatus, minReadySecondsOf } from './types.ts';
 
-/** Counts nodes, using the first pod of each (upstream: updateDaemonSetStatus). */
+/**
+ * Computes the DaemonSet's status. The status counts nodes rather than pods, so only the first pod on each node is
+ * considered (upstream: updateDaemonSetStatus).
+ */
 export function statusOf(set: DaemonSet, hash: string, { nodes }: Places, now: number): DaemonSetStatus {
   const wanted = nodes.filter((place) => place.wanted);
   const first = wanted.flatMap(({ pods }) => pods.slice(0, 1));

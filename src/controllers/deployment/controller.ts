@@ -31,8 +31,8 @@ import {
 } from './types.ts';
 
 /**
- * Number of Deployments reconciled concurrently. The number is high because the store batches concurrent writes into
- * one commit.
+ * Number of Deployments reconciled concurrently. A high number improves throughput, because the store batches
+ * concurrent writes into one commit.
  */
 const WORKERS = 64;
 
@@ -118,7 +118,10 @@ class DeploymentController {
     return waitMs === null ? undefined : { requeueAfterMs: waitMs };
   }
 
-  /** Returns the ReplicaSets after all writes, or null if the new one hit a name collision or the namespace is terminating. */
+  /**
+   * Writes the plan's ReplicaSets and returns them as stored. Returns null if the new ReplicaSet could not be created,
+   * either because its name is taken or because the namespace is terminating.
+   */
   async #execute(deployment: Deployment, plan: Plan, observed: readonly OwnedReplicaSet[]): Promise<Sets | null> {
     const written = new Map<OwnedReplicaSet, OwnedReplicaSet>();
     for (const set of changesIn(plan, observed)) {

@@ -23,7 +23,10 @@ const OWN: ReadonlySet<string> = new Set([
   MOST,
 ]);
 
-/** Returns 0 if there is no revision and null if it is not a number. Revisions are int64, so a `number` would lose precision. */
+/**
+ * Parses the revision annotation. Returns 0 if the annotation is absent, and null if it is not an integer. The result
+ * is a bigint because a JavaScript number cannot hold every int64.
+ */
 function revisionOf(annotations: Annotations | undefined): bigint | null {
   const text = annotations?.[REVISION] ?? '0';
   return /^[-+]?\d+$/.test(text) ? BigInt(text.replace('+', '')) : null;

@@ -58,7 +58,7 @@ export function isComplete(deployment: Deployment, status: DeploymentStatus): bo
 /** The result of a pass, from which the Deployment's status is computed. */
 export interface Outcome {
   readonly sets: Sets;
-  /** The newest ReplicaSet was created in this pass. */
+  /** True if the newest ReplicaSet was created in this pass. */
   readonly created: boolean;
   readonly rollsOut: boolean;
 }
@@ -93,7 +93,8 @@ function countsOf(deployment: Deployment, sets: Sets): DeploymentStatus {
     unavailableReplicas: Math.max(0, totalOf(all) - sum('availableReplicas')),
   };
   const { collisionCount } = deployment.status ?? {};
-  // The sum is unknown if a reconciled ReplicaSet does not report terminatingReplicas.
+  // The Deployment's terminatingReplicas is the sum over its ReplicaSets. That sum is unknown if a ReplicaSet has been
+  // reconciled but does not report the field.
   const known = all.every(
     ({ status }) => status?.terminatingReplicas !== undefined || (status?.observedGeneration ?? 0) === 0,
   );
@@ -120,7 +121,10 @@ function announced(deployment: Deployment, { sets: { newest }, created }: Outcom
   return withCondition(paused, progressing('True', 'FoundNewReplicaSet', `Found new replica set "${name}"`), now);
 }
 
-/** Time spent paused does not count toward the progress deadline. */
+/**
+ * Sets the Progressing condition when the Deployment is paused or resumed, so that time spent paused does not count
+ * toward the progress deadline.
+ */
 function withPause({ spec, metadata }: Deployment, conditions: Conditions, now: number): Conditions {
   const reason = find(conditions, PROGRESSING)?.reason;
   if (reason === TIMED_OUT || metadata.deletionTimestamp !== undefined) return conditions;

@@ -11,7 +11,7 @@ import { selects } from '../framework/selector.ts';
 import { type BudgetStatus, decideBudget, failedStatus, needsScale, type PodDisruptionBudget } from './decide.ts';
 
 interface DisruptionOptions extends ControllerOptions {
-  /** Used to find the scale subresource of controllers other than StatefulSets. */
+  /** The catalog is used to find the scale subresource of a pod's owner, if that owner is not a StatefulSet. */
   readonly catalog: ResourceCatalog;
 }
 

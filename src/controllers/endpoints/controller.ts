@@ -14,7 +14,10 @@ import { TriggerTimes, withTriggerTime } from '../framework/trigger-time.ts';
 import { type EndpointSubset, subsetsOf } from './subsets.ts';
 
 const WORKERS = 5;
-/** Endpoints is the legacy API, so changes are batched briefly to reduce writes. */
+/**
+ * How long changes are collected before an Endpoints object is written. Batching saves writes, and the delay is
+ * acceptable because Endpoints is the legacy API.
+ */
 const BATCH_MS = 250;
 const MANAGED_BY = 'endpoints.kubernetes.io/managed-by';
 const OVER_CAPACITY = 'endpoints.kubernetes.io/over-capacity';

@@ -62,7 +62,7 @@ export function subsetsOf(service: Service, pods: readonly Pod[]): { subsets: En
 const byName = (a: Pod, b: Pod): number => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1);
 const byIp = (a: EndpointAddress, b: EndpointAddress): number => (a.ip < b.ip ? -1 : 1);
 
-/** Uses only the Service's first IP family. */
+/** Builds the Endpoints address for a pod. Returns null if the pod has no IP in the Service's first IP family. */
 function addressOf(service: Service, pod: Pod): EndpointAddress | null {
   const sixth = service.spec.ipFamilies?.[0] === 'IPv6';
   const ips = [pod.status?.podIP, ...(pod.status?.podIPs ?? []).map(({ ip }) => ip)];

@@ -41,7 +41,8 @@ export function createEndpointSliceMirroring({ client, informers, clock, hooks }
     reconcile,
     hooks,
   });
-  // Most Endpoints are controller-managed. Queue only those that are mirrored or still have mirrored slices.
+  // Most Endpoints belong to a Service with a selector and need no mirroring. Queue an Endpoints object only if it
+  // should be mirrored or still has mirrored slices.
   const touch = (key: string): void => {
     const ours = isMirrored(endpoints.byKey(key), services.byKey(key));
     if (ours || slices.countByIndex(BY_SERVICE, key) > 0) reconciler.queue.add(key);

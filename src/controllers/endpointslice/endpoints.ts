@@ -3,7 +3,7 @@ import type { Node, Pod } from '../framework/objects.ts';
 import { type Service, targetPortOf } from '../framework/services.ts';
 import type { Endpoint, EndpointPort } from './types.ts';
 
-/** Endpoints with the same address type and ports. Groups never share a slice. */
+/** A group of endpoints with the same address type and ports. An EndpointSlice holds endpoints from only one group. */
 export interface EndpointGroup {
   readonly addressType: 'IPv4' | 'IPv6';
   readonly ports: readonly EndpointPort[];
@@ -39,7 +39,7 @@ export function desiredEndpoints(
   return [...groups.values()];
 }
 
-/** The Service's address families. If it has none, the pod's family is used. */
+/** Returns the Service's IP families. If the Service specifies none, returns the family of the pod's IP. */
 export function addressTypesOf(service: Service, pod?: Pod): readonly ('IPv4' | 'IPv6')[] {
   const families = service.spec.ipFamilies;
   if (families !== undefined && families.length > 0)

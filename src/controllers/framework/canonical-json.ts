@@ -22,7 +22,10 @@ function goString(text: string): string {
   return json.replace(ESCAPED, (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`);
 }
 
-/** Go compares UTF-8 bytes. That order differs from UTF-16 order only for surrogates. */
+/**
+ * Compares strings by their UTF-8 bytes, as Go does. JavaScript's UTF-16 comparison gives the same order unless a
+ * string contains surrogates.
+ */
 function byUtf8(a: string, b: string): number {
   const plain = a < b ? -1 : a > b ? 1 : 0;
   return /[\ud800-\udfff]/.test(a + b) ? Buffer.compare(Buffer.from(a), Buffer.from(b)) : plain;

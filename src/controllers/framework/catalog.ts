@@ -7,9 +7,15 @@ export interface CatalogEntry extends ResourceId {
   readonly verbs: readonly string[];
 }
 
-/** The served resources, including custom resources. Backed by the registry in process, and by discovery over HTTP. */
+/**
+ * Lists the resources that the API server serves, including custom resources. In the API server's process, the list
+ * comes from the kind registry. Over HTTP, it comes from discovery.
+ */
 export interface ResourceCatalog {
-  /** Preferred versions only: each stored object appears once. */
+  /**
+   * Returns each resource in its preferred version only, so that a caller that reads all resources sees each stored
+   * object once.
+   */
   list(): readonly CatalogEntry[];
   /** Calls the listener after kinds are added or removed. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;

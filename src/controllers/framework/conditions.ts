@@ -1,7 +1,10 @@
 import { rfc3339 } from '../../base/time.ts';
 import type { Condition } from './objects.ts';
 
-/** Sets a condition in the list. lastTransitionTime changes only with the status. Returns the same list if nothing changed. */
+/**
+ * Sets a condition in the list. lastTransitionTime changes only when the condition's `status` changes. Returns the same
+ * list if nothing changed.
+ */
 export function withCondition(
   conditions: readonly Condition[] = [],
   condition: Omit<Condition, 'lastTransitionTime'>,

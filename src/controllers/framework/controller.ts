@@ -88,7 +88,10 @@ export class Reconciler implements Controller {
   }
 }
 
-/** A patch that specifies a UID is rejected as Invalid if the name now belongs to another object. */
+/**
+ * Whether a patch failed because the object was deleted and recreated under the same name. If the patch specifies the
+ * old UID, the API server reports this case as an Invalid error on `metadata.uid`.
+ */
 function isReplaced(error: unknown): boolean {
   return (
     isStatus(error, 'Invalid') && (error.status.details?.causes ?? []).some(({ field }) => field === 'metadata.uid')

@@ -7,7 +7,7 @@ const PHASES: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, Runni
 
 interface Ranked {
   readonly pod: Pod;
-  /** Number of related pods on the same node. */
+  /** The number of pods on this pod's node, counting only the `related` pods passed to `podsToDelete`. */
   readonly neighbours: number;
 }
 
@@ -27,8 +27,9 @@ function younger(a: number, b: number, now: number): number {
 }
 
 /**
- * Orders pods for scale-down (upstream: ActivePodsWithRanks). Deleted first: unscheduled, not running, not ready, lower deletion
- * cost, more related pods on the node, ready for less time, more restarts, newer.
+ * Orders pods for scale-down (upstream: ActivePodsWithRanks). The criteria apply in this order: a pod is deleted
+ * earlier if it is unscheduled, is not running, is not ready, has a lower deletion cost, shares its node with more
+ * related pods, has been ready for less time, has more restarts, or is newer.
  */
 function first(a: Ranked, b: Ranked, now: number): number {
   const has = (pod: Pod): number => (pod.spec.nodeName ? 1 : 0);
@@ -50,7 +51,10 @@ function first(a: Ranked, b: Ranked, now: number): number {
   );
 }
 
-/** Picks `count` pods to delete. `related` are the pods of all sets with the same owner, used to count pods per node. */
+/**
+ * Picks `count` pods to delete in a scale-down. `related` holds the pods of all ReplicaSets with the same owner. Other
+ * things being equal, pods are deleted first from the nodes that run the most related pods.
+ */
 export function podsToDelete(
   pods: readonly Pod[],
   related: readonly Pod[],

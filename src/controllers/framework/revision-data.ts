@@ -8,7 +8,7 @@ export interface ControllerRevision extends KubeObject {
   readonly revision: number;
 }
 
-/** Label on pods and revisions. */
+/** The label that identifies a template revision. It is set on pods and on ControllerRevisions. */
 export const REVISION_LABEL = 'controller-revision-hash';
 
 const encoded = new WeakMap<object, string>();

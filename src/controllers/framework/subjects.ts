@@ -29,7 +29,10 @@ export class Subjects<T extends KubeObject> {
     });
   }
 
-  /** Returns undefined if the object is gone. Throws StaleCache until the caches show our last writes for it. */
+  /**
+   * Returns the cached object, or undefined if it is gone. Throws StaleCache if the caches do not yet show all writes
+   * that this controller made while reconciling the object.
+   */
   current(key: string): T | undefined {
     const object = this.informer.byKey(key);
     const stale = object === undefined ? null : this.tracker.staleReason(object.metadata.uid ?? '');
@@ -50,7 +53,10 @@ export class Subjects<T extends KubeObject> {
   }
 }
 
-/** Ignores NotFound and Conflict on a status write: a deleted object needs no status, and a changed one is requeued by its event. */
+/**
+ * Ignores NotFound and Conflict on a status write: a deleted object needs no status, and a changed object is requeued
+ * by the watch event for that change.
+ */
 export function unlessOutdated(error: unknown): void {
   if (!isStatus(error, 'NotFound') && !isStatus(error, 'Conflict')) throw error;
 }

@@ -27,7 +27,10 @@ function withoutHash(template: PodTemplate): PodTemplate {
   return { ...template, metadata: Object.keys(rest).length === 0 ? metadata : { ...metadata, labels: rest } };
 }
 
-/** Compares templates without their hash labels, since upgrades can change the hash. */
+/**
+ * Compares two pod templates, ignoring the `pod-template-hash` label. The same template can have a different hash after
+ * a cluster upgrade.
+ */
 export function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
   return deepEqual(a.spec, b.spec) && deepEqual(withoutHash(a).metadata ?? {}, withoutHash(b).metadata ?? {});
 }

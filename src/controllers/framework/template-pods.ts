@@ -15,7 +15,10 @@ export interface PodTemplate {
 
 const LONGEST_NAME = 253;
 
-/** The generateName prefix, such as `web-`. The server adds five characters. The hyphen is omitted if the name is too long. */
+/**
+ * Returns the generateName for an owner's pods, such as `web-`, to which the API server appends five characters. The
+ * hyphen is omitted if it would make the prefix too long.
+ */
 function prefixFor(name: string): string {
   return name.length + 1 > LONGEST_NAME ? name : `${name}-`;
 }

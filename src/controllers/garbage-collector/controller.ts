@@ -243,7 +243,8 @@ class GarbageCollector implements Controller {
       return 'solid';
     }
     if (this.#absent.has(owner.uid)) return 'dangling';
-    // The kind may be served again later, so retry instead of deleting the dependent.
+    // The owner's kind is not served now, but may be served again later. Throw to retry, rather than treating the owner
+    // as deleted.
     if (monitor === undefined) throw new Error(`no kind ${owner.kind} in ${owner.apiVersion} is served`);
     try {
       const live = await this.#client.get(this.#target(monitor, namespace), owner.name);
@@ -291,8 +292,8 @@ class GarbageCollector implements Controller {
   }
 
   /**
-   * Lists from the server if a cache is older than the owner's deletion. Otherwise a dependent that is missing from the
-   * cache would be deleted instead of orphaned.
+   * Orphans the dependents that the caches do not show yet. Each resource whose cache is older than the owner's
+   * deletion is listed from the API server. A dependent that was missed would later be deleted instead of orphaned.
    */
   async #orphanUncached({ entry }: Monitor, { metadata }: KubeObject): Promise<void> {
     const { uid, namespace, resourceVersion } = metadata;

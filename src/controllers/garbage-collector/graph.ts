@@ -27,7 +27,10 @@ export const hasFinalizer = (object: KubeObject, finalizer: string): boolean =>
 export const isDeletingDependents = (object: KubeObject): boolean =>
   object.metadata.deletionTimestamp !== undefined && hasFinalizer(object, FOREGROUND);
 
-/** Maps owner UIDs to their dependents. Only objects with owners are stored; the informers show whether an owner exists. */
+/**
+ * Maps owner UIDs to their dependents. The graph holds only objects that have owners, so use the informers to check
+ * whether an owner exists.
+ */
 export class OwnerGraph {
   readonly #dependents = new Map<string, Map<string, Item>>();
 

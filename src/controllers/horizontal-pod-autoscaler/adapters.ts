@@ -21,7 +21,7 @@ type Source<K extends keyof MetricSpec> = NonNullable<MetricSpec[K]>;
 interface Sample {
   /** Name of the described object. Empty for external metrics. */
   readonly name: string;
-  /** In thousandths of the unit. */
+  /** The metric's value, in thousandths of its unit. */
   readonly value: number;
 }
 
@@ -46,7 +46,7 @@ function pathOf(segments: readonly string[], query: Readonly<Record<string, stri
   return `${segments.map(encodeURIComponent).join('/')}${search.size === 0 ? '' : `?${search}`}`;
 }
 
-/** Runs a step and rewrites its error. */
+/** Runs `step`. If it fails, throws the error that `reword` builds from the original message. */
 async function explaining<T>(step: () => Promise<T>, reword: (message: string) => string | Error): Promise<T> {
   try {
     return await step();
@@ -84,7 +84,10 @@ async function fetchSamples(
 const fetchCustom = (read: ReadExtension, path: string): Promise<readonly Sample[]> =>
   fetchSamples(read, 'custom', path, 'no custom metrics API (custom.metrics.k8s.io) registered');
 
-/** Compares one value for the whole workload with its target. */
+/**
+ * Computes the replica count and the status value for a metric that has one value for the whole workload, rather than
+ * one value per pod.
+ */
 function answerForTotal(
   question: Question,
   total: number,
@@ -124,7 +127,8 @@ function objectSegments(
   namespace: string,
   { apiVersion = 'v1', kind, name }: Source<'object'>['describedObject'],
 ): readonly string[] {
-  // An autoscaler may read only its own namespace's metrics, whichever namespace it names.
+  // If the described object is a Namespace, ignore its name. An autoscaler may read only the metrics of its own
+  // namespace.
   if (kind === 'Namespace' && !apiVersion.includes('/')) return ['namespaces', namespace, 'metrics'];
   const { group, resource } = findKind(catalog, apiVersion, kind);
   return ['namespaces', namespace, group === '' ? resource : `${resource}.${group}`, name];

@@ -27,7 +27,7 @@ const TOLERANCE = 0.1;
 interface AutoscalerOptions extends ControllerOptions {
   /** Used to resolve the scale target's kind. */
   readonly catalog: ResourceCatalog;
-  /** Absent in a simulation, where no metrics adapter can run. */
+  /** Reads from the metrics adapters. This option is unset in a simulation, where no adapter can run. */
   readonly readExtension?: ReadExtension | undefined;
 }
 
@@ -92,7 +92,7 @@ class HorizontalPodAutoscaler {
     });
     const { queue } = this.reconciler;
     this.#autoscalers.on({
-      // Reconcile once per period; updates do not trigger a pass.
+      // Each autoscaler is reconciled once per PERIOD_MS. Updating an autoscaler does not trigger an extra pass.
       add: (autoscaler) => queue.addAfter(keyOf(autoscaler), PERIOD_MS),
       delete: (autoscaler) => {
         this.#memories.delete(keyOf(autoscaler));

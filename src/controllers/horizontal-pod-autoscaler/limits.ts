@@ -95,7 +95,9 @@ function stabilized({ current, desired, behavior, now }: ScaleRequest, { recomme
   return Math.min(Math.max(current, lowest), highest);
 }
 
-/** The replica limit that the scaling policies allow in one direction. */
+/**
+ * Returns the highest replica count that the scaling policies allow if `up` is true, and the lowest count otherwise.
+ */
 function furthest(
   rules: ScalingRules | undefined,
   up: boolean,

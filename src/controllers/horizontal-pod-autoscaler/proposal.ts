@@ -41,7 +41,7 @@ type Goal =
 
 export interface Proposal {
   readonly replicas: number;
-  /** Per pod, in thousandths of the unit. */
+  /** The average usage per pod, in thousandths of the metric's unit. */
   readonly average: number;
   /** Percentage of the requests, or null if the target is an average value. */
   readonly utilization: number | null;

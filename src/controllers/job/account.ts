@@ -30,7 +30,11 @@ interface Account {
 
 type Text = Pick<Condition, 'type' | 'status' | 'reason' | 'message'>;
 
-/** Sets a condition in place and updates both timestamps if it changed. A False condition is not added if it is absent. */
+/**
+ * Returns the conditions with `condition` set. An existing condition of that type keeps its position, and gets a new
+ * lastProbeTime and lastTransitionTime if it changed. A False condition can replace an existing condition but is never
+ * appended.
+ */
 function withJobCondition(conditions: readonly Condition[] = [], condition: Text, now: number): readonly Condition[] {
   const at = conditions.findIndex(({ type }) => type === condition.type);
   const before = conditions[at];
@@ -145,7 +149,8 @@ export function ended(status: JobStatus, { succeeded, reason, message }: Verdict
   const { succeeded: good = [], failed: bad = [] } = status.uncountedTerminatedPods ?? {};
   if (good.length + bad.length > 0 || (status.terminating ?? 0) > 0) return null;
   const last: Text = { type: succeeded ? 'Complete' : 'Failed', status: 'True', reason, message };
-  // startTime may come from a clock that was ahead, and validation rejects a completionTime before it.
+  // Never use a time before startTime, which may have come from a clock that was ahead. Validation rejects a
+  // completionTime that precedes startTime.
   const time = rfc3339(status.startTime === undefined ? now : Math.max(now, parseTime(status.startTime)));
   return {
     ...status,

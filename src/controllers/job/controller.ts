@@ -27,8 +27,8 @@ import { podMaker } from './template.ts';
 import { completion, deadlineInMs, type Verdict, verdictOf } from './verdict.ts';
 
 /**
- * Number of Jobs reconciled concurrently. The number is high because the store batches concurrent writes into one
- * commit.
+ * Number of Jobs reconciled concurrently. A high number improves throughput, because the store batches concurrent
+ * writes into one commit.
  */
 const WORKERS = 64;
 const MAX_DELAY_MS = 60_000;
@@ -152,8 +152,9 @@ class JobController {
   }
 
   /**
-   * Checks the Job's apparently uncounted pods against the API server, once per Job. At startup the cache can be
-   * arbitrarily stale, so a previous leader may already have counted those pods.
+   * On the first pass over a Job, asks the API server whether the terminated pods that look uncounted in the cache
+   * really are uncounted. At startup the cache can be arbitrarily stale, and the previous controller instance may
+   * already have counted those pods.
    */
   async #firstSync(job: Job, open: readonly Pod[]): Promise<void> {
     const possiblyStale = open.filter((pod) => isTracked(pod) && (isFinished(pod) || isTerminating(pod)));
@@ -222,7 +223,10 @@ class JobController {
     return { ...tallyOf(known), active: known.active.length + succeeded, error };
   }
 
-  /** Deletes pods. With `uncounted`, removes their finalizers first so that they do not count as failures. */
+  /**
+   * Deletes pods. If `uncounted` is true, each pod's tracking finalizer is removed first, so that the Job does not
+   * count the pod as failed.
+   */
   async #remove(known: Survey, pods: readonly Pod[], uncounted: boolean): Promise<Outcome> {
     const { job } = known;
     const outcomes = await Promise.allSettled(
@@ -241,7 +245,10 @@ class JobController {
     };
   }
 
-  /** How long to delay a status write that changes only `ready`. Most pods of short Jobs finish within that time. */
+  /**
+   * Returns how long a status write may be delayed. Only a write that changes nothing but `status.ready` is delayed.
+   * Most pods of short Jobs finish during the delay, which makes that write unnecessary.
+   */
   #mayWaitMs({ metadata: { uid = '' }, status: before }: Job, status: JobStatus, now: number): number {
     const { ready } = status;
     if (ready === before?.ready || !deepEqual({ ...before, ready }, status)) {

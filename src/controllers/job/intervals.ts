@@ -56,7 +56,7 @@ export function includes(intervals: Intervals, index: number): boolean {
   return low < intervals.length && intervals[low]![0] <= index;
 }
 
-/** How many indexes are in both. */
+/** Returns the number of indexes that are in both `a` and `b`. */
 export function overlap(a: Intervals, b: Intervals): number {
   let [i, j, count] = [0, 0, 0];
   while (i < a.length && j < b.length) {

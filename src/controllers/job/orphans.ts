@@ -29,7 +29,10 @@ export function createOrphanedJobPods({ client, informers, clock, hooks }: Contr
     const job = jobOf(pod);
     return job === undefined || (endOfJob(job) !== undefined && !isManagedElsewhere(job));
   };
-  /** Confirms with the API server, because a Job that is missing from the cache may just be new. */
+  /**
+   * Confirms that the pod's Job no longer tracks the pod. If the Job is not in the cache, this function asks the API
+   * server, because the Job may be new rather than deleted.
+   */
   async function isGone(pod: Pod): Promise<boolean> {
     const owner = controllerOf(pod);
     if (owner === undefined || jobOf(pod) !== undefined) return true;

@@ -21,7 +21,8 @@ const NOTHING: Plan = { remove: [], create: [], waitMs: null };
 function wantedOf({ job, active, succeeded }: Survey): number {
   const { completions, parallelism = 1 } = job.spec;
   if (completions !== undefined) return Math.max(0, Math.min(parallelism, completions - succeeded));
-  // Work queue Job: after the first success, running pods may finish but no new ones are started.
+  // A Job without `completions` is a work queue. Once one pod has succeeded, the running pods may finish, but no new
+  // pods are started.
   return succeeded > 0 ? active.length : parallelism;
 }
 

@@ -25,7 +25,10 @@ const MONITOR_MS = 5_000;
 const GRACE_MS = 50_000;
 const STARTUP_GRACE_MS = 60_000;
 const BY_NODE = 'node';
-/** Minimum number of workers. Large clusters get more, because all nodes become ready at once on startup. */
+/**
+ * The minimum number of workers. A large cluster gets more workers, because all its nodes become Ready at the same time
+ * at startup and must all be reconciled.
+ */
 const WORKERS = 4;
 const NODES_A_WORKER = 16;
 
@@ -231,7 +234,10 @@ class NodeLifecycle implements Controller {
   }
 }
 
-/** Whether the kubelet made this status update. Only this controller writes Unknown. */
+/**
+ * Whether a Node status update came from the kubelet. A change of the Ready condition to Unknown does not count,
+ * because only this controller writes that value.
+ */
 function reported(node: Node, previous: Node): boolean {
   const status = readyStatus(node);
   return heartbeat(node) !== heartbeat(previous) || (status !== readyStatus(previous) && status !== 'Unknown');

@@ -56,7 +56,7 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
     if (isTainted(node)) await taint(node, false);
     const silent = due.get(name);
     if (silent === undefined || silent.revision !== lease.metadata.resourceVersion) return undefined;
-    // A timer may fire a fraction of a millisecond early.
+    // Check the deadline again, because the requeue timer may fire a fraction of a millisecond early.
     const leftMs = silent.at - clock.monotonic();
     if (leftMs > 0) return { requeueAfterMs: Math.max(1, leftMs) };
     // If no node is Ready, assume that the control plane was unreachable, not the nodes.
@@ -112,7 +112,10 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
     }
   }
 
-  /** The taint informs users, the scheduler and the attach/detach controller. Fencing decisions depend only on the lease. */
+  /**
+   * Adds or removes the node's self-fenced taint. The taint informs users, the scheduler and the attach/detach
+   * controller. Fencing decisions are based on the node's Lease, never on the taint.
+   */
   async function taint(node: Node, on: boolean): Promise<void> {
     const others = (node.spec.taints ?? []).filter(({ key }) => key !== SELF_FENCED);
     const taints = on

@@ -1,7 +1,7 @@
 import type { Node } from '../framework/objects.ts';
 
 const TTL = 'node.alpha.kubernetes.io/ttl';
-/** Deprecated beta labels that mirror the stable ones. */
+/** Each pair is a stable node label and the deprecated beta label that must have the same value. */
 const FOLLOWERS: readonly (readonly [from: string, to: string])[] = [
   ['kubernetes.io/os', 'beta.kubernetes.io/os'],
   ['kubernetes.io/arch', 'beta.kubernetes.io/arch'],

@@ -12,7 +12,7 @@ import { toleratedMs } from './tolerations.ts';
 
 const BY_NODE = 'node';
 const WORKERS = 8;
-/** Timers may fire slightly early on the monotonic clock. A remainder below this counts as zero. */
+/** A remaining wait shorter than this counts as zero, because timers may fire slightly early by the monotonic clock. */
 const MOMENT_MS = 1;
 /**
  * The pause between evictions of pods with the same name. It prevents a tight loop in which a scheduler that has not
@@ -39,8 +39,9 @@ export function createTaintEvictionController({
   const justEvicted = new Set<string>();
 
   /**
-   * Checks the live Node. A stale taint in the cache would otherwise evict every pod scheduled there, as fast as its controller
-   * recreates it. When the cache catches up, the node event triggers a recheck of all its pods.
+   * Whether the pod's node has a taint that evicts the pod. The Node is read from the API server, because a stale taint
+   * in the cache would evict each replacement pod as soon as it was scheduled to that node. When the cache catches up,
+   * the node event triggers a recheck of all its pods.
    */
   async function isTaintedFor(pod: Pod): Promise<boolean> {
     try {

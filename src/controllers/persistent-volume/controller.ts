@@ -16,7 +16,7 @@ const BY_REFERENCE = 'claim-reference';
 const CLAIM = 'claim ';
 const VOLUME = 'volume ';
 /**
- * The worker count is high because each binding waits for four durable writes in sequence, and the store batches
+ * Each binding waits for four durable writes in sequence. Many workers hide that latency, because the store batches
  * concurrent writes into one commit.
  */
 const WORKERS = 64;
@@ -43,7 +43,9 @@ export function createPersistentVolumeController({
   claims.addIndex(PENDING, (claim) => (claim.status?.phase === 'Bound' ? [] : [classOf(claim) ?? '']));
   const recorder = events.recorder({ component: 'persistentvolume-controller' });
   const writer = new VolumeWriter(client, clock);
-  /** Maps volumes to claims while their binding is in progress, so that no other claim selects the same volume. */
+  /**
+   * The bindings in progress, as a map from volume name to claim key. No other claim may select a volume in this map.
+   */
   const binding = new Map<string, string>();
   /** Volumes whose sync was deferred because they were being bound. */
   const postponed = new Set<string>();

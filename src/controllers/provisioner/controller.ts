@@ -27,8 +27,8 @@ import { newVolume, PROVISIONER, PROVISIONER_FINALIZER, volumeNameOf } from './v
 export type { VolumeBackend } from '../framework/volume-backend.ts';
 
 /**
- * The worker count is high because provisioning waits for several durable writes in sequence, and the store batches
- * concurrent writes into one commit.
+ * Provisioning a volume waits for several durable writes in sequence. Many workers hide that latency, because the store
+ * batches concurrent writes into one commit.
  */
 const WORKERS = 64;
 const CLAIM = 'claim ';
@@ -42,7 +42,10 @@ const MAX_DELAY_MS = 300_000;
 
 interface ProvisionerOptions extends ControllerOptions {
   readonly backend: VolumeBackend;
-  /** Names of other provisioners to handle as well, with a warning event. */
+  /**
+   * The names of other provisioners whose StorageClasses this provisioner also serves. A claim of such a class gets a
+   * warning event.
+   */
   readonly aliases?: readonly string[];
 }
 
@@ -116,7 +119,8 @@ class Provisioner {
     const claim = this.#claims.byKey(key);
     const requested = this.#requested.get(key);
     if (requested !== undefined && (claim === undefined || volumeNameOf(claim) !== requested.name)) {
-      // The backend's response was lost and the claim is gone. Delete the storage, or it would leak.
+      // The claim is gone. If no PersistentVolume was created, for example because the backend's response was lost,
+      // nothing else would delete the requested storage.
       if (!requested.known) await this.#options.backend.delete(requested.name);
       this.#requested.delete(key);
     }
@@ -211,7 +215,10 @@ class Provisioner {
     }
   }
 
-  /** Rechecks the live object first: a stale cache must not cause data loss. */
+  /**
+   * Deletes a PersistentVolume and its storage. The volume is first read again from the API server, so that a stale
+   * cache cannot cause data loss.
+   */
   async #delete(name: string): Promise<void> {
     const { client, backend } = this.#options;
     try {

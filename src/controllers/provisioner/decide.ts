@@ -33,7 +33,7 @@ export type ProvisionDecision =
   | { readonly kind: 'refuse'; readonly why: string; readonly reschedule: boolean };
 
 export interface ProvisionWorld {
-  /** Names of other provisioners that we also handle. */
+  /** The names of other provisioners whose StorageClasses this provisioner also serves. */
   readonly aliases: ReadonlySet<string>;
   readonly storageClass: (name: string) => StorageClass | undefined;
   readonly volume: (name: string) => PersistentVolume | undefined;
@@ -72,7 +72,7 @@ export function decideProvision(claim: PersistentVolumeClaim, world: ProvisionWo
   const chosen = claim.metadata.annotations?.[SELECTED_NODE] ?? '';
   const delayed = storageClass.volumeBindingMode === 'WaitForFirstConsumer';
   if (delayed && chosen === '') return NOTHING;
-  // A selector requests an existing volume. A new, empty one would not be what the user intended.
+  // A claim with a selector asks for an existing volume, so do not provision a new, empty volume for it.
   if (claim.spec.selector !== undefined) return refuse('claim Selector is not supported');
   const selected = delayed ? world.node(chosen) : null;
   if (selected === undefined) return refuse(`failed to get target node: node "${chosen}" not found`, true);

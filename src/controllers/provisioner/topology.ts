@@ -20,7 +20,7 @@ export type Placement =
 
 interface PlacementRequest {
   readonly storageClass: StorageClass;
-  /** Used if the class sets no scope. */
+  /** The scope to use if the StorageClass has no `scope` parameter. */
   readonly defaultScope: Scope;
   readonly claimName: string;
   /** The node that the scheduler selected. Null for Immediate binding. */
@@ -75,7 +75,7 @@ export function placeVolume(request: PlacementRequest): Placement {
   if (candidates.length === 0) return refused('no node is within the allowed topologies of the class');
   const values = [...new Set(candidates.map((node) => labelsOf(node)[key] ?? ''))].filter((value) => value !== '');
   const value = pick(values.sort(), claimName);
-  // If no candidate node has the label, every allowed node can access the volume.
+  // If no candidate node has the topology label `key`, restrict the volume only by the class's allowedTopologies.
   const terms = value === undefined ? allowedTerms(topologies) : [inOne(key, value)];
   return { kind: 'placed', scope: scope === 'node' ? 'node' : 'zone', terms };
 }

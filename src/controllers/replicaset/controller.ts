@@ -19,8 +19,8 @@ import { statusOf } from './status.ts';
 import type { ReplicaSet } from './types.ts';
 
 /**
- * Number of sets reconciled concurrently. The number is high because the store batches concurrent writes into one
- * commit.
+ * Number of sets reconciled concurrently. A high number improves throughput, because the store batches concurrent
+ * writes into one commit.
  */
 const WORKERS = 64;
 /** Maximum number of pods created or deleted in one pass. */

@@ -19,7 +19,10 @@ interface ResourceQuota extends KubeObject {
 
 /** Objects are often deleted in bulk, so recalculation is debounced. */
 const GATHER_MS = 200;
-/** Periodic resync: no event fires when a pod's grace period expires on a lost node. */
+/**
+ * The interval at which usage is recalculated even without an event. A terminating pod on a lost node stops counting
+ * when its grace period expires, and no event signals that moment.
+ */
 const RESYNC_MS = 5 * 60_000;
 
 /** Whether any of the hard limits applies to the resource. */
@@ -128,7 +131,8 @@ export function createResourceQuotaController({
   quotas.on({
     add: (quota) => queue.add(keyOf(quota)),
     update: (quota, previous) => {
-      // Status updates from admission are already correct and need no recalculation.
+      // Requeue only if the spec changed. Admission updates the quota's status for each object that it admits, and that
+      // usage needs no recalculation.
       if (!deepEqual(quota.spec, previous.spec)) queue.add(keyOf(quota));
     },
   });

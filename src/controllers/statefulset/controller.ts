@@ -30,8 +30,8 @@ import { minReadySecondsOf, REVISION_LABEL, STATEFUL_SET, type StatefulSet, type
 import { keyOfSet, MemberWriter } from './writes.ts';
 
 /**
- * Number of StatefulSets reconciled concurrently. The number is high because the store batches concurrent writes into
- * one commit.
+ * Number of StatefulSets reconciled concurrently. A high number improves throughput, because the store batches
+ * concurrent writes into one commit.
  */
 const WORKERS = 64;
 const STATUS_ATTEMPTS = 5;

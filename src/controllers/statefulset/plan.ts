@@ -18,7 +18,8 @@ export type Unit = readonly Action[];
 export interface Plan {
   readonly batches: readonly (readonly Unit[])[];
   /**
-   * The status before any action runs. currentReplicas is later decremented for each pod that is deleted for an update.
+   * The StatefulSet's status before any action runs. After the actions, the controller subtracts the pods that were
+   * deleted for an update from currentReplicas.
    */
   readonly status: StatefulSetStatus;
 }
@@ -30,7 +31,7 @@ export interface NamedRevision {
 
 export interface Observed {
   readonly set: StatefulSet;
-  /** Pods the set has claimed. */
+  /** The pods that the StatefulSet controls. */
   readonly pods: readonly Pod[];
   readonly current: NamedRevision;
   readonly update: NamedRevision;

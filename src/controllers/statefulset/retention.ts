@@ -37,7 +37,10 @@ function hasStaleRef(claim: PersistentVolumeClaim, object: KubeObject, kind: Own
 const hasRef = (claim: PersistentVolumeClaim, object: KubeObject): boolean =>
   refsOf(claim).some((ref) => ref.uid === object.metadata.uid);
 
-/** Whether another controller manages the PVC, in which case the policy is ignored. Always false for Retain/Retain. */
+/**
+ * Whether another controller manages the PVC, in which case the retention policy is not applied to the PVC. Always
+ * false if whenDeleted and whenScaled are both Retain.
+ */
 export function hasForeignController(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
   if (keepsAll(policyOf(set))) return false;
   return refsOf(claim).some((ref) => {

@@ -57,7 +57,7 @@ export { REVISION_LABEL } from '../framework/revision-data.ts';
 export const STATEFUL_SET = { apiVersion: 'apps/v1', kind: 'StatefulSet' } as const;
 export const POD = { apiVersion: 'v1', kind: 'Pod' } as const;
 
-/** Labels the controller puts on pods and revisions. */
+/** The keys of the labels that the controller sets on pods and ControllerRevisions. */
 export const POD_NAME_LABEL = 'statefulset.kubernetes.io/pod-name';
 export const POD_INDEX_LABEL = 'apps.kubernetes.io/pod-index';
 export const HASH_LABEL = 'controller.kubernetes.io/hash';

@@ -53,7 +53,8 @@ export function createVolumeResizeController({
         type: 'ControllerResizeError',
         message: `failed to expand pvc with ${why}`,
       });
-      // Retrying an infeasible size cannot succeed. All other errors are retried.
+      // Do not retry if the backend reports that it can never provide this size. Rethrow any other error, so that the
+      // expansion is retried.
       if (infeasible) return;
       throw error;
     }
@@ -98,7 +99,8 @@ export function createVolumeResizeController({
   claims.on({
     add: enqueue,
     update: (claim, previous) => {
-      // Our own status update after a failure must not bypass the retry backoff.
+      // Do not requeue for the status update that this controller writes after a failure. That would bypass the retry
+      // backoff.
       const same = claim.spec === previous.spec || deepEqual(claim.spec, previous.spec);
       const moved = stepOf(claim) !== stepOf(previous) && resizeStatusOf(claim) !== 'ControllerResizeInProgress';
       if (!same || moved) enqueue(claim);

@@ -30,7 +30,8 @@ export function decideResize(claim: PersistentVolumeClaim, volume: PersistentVol
       return grow(allocated ?? wanted);
     case 'NodeResizePending':
     case 'NodeResizeInProgress': {
-      // Node expansion can start only after the volume itself has been expanded.
+      // The node can resize the file system only after the volume has been expanded, so expand the volume if it is
+      // still too small.
       const size = allocated ?? wanted;
       return compareQuantity(volume.spec.capacity?.storage ?? '0', size) < 0 ? grow(size) : NOTHING;
     }

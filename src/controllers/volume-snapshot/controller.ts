@@ -282,7 +282,10 @@ export class VolumeSnapshots {
   }
 }
 
-/** Key of the source PVC. For a pre-provisioned snapshot, the key matches no PVC. */
+/**
+ * Returns the cache key of the PVC that the snapshot is taken from. A pre-provisioned snapshot has no such PVC, so its
+ * key matches nothing.
+ */
 const sourceOf = ({ metadata, spec }: VolumeSnapshot): string =>
   `${metadata.namespace}/${spec.source.persistentVolumeClaimName}`;
 

@@ -56,7 +56,11 @@ function protect({ metadata: { finalizers = [] } }: VolumeSnapshot): SnapshotSte
   return missing.length === 0 ? null : { kind: 'set-finalizers', finalizers: [...finalizers, ...missing] };
 }
 
-/** Handles deletion: the content is deleted first, and only once no PVC is being restored from the snapshot. */
+/**
+ * Decides the next step for a terminating VolumeSnapshot. Nothing happens while a PVC is being restored from the
+ * snapshot. After that, a VolumeSnapshotContent with the Delete policy is deleted before the snapshot's finalizers are
+ * removed.
+ */
 function decideEnd(
   { metadata: { finalizers = [] } }: VolumeSnapshot,
   content: VolumeSnapshotContent | undefined,

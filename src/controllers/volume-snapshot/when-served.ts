@@ -5,7 +5,10 @@ import { type VolumeSnapshotOptions, VolumeSnapshots } from './controller.ts';
 
 const KINDS = [VOLUME_SNAPSHOTS, VOLUME_SNAPSHOT_CONTENTS, VOLUME_SNAPSHOT_CLASSES];
 
-/** Snapshots are custom resources, so the controller starts only once their CRDs are served. */
+/**
+ * Creates the snapshot controller. VolumeSnapshots are custom resources, so the controller waits until the snapshot
+ * CRDs are served before it starts.
+ */
 export function createVolumeSnapshotController(
   options: VolumeSnapshotOptions & { readonly catalog: ResourceCatalog },
 ): Controller {

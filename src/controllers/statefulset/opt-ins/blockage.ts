@@ -75,8 +75,8 @@ function describePending(observed: Observed, pod: Pod): Blockage {
   const claim = claimsOfPod(observed, pod).find(isUnbound);
   const scheduled = conditionOf(pod, 'PodScheduled');
   const why = scheduled?.status === 'False' ? (scheduled.message ?? '') : '';
-  // Report the claim only if the scheduler gives no other reason. A WaitForFirstConsumer claim also stays unbound when
-  // something else makes the pod unschedulable.
+  // Blame the unbound PVC only if the scheduler gives no other reason why the pod is unscheduled. A
+  // WaitForFirstConsumer claim also stays unbound when something else makes the pod unschedulable.
   if (claim !== undefined && (why === '' || /persistentvolumeclaim/i.test(why))) {
     return blocked(
       'ClaimPending',

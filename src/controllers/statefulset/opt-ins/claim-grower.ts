@@ -30,7 +30,7 @@ const REFUSED_RETRY_MS = 60_000;
 /** Expands the PVCs of a set (opt-in claim-template-growth). */
 export class ClaimGrower {
   readonly #o: ClaimGrowerOptions;
-  /** Sets that have opted in, by key. */
+  /** The StatefulSets that have opted in to claim growth, by cache key. */
   readonly #sets = new Map<string, StatefulSet>();
 
   constructor(options: ClaimGrowerOptions) {
@@ -59,8 +59,9 @@ export class ClaimGrower {
   }
 
   /**
-   * Performs one step. `idle` means that all pods are available and the pass changed nothing, so one pod may be restarted. A PVC
-   * that cannot be expanded blocks only the PVCs after it. Returns the retry delay after a failure, otherwise null.
+   * Performs the next step in expanding the set's PVCs. A pod is restarted only if `idle` is true, which means that all
+   * pods are available and the pass changed nothing. A PVC that cannot be expanded blocks only the PVCs that are later
+   * in the expansion order. Returns the retry delay after a failure, and null otherwise.
    */
   async step(set: StatefulSet, pods: readonly Pod[], idle: boolean): Promise<number | null> {
     try {

@@ -51,13 +51,16 @@ export function decideGrowth(set: StatefulSet, claim: ClaimLookup): GrowthStep {
   return { kind: 'none' };
 }
 
-/** The API server rejects expansion of an unbound PVC, so it is expanded after it is bound. */
+/**
+ * Whether the PVC is bound and not terminating. Expansion has to wait for binding, because the API server refuses to
+ * expand an unbound PVC.
+ */
 const isBound = ({ status, metadata }: PersistentVolumeClaim): boolean =>
   status?.phase === 'Bound' && metadata.deletionTimestamp === undefined;
 
 /**
- * Whether the PVC will be kept. A PVC awaits garbage collection if its owner is a scaled-down pod or an earlier set of
- * the same name.
+ * Whether the PVC will be kept rather than garbage-collected. A PVC will be collected if its owner is a scaled-down pod
+ * or an earlier set of the same name.
  */
 function isToStay(set: StatefulSet, { metadata }: PersistentVolumeClaim): boolean {
   return !(metadata.ownerReferences ?? []).some(

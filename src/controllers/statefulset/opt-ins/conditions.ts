@@ -12,7 +12,7 @@ import { isComplete, type Reached } from './progress.ts';
 /** Feature gate that enables conditions for all sets. Without it, a set opts in with `perdure.dev/conditions: "true"`. */
 export const CONDITIONS_GATE = 'StatefulSetConditions';
 const TYPES: ReadonlySet<string> = new Set(['Available', 'Progressing', 'Blocked']);
-/** Maximum number of ordinals listed in a message. The rest are counted. */
+/** Maximum number of ordinals listed in a message. For the remaining ordinals, the message gives only their number. */
 const NAMED_ORDINALS = 5;
 
 type Verdict = Pick<Condition, 'type' | 'status'> & { readonly reason: string; readonly message: string };
@@ -23,12 +23,18 @@ export interface Findings {
   readonly reached: Reached;
   /** Time until the progress deadline, or null if the rollout is complete. */
   readonly remainingMs: number | null;
-  /** `unknown`: the pass failed for a reason unrelated to the set's state, so the condition is left unchanged. */
+  /**
+   * Why the set is blocked, or null if it is not blocked. The value is `unknown` if the pass failed for a reason
+   * unrelated to the set's state. The Blocked condition is then left unchanged.
+   */
   readonly blockage: Blockage | null | 'unknown';
   readonly now: number;
 }
 
-/** Computes a set's conditions. Other condition types are kept, and lastTransitionTime changes only with the status. */
+/**
+ * Computes a set's conditions. Conditions of types that this controller does not manage are kept. A condition's
+ * lastTransitionTime changes only when its `status` changes.
+ */
 export function conditionsOf(findings: Findings): readonly Condition[] {
   const before = findings.observed.set.status?.conditions ?? [];
   const blocked = blockedVerdict(findings, before);
@@ -95,11 +101,14 @@ function ordinals(pods: readonly Pod[]): string {
   return more > 0 ? `ordinals ${named} and ${more} more` : `ordinal${pods.length === 1 ? '' : 's'} ${named}`;
 }
 
-/** Whether the conditions need a write. Order is ignored, and so are timestamps, which follow from the other fields. */
+/**
+ * Whether `next` differs from the set's stored conditions. The order of the conditions is ignored. Timestamps are
+ * ignored too, because they change only when another field does.
+ */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // Conditions are disabled, so the conditions that this controller wrote earlier must be removed before they go stale.
-  // Detect them by looking for the Blocked type, which no other controller sets.
+  // If `next` is undefined, conditions are disabled for the set, so the conditions that this controller wrote earlier
+  // must be removed before they go stale. Detect them by looking for the Blocked type, which no other controller sets.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||

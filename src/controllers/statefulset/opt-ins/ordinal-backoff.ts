@@ -34,7 +34,8 @@ export function recreationWaitMs(set: StatefulSet, pod: Pod, now: number): numbe
   if (failures < 2) return 0;
   const delay = Math.min(range.maxMs, range.initialMs * 2 ** (failures - 2));
   const wait = finishedAt(pod) + delay - now;
-  // A finish time far in the future indicates a wrong clock, and must not delay the pod until then.
+  // If the pod's finish time is far in the future, a clock is wrong. Recreate the pod now instead of waiting for that
+  // time.
   return wait > 2 * delay ? 0 : Math.max(0, wait);
 }
 

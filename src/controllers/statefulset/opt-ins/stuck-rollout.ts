@@ -6,8 +6,8 @@ import type { Observed, Slot } from '../plan.ts';
 import { REVISION_LABEL } from '../types.ts';
 
 /**
- * `perdure.dev/stuck-rollout: replace-never-ready` works around Kubernetes issue 67250: an OrderedReady set waits forever for a
- * pod that cannot become ready, and so never replaces it.
+ * `perdure.dev/stuck-rollout: replace-never-ready` works around Kubernetes issue 67250: an OrderedReady set waits for a
+ * broken pod to become Ready before it updates any pod, so the broken pod is never replaced.
  */
 
 /**

@@ -9,8 +9,8 @@ export interface BudgetMember {
   /** True if the pod is at an old revision, is not terminating, and is at or above the partition. */
   readonly replaceable: boolean;
   /**
-   * Whether the pod is already unavailable and can be replaced without reducing availability. Upstream does not make
-   * this distinction.
+   * Whether the pod is already unavailable and can be replaced without reducing availability. Upstream treats such a
+   * pod like any other unavailable pod.
    */
   readonly free: boolean;
 }
