@@ -19,7 +19,7 @@ function structNameOf(group: string, version: string, kind: string): string {
   return `${folder}.${version}.${kind}`;
 }
 
-/** Builds the structure on first access, which keeps startup fast. */
+/** Provides a kind's `struct` (the description of its fields) through a getter, so that it is not built at startup. */
 class Structured {
   readonly #name: string;
 

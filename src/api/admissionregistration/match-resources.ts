@@ -33,7 +33,10 @@ function validateAlone(
   return (values ?? []).length > 0;
 }
 
-/** Validates resources and subresources. An entry may not be covered by a wildcard in the same list. */
+/**
+ * Validates the `resources` list of a rule. A subresource entry such as `pods/log` is rejected if an earlier wildcard
+ * entry already covers it.
+ */
 function validateResourceList(resources: readonly string[], field: string, errors: FieldErrors): void {
   if (resources.length === 0) errors.required(field);
   eachItem(resources, field, (entry: string, at, i) => {

@@ -14,7 +14,10 @@ function requireType(schema: Json, wanted: string, extension: string, field: str
   return false;
 }
 
-/** The items of a set must be atomic, because they are compared as a whole. */
+/**
+ * Checks that the items of a list with `x-kubernetes-list-type: set` are atomic. Such a list compares each item as a
+ * whole.
+ */
 function validateSetItems(items: Json, field: string, errors: FieldErrors): void {
   const why = 'must be atomic as item of a list with x-kubernetes-list-type=set';
   const check = (extension: string, wrong: boolean): void => {
@@ -54,7 +57,10 @@ function validateMapKeys(schema: Json, field: string, errors: FieldErrors): void
   validateKeyPresence(schema, keys, field, errors);
 }
 
-/** A map key must be required or have a default; otherwise two items could be indistinguishable. */
+/**
+ * Checks that each field in `x-kubernetes-list-map-keys` is required or has a default. List items that lacked a key
+ * field could be indistinguishable.
+ */
 function validateKeyPresence(schema: Json, keys: readonly string[], field: string, errors: FieldErrors): void {
   const { items } = schema;
   for (const key of keys) {

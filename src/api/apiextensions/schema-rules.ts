@@ -66,8 +66,9 @@ function tooExpensive(what: string, cost: number, limit: number): string {
 }
 
 /**
- * The position of a schema node. `count` is how often its value can occur (null if unbounded). `unrelated` is the outermost enclosing list
- * whose old and new items cannot be correlated, if any.
+ * The position of a node in a CRD schema. `count` is the maximum number of times that the node's value can occur in one
+ * object, or null if there is no bound. `unrelated` is the outermost enclosing list whose items cannot be paired with
+ * their old values in an update, or null if there is no such list.
  */
 interface Place {
   readonly field: string;

@@ -36,7 +36,10 @@ export function junctors(schema: Json, field: string): [Json, string][] {
   return out;
 }
 
-/** Validates a node's value constraints. `either` allows the int-or-string pattern `anyOf: [integer, string]`. */
+/**
+ * Validates the value constraints of a schema node. If `either` is true, the int-or-string pattern `anyOf: [integer,
+ * string]` is allowed.
+ */
 function validateConstraints(schema: Json, field: string, either: boolean, errors: FieldErrors): void {
   for (const [sub, at] of junctors(schema, field)) {
     if (either && /\.anyOf\[\d+\]$/.test(at) && deepEqual(schema.anyOf, INT_OR_STRING)) continue;
@@ -145,7 +148,10 @@ function validateNode(schema: Json, field: string, level: Level, errors: FieldEr
   if (root || schema['x-kubernetes-embedded-resource'] === true) validateMetadata(schema, field, root, errors);
 }
 
-/** A field that a junctor constrains must also be declared outside it. Upstream checks this only for the root's junctors. */
+/**
+ * Checks that every field mentioned inside allOf, anyOf, oneOf or not is also declared outside those keywords. Upstream
+ * checks this only where the keywords appear at the root of the schema.
+ */
 function validateDeclared(constraint: Json, declared: Json, from: string, field: string, errors: FieldErrors): void {
   if (!isSchema(declared)) {
     errors.required(field, `because it is defined in ${from}`);

@@ -76,7 +76,10 @@ function validateNode(schema: Json, field: string, around: Around, errors: Field
   validateRuleTexts(schema, field, errors);
 }
 
-/** Finds an unsupported keyword anywhere in the schema. Such a keyword prevents structural validation. */
+/**
+ * Returns the first unsupported keyword found anywhere in the schema. If there is one, the schema cannot be checked for
+ * being structural.
+ */
 function foreignKeyword(schema: Json): string | undefined {
   if (Array.isArray(schema.items)) return 'items';
   if (schema['x-kubernetes-preserve-unknown-fields'] === false) return 'x-kubernetes-preserve-unknown-fields';
@@ -95,7 +98,10 @@ function foreignKeyword(schema: Json): string | undefined {
 const NOT_AT_ROOT =
   /^(\$ref|\$schema|id|nullable|default|enum|(max|min)Properties|(all|one|any)Of|not|additional\w+|patternProperties|dependencies|definitions|x-kubernetes-(embedded|int|list|map).*)$/;
 
-/** With a status subresource, spec and status are validated separately, so the root cannot constrain the object as a whole. */
+/**
+ * Validates the root schema of a CRD that has a status subresource. Spec and status are then validated separately, so
+ * the root may not use keywords that constrain the whole object.
+ */
 export function validateRootWithStatus(schema: Json, field: string, errors: FieldErrors): void {
   const when = 'at the root of the schema if the status subresource is enabled';
   if (schema.type && schema.type !== 'object')

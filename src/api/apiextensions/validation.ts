@@ -139,7 +139,7 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
   if (selectable !== null) {
     const at = `${selectable}.selectableFields`;
     // The schema and the selectable fields can each be shared by all versions or set per version. Upstream finds the
-    // schema only if both are set in the same way.
+    // schema for the selectable fields only if both are shared or both are per version.
     if (schema !== undefined && selectable === fieldOf(versions, 'schema', i))
       validateSelectable(version.selectableFields, schema, at, errors);
     else if (selectable === 'spec') errors.invalid(at, '', 'may only be set when validations.schema is included');

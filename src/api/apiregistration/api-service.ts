@@ -79,8 +79,8 @@ export const apiService = defineKind({
     prepare(draft, old) {
       const { deletionTimestamp } = draft.metadata;
       takeStatusAlone(draft, old);
-      // Unlike other kinds, an APIService keeps a deletionTimestamp sent in the request, so that validation rejects the
-      // field.
+      // Other kinds ignore a deletionTimestamp in a status update. An APIService keeps the value that the client sent,
+      // so that validation rejects it.
       if (deletionTimestamp !== undefined) draft.metadata.deletionTimestamp = deletionTimestamp;
     },
     validate(object, _old, errors) {

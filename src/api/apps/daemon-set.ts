@@ -34,8 +34,8 @@ function defaults(draft: Draft): void {
     rollingUpdate.maxSurge ??= 0;
   }
   spec.revisionHistoryLimit ??= 10;
-  // Upstream derives this annotation from an internal field that defaults to zero. Set the annotation during
-  // defaulting, so that managedFields records the client as its manager.
+  // Upstream derives the template generation annotation from an internal field that defaults to zero. Add the
+  // annotation now, during defaulting, so that managedFields records the client as the annotation's manager.
   if (draft.metadata.annotations?.[GENERATION_ANNOTATION] === undefined) setTemplateGeneration(draft, 0);
 }
 
@@ -88,7 +88,7 @@ const COUNTS = [
   'numberUnavailable',
 ] as const;
 
-/** The template generation is kept in an annotation, which clients cannot set. */
+/** Writes the DaemonSet's template generation to the annotation that stores it. Clients cannot set this annotation. */
 function setTemplateGeneration(draft: Draft, generation: number): void {
   draft.metadata.annotations = { ...draft.metadata.annotations, [GENERATION_ANNOTATION]: String(generation) };
 }

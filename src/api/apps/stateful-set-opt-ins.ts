@@ -37,7 +37,7 @@ interface StatefulSetOptIns {
   readonly problems: readonly string[];
 }
 
-/** The same default as a Deployment's progressDeadlineSeconds. */
+/** The default progress deadline. It equals the default of a Deployment's progressDeadlineSeconds. */
 const DEFAULT_DEADLINE_MS = 600_000;
 const MAX_INT32 = 2 ** 31 - 1;
 

@@ -59,8 +59,9 @@ const optIns = (object: Draft | KubeObject) =>
   readOptIns(object.metadata.annotations ?? {}, object.spec.volumeClaimTemplates ?? []);
 
 /**
- * With the feature gate off, drops maxUnavailable unless the stored object has it (apps/v1 StatefulSetSpec). Opting in
- * to corrected maxUnavailable counting (docs/opt-ins.md) enables the gate for that StatefulSet.
+ * Drops maxUnavailable if the MaxUnavailableStatefulSet feature gate is off and the stored object does not have the
+ * field (apps/v1 StatefulSetSpec). The gate counts as on for a StatefulSet that opts in to corrected maxUnavailable
+ * counting (docs/opt-ins.md).
  */
 function dropGated(draft: Draft, old: KubeObject | null, gates: FeatureGates): void {
   if (gates[MAX_UNAVAILABLE_GATE] === true || optIns(draft).correctedCounting) {
@@ -103,8 +104,9 @@ function validateRetention(policy: Json, errors: FieldErrors): void {
 }
 
 /**
- * The template to validate: claim templates replace volumes of the same name, so that mounts can refer to them. hostname and subdomain are
- * removed, because the controller overwrites them.
+ * Returns the pod template in the form that is validated. Each claim template becomes a volume, so that volume mounts
+ * can refer to it, and replaces any volume of the same name. `hostname` and `subdomain` are removed, because the
+ * controller overwrites them.
  */
 function templateWithClaims(spec: Json): Json {
   const claims: readonly Json[] = spec.volumeClaimTemplates ?? [];
@@ -173,7 +175,8 @@ function templateIsFaultless(old: KubeObject): boolean {
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const spec = object.spec;
   const before = old.spec;
-  // An unchanged template is not revalidated: it either passed when it was stored or is exempt.
+  // Validate the pod template only if it or the claim templates changed. If the stored pod template is already invalid,
+  // skip the validation in any case.
   const template =
     !(deepEqual(spec.template, before.template) && deepEqual(spec.volumeClaimTemplates, before.volumeClaimTemplates)) &&
     templateIsFaultless(old);

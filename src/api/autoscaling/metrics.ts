@@ -129,7 +129,10 @@ function validateMetric(metric: Json, field: string, errors: FieldErrors): void 
   }
 }
 
-/** Validates spec.metrics. Scaling up from zero replicas needs a metric that does not come from the pods. */
+/**
+ * Validates spec.metrics. With `minReplicas: 0`, an Object or External metric is required, because a workload without
+ * pods has no pod metrics that could scale it up.
+ */
 export function validateMetrics(spec: Json, errors: FieldErrors): void {
   const metrics: readonly Json[] = spec.metrics ?? [];
   for (let i = 0; i < metrics.length; i++) validateMetric(metrics[i], `spec.metrics[${i}]`, errors);
@@ -139,7 +142,7 @@ export function validateMetrics(spec: Json, errors: FieldErrors): void {
   errors.forbidden('spec.metrics', rule);
 }
 
-/** The number of metrics shown in a table; the rest are only counted. */
+/** The maximum number of metrics listed in a table cell. The remaining metrics appear as `+ N more...`. */
 const SHOWN = 2;
 
 function metricText(metric: Json, current: Json): string {

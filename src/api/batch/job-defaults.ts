@@ -30,7 +30,10 @@ export function defaultJob(draft: Draft): void {
   defaultPodFailurePolicy(spec.podFailurePolicy);
 }
 
-/** A Job without labels inherits those of its pod template, every time it is decoded. */
+/**
+ * Copies the pod template's labels to a Job that has no labels. This happens every time a Job is decoded, not only on
+ * create.
+ */
 export function inheritLabels(draft: Draft): void {
   const labels = draft.spec.template?.metadata?.labels;
   if (labels !== undefined) draft.metadata.labels ??= { ...labels };
@@ -45,7 +48,7 @@ export const LEGACY_JOB_NAME = 'job-name';
 export function generateSelector(draft: Draft): void {
   const spec = draft.spec;
   if (spec.manualSelector === true) return;
-  // Validation rejects a missing name later.
+  // An empty name is harmless here, because validation later rejects a Job without a name.
   const { uid, name = '' } = draft.metadata;
   const before = spec.template.metadata.labels;
   const inherited = draft.metadata.labels === undefined || deepEqual(draft.metadata.labels, before);

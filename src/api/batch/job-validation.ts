@@ -70,8 +70,9 @@ function validateCompletions(spec: Json, old: Json, errors: FieldErrors): void {
 }
 
 /**
- * Returns the template's spec with its mutable fields reset to their old values. Scheduling fields, labels and resources may change while a
- * Job is suspended and has no active pods.
+ * Returns the pod spec of `template` with its mutable fields reset to their values in `old`, so that any remaining
+ * difference is forbidden. While a Job is suspended and has no active pods, its template's scheduling fields, labels
+ * and resources may change.
  */
 function withPlacementOf(template: Json, old: Json): Json {
   const spec = { ...template.spec };

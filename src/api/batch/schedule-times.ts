@@ -41,8 +41,8 @@ function dayMatches([, , days, months, weekdays]: Fields, midnight: number): boo
   if (!months.values.has(date.getUTCMonth() + 1)) return false;
   const day = days.values.has(date.getUTCDate());
   const weekday = weekdays.values.has(date.getUTCDay());
-  // If both the day of the month and the day of the week are restricted, either may match. If one is a wildcard, the
-  // other must match.
+  // If the schedule restricts both the day of the month and the day of the week, a date has to match only one of the
+  // two fields. If either field is a wildcard, the date must match the other field.
   return days.any || weekdays.any ? day && weekday : day || weekday;
 }
 
@@ -58,7 +58,8 @@ function inDay([minutes, hours]: Fields, midnight: number, after: number, zone: 
       for (const offset of offsets) {
         const at = wall - offset;
         if (at <= after || (first !== null && at >= first)) continue;
-        // Around a DST change, a wall-clock time may be skipped or may occur twice.
+        // On a day with a daylight saving change, a wall-clock time may be skipped or occur twice. Check that this
+        // instant really has the scheduled wall-clock time.
         if (offsets.size === 1 || wallTime(at, zone) === wall) first = at;
       }
       if (first !== null && offsets.size === 1) return first;

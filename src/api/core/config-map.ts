@@ -36,8 +36,8 @@ export function validateImmutableFlag(
   const why = 'field is immutable when `immutable` is set';
   if (object.immutable !== true) errors.forbidden('immutable', why);
   for (const field of fields) {
-    // Sending an empty map counts as a change, because upstream distinguishes empty from absent here. A ConfigMap's
-    // `data` is the exception: upstream defaults it to an empty map.
+    // Sending an empty map counts as a change, because upstream's immutability check distinguishes an empty map from an
+    // absent map. A ConfigMap's `data` is the exception: upstream defaults it to an empty map.
     const emptied = wasSentEmpty(object, field) && !(object.kind === 'ConfigMap' && field === 'data');
     if (emptied || !deepEqual(object[field] ?? {}, old[field] ?? {})) errors.forbidden(field, why);
   }

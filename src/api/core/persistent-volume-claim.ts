@@ -34,7 +34,8 @@ function isClaimOrSnapshot(source: Json): boolean {
  * other (KEP-1495).
  */
 function alignDataSources({ spec }: Draft, old: Json): void {
-  // Cross-namespace data sources need a feature gate that is off.
+  // Drop a new `dataSourceRef` that names a namespace, because the feature gate for cross-namespace data sources is
+  // off.
   if (spec.dataSourceRef?.namespace && old?.dataSourceRef === undefined) delete spec.dataSourceRef;
   if (spec.dataSourceRef !== undefined) {
     const { namespace, ...local } = spec.dataSourceRef;
@@ -53,7 +54,10 @@ function warnings(object: KubeObject): readonly string[] {
 
 const CLAIM_SPEC = 'io.k8s.api.core.v1.PersistentVolumeClaimSpec';
 
-/** Returns both specs with their mutable fields made equal, so that any remaining difference is forbidden. */
+/**
+ * Returns the old and the new PVC spec with their mutable fields made equal. Any remaining difference is a forbidden
+ * change.
+ */
 function comparableSpecs(object: KubeObject, old: KubeObject): { readonly before: Json; readonly after: Json } {
   const before = { ...old.spec };
   const after = { ...object.spec };

@@ -91,8 +91,8 @@ const SOURCES: Readonly<Record<string, SourceCheck>> = {
   csi: validateCsi,
 };
 /**
- * Upstream's errors spell some volume sources differently from their field names. The first table applies to errors
- * within the source, and the second to "more than 1 volume type" errors.
+ * Upstream's errors spell some volume sources differently from their field names. OWN_PATH has the spellings for errors
+ * inside a volume source. SECOND_PATH has the spellings for "more than 1 volume type" errors.
  */
 const OWN_PATH: Readonly<Record<string, string>> = { gcePersistentDisk: 'persistentDisk' };
 const SECOND_PATH: Readonly<Record<string, string>> = { cephfs: 'cephFS' };

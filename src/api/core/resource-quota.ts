@@ -129,7 +129,10 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   validateSelector(errors, object.spec, resources);
 }
 
-/** Formats `res: used/hard, …` for either the `limits.*` resources or all others. */
+/**
+ * Formats a quota's usage as `resource: used/hard, …`. If `limits` is true, only the `limits.*` resources are listed.
+ * Otherwise all the other resources are listed.
+ */
 function usage(object: KubeObject, limits: boolean): string {
   const hard: Record<string, string> = object.status?.hard ?? {};
   return Object.keys(hard)

@@ -144,12 +144,15 @@ export class ServiceAllocator {
     return { rollback, commit: () => this.#releaseUnused(old, draft as KubeObject) };
   }
 
-  /** Releases the values of a deleted Service. */
+  /** Releases the cluster IPs and node ports of a deleted Service. */
   release(object: KubeObject): void {
     this.#releaseUnused(object, null);
   }
 
-  /** Marks the values of stored Services as allocated. Conflicts among them are ignored. */
+  /**
+   * Marks the cluster IPs and node ports of stored Services as allocated. It is not an error if two stored Services use
+   * the same value.
+   */
   restore(objects: Iterable<KubeObject>): void {
     for (const object of objects) {
       for (const text of ownIps(object)) {

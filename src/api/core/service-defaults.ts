@@ -30,7 +30,8 @@ export function defaultService(draft: Draft): void {
     spec.externalTrafficPolicy = 'Cluster';
   }
   if (['ClusterIP', 'NodePort', 'LoadBalancer'].includes(spec.type)) spec.internalTrafficPolicy ??= 'Cluster';
-  // Keep an invalid policy, so that validation rejects it.
+  // An ExternalName Service does not use internalTrafficPolicy, so drop a valid value. Keep an invalid value, so that
+  // validation rejects it.
   else if (spec.type === 'ExternalName' && /^(Cluster|Local)$/.test(spec.internalTrafficPolicy))
     delete spec.internalTrafficPolicy;
   if (spec.type !== 'LoadBalancer') return;

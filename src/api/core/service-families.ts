@@ -42,7 +42,7 @@ export function fillFamilies(draft: Draft, old: KubeObject | null): void {
     if (errors.list.length > 0)
       throw invalidStatus({ group: '', kind: 'Service' }, draft.metadata.name ?? '', errors.list);
   };
-  // Nothing is allocated for a headless Service without a selector, so it may have either family.
+  // A headless Service without a selector may have either IP family, because no address is allocated for it.
   const bare = spec.clusterIP === 'None' && spec.selector === undefined;
   spec.ipFamilyPolicy ??= old?.spec.ipFamilyPolicy ?? (bare ? 'RequireDualStack' : 'SingleStack');
   validateClusterIpFields(draft as KubeObject, errors);

@@ -12,7 +12,10 @@ export interface ServicePort {
 
 type Service = KubeObject | Draft;
 
-/** A Service's type determines which of its fields apply (pkg/registry/core/service/strategy.go). */
+/**
+ * The predicates in this file classify a Service, to determine which of its fields apply
+ * (pkg/registry/core/service/strategy.go).
+ */
 export function isHeadless({ spec }: Service): boolean {
   return spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
 }

@@ -76,7 +76,7 @@ const FLEX = {
   options: 'Options of the driver.',
 };
 
-/** Volume sources that are common to pod volumes and PersistentVolumes. */
+/** The descriptions of the volume sources that both pod volumes and PersistentVolumes have. */
 export const SOURCES = {
   hostPath:
     'A path on the node. Data stays on that node and is shared by all pods that mount it. Perdure nodes allow it with `perdure up --allow-host-path`.',

@@ -66,8 +66,8 @@ const byDefinition = new Map(
 );
 
 /**
- * Fields common to all objects and lists. Some clients recognize these fields in custom resources by the first words of
- * their descriptions.
+ * The descriptions of the fields that all objects and lists have. Do not change the opening words: some clients use
+ * them to recognize these fields in custom resources.
  */
 const COMMON: Readonly<Record<string, string>> = {
   apiVersion:

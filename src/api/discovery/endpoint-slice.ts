@@ -45,7 +45,10 @@ function validateAddress(address: string, type: string, field: string, errors: F
   }
 }
 
-/** The topology map of the beta API cannot be written through this version. */
+/**
+ * Drops `deprecatedTopology` from every endpoint. The field comes from the beta API and cannot be written through
+ * discovery.k8s.io/v1.
+ */
 function dropTopology(draft: Draft): void {
   for (const endpoint of draft.endpoints ?? []) {
     if (endpoint.deprecatedTopology !== undefined) delete endpoint.deprecatedTopology;

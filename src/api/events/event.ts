@@ -18,7 +18,10 @@ const RENAMED: Readonly<Record<string, string>> = {
   deprecatedCount: 'count',
 };
 const RENAMED_BACK = Object.fromEntries(Object.entries(RENAMED).map(([to, from]) => [from, to]));
-/** Fields that the two versions write even when they are empty. */
+/**
+ * The Event fields that are serialized even when empty: CORE_ALWAYS for core/v1, and EVENTS_ALWAYS for
+ * events.k8s.io/v1.
+ */
 const CORE_ALWAYS = {
   involvedObject: {},
   source: {},

@@ -19,7 +19,7 @@ const FACTS: Readonly<Record<string, string>> = {
   PodMetrics: `${METRICS_GROUP}/v1beta1/PodMetrics\t${HEAD}.ObjectMeta o1 g=ObjectMeta\ttimestamp T<v1.Time> r2\twindow D<v1.Duration> r3\tcontainers []#${PACKAGE}.ContainerMetrics r4`,
 };
 
-/** Builds the structure on first access. */
+/** Provides a metrics kind's `struct` (the description of its fields), which is built on first access. */
 class Measured {
   readonly #name: string;
 

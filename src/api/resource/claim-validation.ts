@@ -106,7 +106,10 @@ function validateConstraint(constraint: Json, field: string, errors: FieldErrors
     );
 }
 
-/** Admin access is granted only in namespaces that are labelled for it (KEP-5018). */
+/**
+ * Rejects a request for admin access to devices, unless the object's namespace has the label ADMIN_LABEL set to `true`
+ * (KEP-5018).
+ */
 function validateAdminAccess(object: KubeObject, field: string, errors: FieldErrors, context: StrategyContext): void {
   const namespace = context.lookup('namespaces', '', '', object.metadata.namespace ?? '');
   if (namespace?.metadata.labels?.[ADMIN_LABEL] === 'true') return;

@@ -149,8 +149,8 @@ export const resourceSlice = defineKind({
   update: {
     prepare(draft, old, context) {
       stampTaints(draft, context);
-      // The generation is computed before the fields of disabled feature gates are dropped. Unlike in other kinds,
-      // sending such a field therefore increments the generation.
+      // Compute the generation before dropping the fields of disabled feature gates. Sending such a field therefore
+      // increments a ResourceSlice's generation, although it would not for other kinds.
       carryGeneration(draft, old);
       dropGatedFields(SLICE_GATES, context.gates, draft, old);
     },

@@ -34,7 +34,10 @@ const PER_DEVICE = '`perDeviceNodeSelection` is set to true in the ResourceSlice
 
 const above = (a: string, b: string): boolean => compareQuantity(a, b) > 0;
 
-/** Exactly one of the fields in `names` must specify which nodes can access a slice or device. */
+/**
+ * Validates the fields that select which nodes can access a ResourceSlice or device. Exactly one of the fields in
+ * `names` must be set.
+ */
 function validateNodes(holder: Json, names: readonly string[], rule: string, field: string, errors: FieldErrors): void {
   const given = names.filter((name) => holder[name]);
   for (const name of names) {

@@ -18,8 +18,8 @@ export function nonNegative(value: number | undefined, field: string, errors: Fi
 }
 
 /**
- * Adds an `Unsupported value` error that lists the supported values in the given order (upstream sorts them only where
- * its code holds them in a set).
+ * Adds an `Unsupported value` error that lists the supported values in the given order. Upstream sorts such a list only
+ * where its code keeps the values in a set; use `errors.notSupported` for those cases.
  */
 export function notOneOf(field: string, value: unknown, supported: readonly string[], errors: FieldErrors): void {
   errors.add('notSupported', field, value, `supported values: ${supported.map(quote).join(', ')}`);

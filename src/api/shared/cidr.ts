@@ -46,11 +46,14 @@ export const LOOPBACK_PODS = '127.128.0.0/9';
 const loopbackPods = parseCidr(LOOPBACK_PODS)!;
 const SPECIAL = SPECIAL_TEXTS.map(([ranges, message]) => [ranges.map((range) => parseCidr(range)!), message] as const);
 
-/** Whether these are the API server's own endpoints, which may be reachable only on loopback. */
+/**
+ * Whether the object holds the endpoints of the `default/kubernetes` Service. These endpoints may use a loopback
+ * address, because the API server may listen only on loopback.
+ */
 const isApiEndpoint = ({ metadata }: KubeObject): boolean =>
   metadata.namespace === 'default' && metadata.name === 'kubernetes';
 
-/** The address validator for these endpoints. */
+/** Returns the function that validates the IP addresses in an Endpoints or EndpointSlice object. */
 export const endpointIpRule = (endpoints: KubeObject): typeof validateIp =>
   isApiEndpoint(endpoints) ? validateIp : validateEndpointIp;
 

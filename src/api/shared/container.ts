@@ -229,8 +229,8 @@ export function validateEphemeralContainers(
 }
 
 /**
- * Rejects whitespace around image names. This applies only to pods, because a template may have a blank image that is
- * filled in later.
+ * Rejects leading or trailing whitespace in image names. Pods get this check but pod templates do not, because a
+ * template may have a blank image that is filled in later.
  */
 export function validateImageWhitespace(
   containers: readonly Json[],

@@ -81,7 +81,7 @@ export function validateEnvFrom(sources: readonly Json[], field: string, errors:
   }
 }
 
-/** A variable can only be read from a file in an emptyDir volume (KEP-3721). */
+/** Checks that each environment variable with a `fileKeyRef` refers to an emptyDir volume (KEP-3721). */
 export function validateEnvFileVolumes(spec: Json, field: string, errors: FieldErrors): void {
   eachContainer(spec, field, ({ env }, container) => {
     for (let i = 0; i < (env?.length ?? 0); i++) {

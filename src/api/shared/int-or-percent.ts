@@ -16,7 +16,10 @@ export function validateAtMost100Percent(value: number | string | undefined, fie
   }
 }
 
-/** The integer, or the number before the percent sign, for comparing with zero. */
+/**
+ * Returns the numeric part of an int-or-percent value: 25 for both `25` and `25%`. Callers use the result to check for
+ * zero.
+ */
 export function intOrPercentNumber(value: number | string | undefined): number {
   if (typeof value === 'string') return PERCENT.test(value) ? Number.parseInt(value, 10) : 0;
   return value ?? 0;

@@ -74,7 +74,7 @@ function members(struct: StructInfo, value: Json, indent: string): string[] {
   return (plain ? layoutOf(struct) : struct.fields).flatMap((field) => {
     const inner = source?.[field.name];
     if (!plain && inner === undefined && field.omitEmpty) return [];
-    // This type embeds its metadata, so those fields are inlined.
+    // PersistentVolumeClaimTemplate embeds its metadata in Go, so print the metadata fields inline.
     if (
       struct.name === `${CORE}PersistentVolumeClaimTemplate` &&
       field.type.kind === 'struct' &&

@@ -9,7 +9,10 @@ export const NODE_FAILURE = 'perdure.dev/failure';
  */
 export type NodeFailure = 'power-off' | 'cut-off';
 
-/** This user's streams still reach a node that is cut off, so that a test can observe both sides of a partition. */
+/**
+ * A special user whose streaming requests, such as exec and logs, still reach a node in the `cut-off` state. Tests
+ * connect as this user to observe both sides of a partition.
+ */
 export const OBSERVER = 'perdure:observer';
 
 /** The node's simulated failure; null if the annotation is absent or has an unknown value. */

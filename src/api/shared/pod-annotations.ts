@@ -13,7 +13,7 @@ const SECCOMP_PROFILES: readonly string[] = ['runtime/default', 'docker/default'
 const APPARMOR_PROFILES: readonly string[] = ['', 'runtime/default', 'unconfined'];
 const INTEGER = /^(0|-?[1-9][0-9]*)$/;
 
-/** Whether controllers can parse the value: a 32-bit integer without a plus sign or leading zeros. */
+/** Whether the text is a valid pod-deletion-cost annotation: a 32-bit integer without a plus sign or leading zeros. */
 function isDeletionCost(text: string): boolean {
   return INTEGER.test(text) && Number(text) >= -(2 ** 31) && Number(text) < 2 ** 31;
 }
@@ -70,7 +70,10 @@ export function profileOf(annotation: string): Json {
   return SECCOMP_PROFILES.includes(annotation) ? { type: 'RuntimeDefault' } : undefined;
 }
 
-/** A profile that is set both by an annotation and by a field must be the same in both. `field` is the path of the spec. */
+/**
+ * If a seccomp or AppArmor profile is set by both an annotation and a field, checks that the two agree. The `field`
+ * parameter is the path of the pod spec.
+ */
 export function validateProfilesAgree(annotations: Json, spec: Json, field: string, errors: FieldErrors): void {
   if (annotations === undefined) return;
   const check = (what: string, annotation: string | undefined, profile: Json, at: string): void => {

@@ -4,7 +4,7 @@ const MAX_CACHED_IMAGES = 1024;
 const policyByImage = new Map<string, string>();
 const REFERENCE =
   /^([a-zA-Z0-9]([a-zA-Z0-9.-]*[a-zA-Z0-9])?(:\d+)?\/)?([a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*)(:latest)?(@[A-Za-z0-9:+._-]+)?$/;
-/** Matches invalid repository names: those that are too long, or could be mistaken for an image ID. */
+/** Matches image repository names that are invalid because they are too long or look like an image ID. */
 const NO_REPOSITORY = /^[^:@]{248}|^[a-f0-9]{64}$/;
 
 /** `Always` if the image tag is `latest` or omitted; otherwise `IfNotPresent`, including for invalid references. */
@@ -66,7 +66,7 @@ function defaultProjected(projected: Json): void {
   }
 }
 
-/** Legacy sources whose defaults are constants. */
+/** The constant field defaults of legacy volume sources, by source type. */
 const SOURCE_DEFAULTS: Readonly<Record<string, Readonly<Record<string, unknown>>>> = {
   iscsi: { iscsiInterface: 'default' },
   rbd: { pool: 'rbd', user: 'admin', keyring: '/etc/ceph/keyring' },

@@ -26,8 +26,8 @@ function raise(target: ResourceList, list: ResourceList): void {
 }
 
 /**
- * Sums the requests or limits of the containers that run together. For each resource, the result is that sum or the
- * peak during the init phase, whichever is greater.
+ * Returns the total requests or limits of a pod's containers. For each resource, the result is the greater of two
+ * amounts: the sum over the regular containers and sidecars, and the peak while the init containers run.
  */
 export function aggregateResources(spec: Json, list: 'requests' | 'limits'): ResourceList {
   const total: ResourceList = {};

@@ -22,7 +22,10 @@ const DNS_POLICIES: readonly string[] = ['ClusterFirstWithHostNet', 'ClusterFirs
 const RESOURCE_CLAIM = 'io.k8s.api.core.v1.PodResourceClaim';
 const NO_CLAIMS: readonly Json[] = [];
 
-/** Whether the spec belongs to a pod or to a template, which may lack values that pods get on creation. */
+/**
+ * Options for validating a pod spec. `isPod` is false for a pod template, which may omit values that are filled in when
+ * a pod is created.
+ */
 interface PodSpecOptions {
   readonly isPod: boolean;
   /** The pod's name, if it has one. */

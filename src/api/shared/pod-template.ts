@@ -21,7 +21,7 @@ export function validatePodTemplate(template: Json, field: string, errors: Field
   }
 }
 
-/** The selector must match the template's labels. */
+/** Checks that a workload's selector matches the labels of its pod template. */
 export function validateTemplateLabels(
   template: Json,
   selector: LabelMatcher,

@@ -101,7 +101,10 @@ function fractionWarning(amount: string | undefined, field: string, out: string[
   out.push(`${field}: fractional byte value ${quote(amount)} is invalid, must be an integer`);
 }
 
-/** Warns about a duplicate environment variable, unless it refers to the earlier definition. */
+/**
+ * Warns about an environment variable that is defined twice. There is no warning if the second value extends the first
+ * by including `$(NAME)`.
+ */
 function envWarnings(container: Json, field: string, out: string[]): void {
   const variables: readonly Json[] = container.env ?? [];
   if (variables.length < 2) return;

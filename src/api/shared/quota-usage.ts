@@ -65,7 +65,10 @@ export function countsFor(name: string, resource: Resource): boolean {
   }
 }
 
-/** The quantity format that the pod itself uses, so that `1Gi` stays binary and `500M` stays decimal. */
+/**
+ * Returns the format (binary or decimal) in which the pod's containers specify a resource. Quota usage is written in
+ * the same format, so `1Gi` stays binary and `500M` stays decimal.
+ */
 function formatOf(pod: KubeObject, field: 'requests' | 'limits', name: string): QuantityFormat {
   for (const container of [...(pod.spec?.containers ?? []), ...(pod.spec?.initContainers ?? [])]) {
     const text: string | undefined = container.resources?.[field]?.[name];

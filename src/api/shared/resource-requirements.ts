@@ -29,7 +29,10 @@ export function validateContainerResourceName(name: string, field: string, error
   }
 }
 
-/** A resource quantity must be non-negative, and an integer for counted resources. */
+/**
+ * Checks that a resource quantity is not negative. For object counts and extended resources, the quantity must also be
+ * an integer.
+ */
 export function validateAmount(name: string, amount: string, field: string, errors: FieldErrors): void {
   nonNegativeQuantity(amount, field, errors);
   const counted = COUNTED_RESOURCES.has(name) || isExtendedResource(name);
@@ -75,7 +78,7 @@ function validateAgainstLimit(name: string, amount: string, limits: Json, field:
   }
 }
 
-/** Names of resource claims that a container uses must be declared by the pod. */
+/** Checks that each resource claim that a container uses is declared in the pod's spec.resourceClaims. */
 function validateClaims(claims: readonly Json[], podClaims: readonly Json[], field: string, errors: FieldErrors): void {
   const declared = [...new Set(podClaims.map((claim) => claim.name).filter(Boolean))].sort();
   const choices = declared.length === 0 ? ' which is empty' : `: ${declared.join(', ')}`;

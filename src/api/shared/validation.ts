@@ -37,7 +37,7 @@ export const STANDARD_RESOURCES: ReadonlySet<string> = new Set(
   ).split(' '),
 );
 
-/** Object count resources, whose quantities must be integers. */
+/** The resource names that count objects, such as `pods`. Their quantities must be integers. */
 export const COUNTED_RESOURCES: ReadonlySet<string> = new Set(
   (
     'pods resourcequotas services replicationcontrollers secrets configmaps persistentvolumeclaims ' +

@@ -79,7 +79,10 @@ function validateInitiator(name: string, field: string, unknown: string, errors:
   else if (!format.test(name)) errors.invalid(field, name, 'must be valid format');
 }
 
-/** Validates an iSCSI source. `prefixes` is true for pod volumes, whose errors list the three prefixes, and false for PVs. */
+/**
+ * Returns the validator for an iSCSI source. If `prefixes` is true, the error for a malformed name lists the valid
+ * prefixes (iqn, eui and naa). Pod volumes use that wording, and PersistentVolumes do not.
+ */
 export const validateIscsi =
   (prefixes: boolean): SourceCheck =>
   (source, field, errors) => {

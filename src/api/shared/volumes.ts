@@ -48,7 +48,7 @@ function validateItems(items: readonly Json[] | undefined, field: string, errors
   }
 }
 
-/** Upstream reports errors in these items at the volume's path, without their index. */
+/** Validates the items of a downward API volume. As in upstream, an error's field path omits the index of the item. */
 function validateDownwardItems(items: readonly Json[] | undefined, field: string, errors: FieldErrors): void {
   for (const { path = '', fieldRef, resourceFieldRef, mode } of items ?? []) {
     if (path === '') errors.required(`${field}.path`);
@@ -183,7 +183,10 @@ function validateCsi(source: Json, field: string, errors: FieldErrors): void {
   else invalidEach(dns1123Subdomain(name), `${field}.name`, name, errors);
 }
 
-/** A template may omit the image reference. The pull policy has already been defaulted. */
+/**
+ * Validates the pull policy of an image volume, which has already been defaulted. The image reference is not required
+ * here, because a pod template may omit it.
+ */
 function validateImage(source: Json, field: string, errors: FieldErrors): void {
   const policy: string = source.pullPolicy ?? '';
   if (policy === '') errors.required(`${field}.pullPolicy`);
@@ -233,13 +236,16 @@ const SOURCES: readonly (readonly [string, SourceCheck])[] = [
   ['image', validateImage],
 ];
 /**
- * Upstream's errors spell some volume sources differently from their field names. The first table applies to errors
- * within the source, and the second to "more than 1 volume type" errors.
+ * Upstream's errors spell some volume sources differently from their field names. OWN_PATH has the spellings for errors
+ * inside a volume source. SECOND_PATH has the spellings for "more than 1 volume type" errors.
  */
 const OWN_PATH: Readonly<Record<string, string>> = { gcePersistentDisk: 'persistentDisk' };
 const SECOND_PATH: Readonly<Record<string, string>> = { cephfs: 'cephFS', downwardAPI: 'downwarAPI' };
 
-/** Validates names derived from the volume's name: an ephemeral volume's PVC, and an iSCSI session with a custom initiator. */
+/**
+ * Validates the two names that are built from a volume's name: the PVC name of an ephemeral volume, and the session
+ * name of an iSCSI volume that sets `initiatorName`.
+ */
 function validateDerivedNames(volume: Json, pod: string, field: string, errors: FieldErrors): void {
   const name: string = volume.name ?? '';
   if (volume.iscsi?.initiatorName !== undefined && `${name}:${volume.iscsi.targetPortal ?? ''}`.length > 64) {

@@ -42,7 +42,10 @@ export function validateWindowsOptions(options: Json, field: string, errors: Fie
   if (user !== undefined) invalidEach(userNameProblems(user), `${field}.runAsUserName`, user, errors);
 }
 
-/** Either no container is a HostProcess container, or all are and the pod uses the host network. */
+/**
+ * Validates the Windows HostProcess settings. If any container is a HostProcess container, all containers must be, and
+ * the pod must use the host network.
+ */
 export function validateHostProcess(spec: Json, field: string, errors: FieldErrors): void {
   const ofPod: boolean | undefined = spec.securityContext?.windowsOptions?.hostProcess;
   let [some, all] = [false, true];

@@ -36,7 +36,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   }
 }
 
-/** For an existing driver, only `allocatable` may change. */
+/** Validates a CSINode update. In the entry of a driver that was already listed, only `allocatable` may change. */
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   validate(object, errors);
   for (const driver of object.spec?.drivers ?? []) {

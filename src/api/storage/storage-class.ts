@@ -56,7 +56,10 @@ function validateTopologyRequirement(requirement: Json, field: string, seen: Set
 const termKey = ({ matchLabelExpressions }: Json): string =>
   JSON.stringify(matchLabelExpressions.map(({ key, values }: Json) => [key, [...new Set(values)].sort()]).sort());
 
-/** An empty term selects nothing, and is rejected as a duplicate. */
+/**
+ * Validates a StorageClass's allowedTopologies. An empty term selects no node, and is rejected with the same Duplicate
+ * error as a repeated term.
+ */
 function validateTopologies(terms: readonly Json[], errors: FieldErrors): void {
   const repeated = repeats();
   for (const [i, term] of terms.entries()) {

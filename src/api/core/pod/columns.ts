@@ -156,7 +156,10 @@ export const podColumns: readonly Column[] = [
   wide('Readiness Gates', gatesText),
 ];
 
-/** Rows of finished pods are marked, so that clients may hide them. */
+/**
+ * Returns the conditions of a pod's Table row. A finished pod gets the Completed condition, which lets clients hide the
+ * row.
+ */
 export function podRowConditions(pod: KubeObject): readonly RowCondition[] {
   switch (pod.status?.phase) {
     case 'Succeeded': {

@@ -41,7 +41,10 @@ function fixedPart(resources: Json): Json {
   return [others(resources?.limits), others(resources?.requests)];
 }
 
-/** Upstream omits the new resource claims from the comparison, so it rejects any container that already has claims. */
+/**
+ * Whether a container's update is only a resize. This is never true for a container that has resource claims. Upstream
+ * drops the claims from the new container before comparing it with the old container, so the two always differ.
+ */
 const isResizeOf = (now: Json, before: Json): boolean =>
   deepEqual(fixedPart(now.resources), fixedPart(before.resources)) &&
   deepEqual(now.resizePolicy, before.resizePolicy) &&

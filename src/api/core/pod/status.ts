@@ -71,7 +71,7 @@ function validateContainerStatuses(object: KubeObject, old: KubeObject, errors: 
   }
 }
 
-/** An address as upstream's internal type prints it. */
+/** Converts `{ ip }` to `{ IP }`, which is how upstream's internal type appears in error messages. */
 const inCapitals = (entry: Json): Json => ({ IP: entry.ip ?? '' });
 
 function validateAddresses(list: readonly Json[], field: string, errors: FieldErrors): void {
@@ -125,7 +125,10 @@ function keepObservedGenerations(status: Json, old: Json): void {
   }
 }
 
-/** pods/status: keeps the spec, owner references and deletionTimestamp. The QoS class is carried over and is immutable. */
+/**
+ * The strategy for pods/status. An update cannot change the spec, the owner references or the deletionTimestamp. If the
+ * request omits the QoS class, the stored value is kept. The QoS class is immutable.
+ */
 export const podStatus: UpdateStrategy = {
   prepare(draft, old) {
     keepOld(draft, old, 'spec');
