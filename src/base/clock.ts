@@ -91,15 +91,18 @@ export const systemClock: Clock = {
     return { cancel: () => clearTimeout(handle) };
   },
   defer: (callback) => {
-    // Call `setImmediate` before queueing the callback. In a simulation `setImmediate` throws, and the callback must
-    // then not remain in the queue.
+    // Call `setImmediate` before queueing the callback. During a simulation, `setImmediate` throws, and the opposite
+    // order would leave the callback in the queue.
     setImmediate(serve);
     deferred.push(callback);
   },
   isTurnOver,
 };
 
-/** Like `systemClock`, but its timers keep Node.js running. For processes that have nothing else to keep them alive. */
+/**
+ * Like `systemClock`, but a pending timer keeps the Node.js process running. Use this clock in a process that would
+ * otherwise exit while it waits.
+ */
 export const foregroundClock: Clock = {
   ...systemClock,
   setTimer(delayMs, callback) {

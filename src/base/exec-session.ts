@@ -4,7 +4,7 @@ import type { Readable, Writable } from 'node:stream';
 export interface ExecSession {
   readonly stdin: Writable | null;
   readonly stdout: Readable;
-  /** Null with a TTY. */
+  /** Null if the command has a TTY, which merges stderr into stdout. */
   readonly stderr: Readable | null;
   resize(width: number, height: number): void;
   kill(): void;

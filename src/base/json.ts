@@ -1,7 +1,10 @@
 /** A JSON object: not null, not a list. */
 export type JsonRecord = Record<string, unknown>;
 
-/** Removes `readonly`, to build an object field by field. On the write path that is several times faster than spreads. */
+/**
+ * Removes `readonly` from a type, so that an object can be built by assigning its fields. Code that handles API writes
+ * does this because assignment is several times faster than object spread.
+ */
 export type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 export function isRecord(value: unknown): value is JsonRecord {

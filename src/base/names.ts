@@ -1,7 +1,7 @@
 /**
  * Validators for names and other short strings. Each returns error messages in upstream's wording, or an empty list if
- * the text is valid. Lengths count UTF-8 bytes. The length messages say "characters" or "bytes" to match the two
- * upstream packages.
+ * the text is valid. Lengths count UTF-8 bytes. As in upstream, the length errors say "bytes" for label keys and
+ * values, and "characters" for other names.
  */
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
 const SUBDOMAIN = `${LABEL}(\\.${LABEL})*`;
@@ -116,7 +116,10 @@ export function pathSegment(name: string, prefix = false): Messages {
   return found.length === 0 ? NONE : found.map((text) => `may not contain '${text}'`);
 }
 
-/** A cache of valid keys. A cluster has few distinct keys, and every write validates some. */
+/**
+ * The label keys that `qualifiedName` has already accepted. Caching helps because API writes validate the same few keys
+ * repeatedly.
+ */
 const goodKeys = new Set<string>();
 const MOST_GOOD_KEYS = 512;
 

@@ -15,7 +15,7 @@ const labelText = (labels: MetricLabels): string => {
     .map((key) => `${key}="${escaped(labels[key] ?? '')}"`);
   return pairs.length === 0 ? '' : `{${pairs.join(',')}}`;
 };
-/** A placeholder for the bucket bound. No label contains this character. */
+/** A placeholder for the value of a histogram bucket's `le` label. No real label contains this character. */
 const BOUND = '\u0000';
 
 /** A Prometheus histogram. `observe` does not allocate. */
@@ -75,7 +75,7 @@ export class MetricsText {
   histogram(labels: MetricLabels, histogram: Histogram): this {
     const counts = histogram.cumulative();
     const total = counts.at(-1) ?? 0;
-    // The buckets' labels differ only in `le`, so format them once.
+    // Format the labels once for all buckets, with a placeholder for `le`, which is the only label that differs.
     const [before = '', after = ''] = labelText({ ...labels, le: BOUND }).split(BOUND);
     const bucket = (bound: string, count: number): void =>
       void this.#lines.push(`${this.#name}_bucket${before}${bound}${after} ${count}`);

@@ -14,7 +14,10 @@ export const QUANTITY_FORMAT_ERROR =
 const NANO = -9;
 /** The maximum value of a quantity with a binary suffix. Larger values are capped, as upstream does. */
 const MAX_BINARY = 2n ** 63n - 1n;
-/** Larger exponents have no use and would cost memory in arithmetic. */
+/**
+ * The largest exponent allowed in a quantity. No real quantity needs more, and arithmetic on such numbers would use too
+ * much memory.
+ */
 const MAX_EXPONENT = 1000;
 const SHAPE = /^([+-]?)(\d*)(?:\.(\d*))?([eEinumkKMGTP]*[-+]?\d*)$/;
 const DECIMAL: Readonly<Record<string, number>> = { n: -9, u: -6, m: -3, '': 0, k: 3, M: 6, G: 9, T: 12, P: 15, E: 18 };

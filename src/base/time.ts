@@ -1,6 +1,9 @@
 const pad = (value: number, width: number): string => String(value).padStart(width, '0');
 
-/** A cache keyed by second. Objects are rewritten many times with timestamps from the last few minutes. */
+/**
+ * A cache of formatted timestamps, keyed by Unix time in seconds. Objects are rewritten often, so the same recent
+ * timestamps are formatted repeatedly.
+ */
 const texts = new Map<number, string>();
 const MOST_TEXTS = 1024;
 

@@ -1,7 +1,7 @@
 /** The parts of a URL, as Go's `net/url` splits them. */
 export interface Uri {
   readonly scheme: string;
-  /** Includes the port. */
+  /** The host, including the port if the URL has one. */
   readonly host: string;
   readonly path: string;
   readonly query: string;

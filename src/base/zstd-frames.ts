@@ -43,8 +43,8 @@ class Bytes {
 const RUN_LENGTH_BLOCK = 1;
 
 /**
- * Yields one frame, starting with its magic number. The checksum is in the same chunk as the last block, because a
- * decoder may finish at that block.
+ * Yields the chunks of one zstd frame, starting with the magic number. The checksum is yielded in the same chunk as the
+ * last block, because a decoder may stop reading after that block.
  */
 async function* frame(magic: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
   const descriptor = await bytes.take(1);

@@ -40,7 +40,7 @@ export function oid(dotted: string): Buffer {
   return tagged(0x06, Buffer.from(bytes));
 }
 
-/** UTCTime before 2050, GeneralizedTime after (RFC 5280 4.1.2.5). */
+/** Encodes a time as UTCTime if it is before 2050, and as GeneralizedTime otherwise (RFC 5280 4.1.2.5). */
 export function time(ms: number): Buffer {
   const text = new Date(ms).toISOString().replace(/[-:T]|\.\d+/g, '');
   return ms < Date.UTC(2050, 0, 1) ? tagged(0x17, Buffer.from(text.slice(2))) : tagged(0x18, Buffer.from(text));
