@@ -19,8 +19,8 @@ export function compactSource(client: InformerSource): InformerSource {
   const interner = new Interner();
   const keep = <T>(object: T): T => interner.intern(object);
   return {
-    // Drop the resourceVersion. A paged list has a limit, and with a limit the server would return exactly that
-    // revision rather than a newer one.
+    // Drop the informer's resourceVersion, which means "this revision or newer". Paging adds a limit, and with a limit
+    // the server would return exactly that revision.
     list: <T extends KubeObject>(target: Target, { resourceVersion: _, ...selection }: ListOptions = {}) =>
       listInPages<T, T>(client, target, keep, selection),
     watch: (target, options, handlers) => client.watch(target, options, keeping(handlers, keep)),

@@ -56,7 +56,10 @@ interface EventWrite {
 export class EventCorrelator {
   readonly #clock: Clock;
   readonly #known = new Map<string, Known>();
-  /** There are few messages per key, and an array takes a tenth of the memory of a Set. */
+  /**
+   * The distinct recent messages of each group of similar events. A group has few messages, so they are kept in an
+   * array, which takes a tenth of the memory of a Set.
+   */
   readonly #similar = new Map<string, { readonly messages: string[]; last: number }>();
   readonly #buckets = new Map<string, { tokens: number; last: number }>();
 
@@ -69,8 +72,8 @@ export class EventCorrelator {
     const now = this.#clock.now();
     const o = draft.involvedObject;
     const object = `${o.kind}/${o.namespace ?? ''}/${o.name ?? ''}/${o.uid ?? ''}/${o.apiVersion}`;
-    // The type is part of the key, so that Normal events about many pods cannot use up the rate limit for Warning
-    // events.
+    // Rate-limit each event type separately, so that an object's Normal events, such as one for each of its pods,
+    // cannot crowd out its Warning events.
     if (!this.#take(`${object}/${draft.type}`, now)) return null;
     const aggregate = `${object}/${o.fieldPath ?? ''}/${draft.type}/${draft.reason}`;
     const combined = this.#combine(aggregate, draft.message, now);
@@ -134,7 +137,10 @@ export class EventCorrelator {
     return true;
   }
 
-  /** True once a reason has had ten distinct messages, with no gap of more than ten minutes between events. */
+  /**
+   * Whether to combine this event with similar events. Combining starts once events with the same object and reason
+   * have had ten distinct messages. A gap of more than ten minutes resets that count.
+   */
   #combine(key: string, message: string, now: number): boolean {
     let similar = this.#similar.get(key);
     if (similar === undefined || now - similar.last > SIMILAR_WINDOW_MS) {

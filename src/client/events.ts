@@ -149,7 +149,8 @@ export class EventBroadcaster implements EventRecorders {
         await this.#client.create(target, step.object);
         return;
       } catch (error) {
-        // An API error (terminating namespace, rejected object) is final. Retry only if there was no response.
+        // Drop the event if the API server rejected it, for example because the namespace is terminating. Retry only if
+        // there was no response.
         if (
           (error as { code?: unknown }).code !== undefined &&
           typeof (error as { status?: unknown }).status === 'object'

@@ -22,7 +22,9 @@ interface AgentSettings {
   readonly servername?: string | undefined;
   readonly insecure?: boolean | undefined;
   readonly proxyUrl?: string | undefined;
-  /** The agent sends upgrade requests, which an HTTP proxy forwards only through a CONNECT tunnel. */
+  /**
+   * True if the agent is used for upgrade requests. An HTTP proxy forwards such requests only through a CONNECT tunnel.
+   */
   readonly upgrades?: boolean;
   readonly maxSockets?: number;
 }
@@ -43,7 +45,7 @@ interface AgentHooks {
 export function createAgent(settings: AgentSettings): Agent {
   const { secure, ca, servername, insecure, proxyUrl, maxSockets = Number.POSITIVE_INFINITY } = settings;
   const pool = { keepAlive: true, keepAliveMsecs: KEEP_ALIVE_AFTER_MS, maxSockets };
-  // Like Go, trust an intermediate CA without its root.
+  // As Go does, trust an intermediate CA in the bundle even if its root CA is not in the bundle.
   const trust = { rejectUnauthorized: insecure !== true, allowPartialTrustChain: true };
   const tls = { ...trust, ...(ca === undefined ? {} : { ca }), ...expectedName(servername) };
   const agent = secure ? new SecureAgent({ ...pool, ...tls }) : new PlainAgent(pool);
@@ -101,7 +103,10 @@ function reuseSecureContext(hooks: AgentHooks, tls: ConnectionOptions): void {
   };
 }
 
-/** An IP address is verified against the certificate, but must not be sent as SNI (RFC 6066). */
+/**
+ * Returns the TLS options that verify the server's certificate against `name`. If `name` is an IP address, it is
+ * verified but not sent as SNI, which allows only host names (RFC 6066).
+ */
 function expectedName(name: string | undefined): ConnectionOptions {
   if (name === undefined) return {};
   if (isIP(name) === 0) return { servername: name };
@@ -124,7 +129,10 @@ export function createEnvironmentAgent(settings: AgentSettings, env: Environment
   return direct;
 }
 
-/** Proxies expect plain HTTP requests to carry an absolute URL, and often refuse CONNECT to plain HTTP ports. */
+/**
+ * Makes the agent send plain HTTP requests to the proxy with absolute URLs, instead of through a CONNECT tunnel.
+ * Proxies expect this form, and often refuse CONNECT to plain HTTP ports.
+ */
 function sendAbsoluteUrls(hooks: AgentHooks, proxy: URL): void {
   const add = hooks.addRequest.bind(hooks);
   hooks.addRequest = (request, options) => {

@@ -9,8 +9,8 @@ const PING_MS = 5000;
 const PONG_BYTES = 256;
 const SILENCE_MS = 45_000;
 /**
- * The timeout while input is pending. It is longer than usual, because the server stops reading the connection,
- * including pings, while the command leaves its stdin unread.
+ * How long the server may stay silent while sent input is still unread. This timeout is longer than the usual one:
+ * while the command does not read its stdin, the server stops reading the connection and so cannot answer pings.
  */
 const SILENCE_BEHIND_INPUT_MS = 600_000;
 /** This much input fits into the stdin pipe of any command. */

@@ -131,7 +131,10 @@ export class ExecSession {
     }
   }
 
-  /** The status is the last message, so connection errors after it are ignored. */
+  /**
+   * Handles a connection error. The error is ignored if the command's exit status has already arrived, because the
+   * server sends nothing after the status.
+   */
   #lost(error: Error): void {
     if (parseStatus(this.#status) === null) this.#fail(error);
     else this.#closed();

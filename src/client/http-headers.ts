@@ -14,7 +14,8 @@ function authorizationOf({ token, username, password = '' }: Connection, current
 function impersonationHeaders({ impersonate }: Connection): Record<string, string | string[]> {
   if (impersonate === undefined) return {};
   const { user, uid, groups = [], extra = {} } = impersonate;
-  // Node writes headers as Latin-1; the server reads UTF-8.
+  // Node.js writes header values as Latin-1, but the server reads them as UTF-8. Pass each UTF-8 byte as one Latin-1
+  // character.
   const bytes = (text: string): string => Buffer.from(text).toString('latin1');
   const escaped = (key: string): string => encodeURIComponent(key).replaceAll('(', '%28').replaceAll(')', '%29');
   return {

@@ -19,8 +19,8 @@ export function toError(code: number, text: string): StatusError {
   } catch {
     // Not JSON: the response probably came from a proxy.
   }
-  // The API server sends this exact text for a custom resource whose CRD is not installed. Other 404 pages do not mean
-  // NotFound.
+  // The API server sends this exact text for a custom resource whose CRD is not installed. A 404 with any other
+  // plain-text body is not treated as a Kubernetes NotFound error.
   if (code === 404 && text.trim() === '404 page not found')
     return new StatusError(404, 'NotFound', 'the server could not find the requested resource');
   return new StatusError(code, '', text === '' ? `the server responded with ${code}` : text.slice(0, 500));

@@ -15,7 +15,10 @@ export interface HttpRequest {
   readonly path: string;
   readonly body?: unknown;
   readonly contentType?: string;
-  /** The request may hold its connection for a long time, so it must not use the limited pool. */
+  /**
+   * True if the request may hold its connection for a long time. Such a request bypasses the regular connection pool,
+   * whose size is limited.
+   */
   readonly longRunning?: boolean;
 }
 
@@ -86,14 +89,18 @@ export class Transport {
     } catch (error) {
       if (!isStatus(error, 'Unauthorized')) throw error;
       const nextToken = await currentToken?.(token);
-      // One run of a credential plug-in renews both the token and the certificate.
+      // If the token was just renewed, do not force a renewal of the certificate too. A credential plug-in renews both
+      // in one run.
       const nextCertificate = await currentCertificate?.(nextToken === token ? certificate : undefined);
       if (nextToken === token && nextCertificate === certificate) throw error;
       return send(this.#identity(nextToken, nextCertificate));
     }
   }
 
-  /** The agent pools connections separately for each client certificate. */
+  /**
+   * Builds the request options that carry the credentials. A renewed client certificate gets new connections, because
+   * the HTTP agent keeps a separate pool for each certificate.
+   */
   #identity(token: string | undefined, certificate: string | undefined): Identity {
     const { clientCertificate, clientKey } = this.#connection;
     return {
@@ -158,7 +165,8 @@ export class Transport {
         resolve(incoming);
       });
       outgoing.on('error', (error: NodeJS.ErrnoException) => {
-        // A load balancer has dropped the pooled connection. Only a read is safe to repeat.
+        // A reused connection fails in this way if a load balancer dropped it while it was idle. Retry only a GET,
+        // because a write may already have taken effect.
         const isStale = outgoing.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
         if (isStale && call.method === 'GET' && response === undefined && !signal.aborted && !this.#closed)
           resolve(this.#send(call, identity, signal));

@@ -27,7 +27,7 @@ import { PODS } from './resources.ts';
 const SILENCE_MS = 70_000;
 const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
 const EVICTION = /\/pods\/[^/]+\/eviction\b/;
-/** The same limit as client-go. */
+/** The maximum number of retries after a 429 response. client-go has the same limit. */
 const MAX_RETRIES = 10;
 const MAX_LOG_BYTES = 1024 * 1024;
 
@@ -66,7 +66,7 @@ export class HttpClient implements Client, PodExec, PodLogs {
     return {
       resourceVersion: answer.metadata.resourceVersion ?? '0',
       ...(more === undefined || more === '' ? {} : { continue: more }),
-      // Lists leave kind and apiVersion out of their items.
+      // Add `kind` and `apiVersion` to the items, because list responses omit these fields.
       items: (answer.items ?? []).map((item) =>
         item.kind === undefined ? { ...item, apiVersion: answer.apiVersion, kind } : item,
       ),
@@ -184,10 +184,12 @@ export class HttpClient implements Client, PodExec, PodLogs {
       try {
         return await this.#send({ ...call, longRunning: isProxied });
       } catch (error) {
-        // A 429 from a proxied pod or from an eviction (disruption budget) is a result for the caller, so it is not retried.
+        // Do not retry a 429 that the caller needs to see: a response from a proxied pod, or an eviction that a
+        // PodDisruptionBudget blocked.
         const isAnswer = isProxied || EVICTION.test(call.path);
         if (!(error instanceof Busy) || isAnswer || retries === MAX_RETRIES) throw error;
-        // This interval keeps the process alive during the wait. The clock's timers and idle sockets do not.
+        // This no-op interval keeps the process from exiting during the wait. Neither the clock's timers nor idle
+        // sockets keep Node.js running.
         const alive = setInterval(() => undefined, SILENCE_MS);
         await sleep(this.#clock, Math.min(error.waitMs, SILENCE_MS));
         clearInterval(alive);

@@ -9,7 +9,10 @@ interface Slot<T> {
   object: T;
 }
 
-/** A single slot is stored directly: many label values match only one object, and a Set takes ten times the memory. */
+/**
+ * The slots that share one index value. A lone slot is stored without a Set, because many label values match only one
+ * object and a Set takes ten times the memory.
+ */
 type Bucket<T> = Slot<T> | Set<Slot<T>>;
 
 interface Index<T> {

@@ -24,7 +24,7 @@ export class InformerFactory {
       informer = new Informer(this.#client, this.#clock, resource, this.#select(resource));
       this.#informers.set(key, informer);
     }
-    // The caller specifies the object type, as in every client call.
+    // The cast is unchecked. As in every client call, the caller is responsible for choosing the right object type.
     return informer as unknown as Informer<T>;
   }
 

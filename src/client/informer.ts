@@ -170,7 +170,7 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
   #replace(items: readonly T[], revision: number): void {
     const present = new Set(items.map(keyOf));
     for (const object of this.#store.values()) if (!present.has(keyOf(object))) this.#gone(object);
-    // On a relist, most objects are unchanged.
+    // Skip the objects that are unchanged, as most are after a relist.
     for (const object of items) if (!isSame(this.#store.get(keyOf(object)), object)) this.#put(object);
     this.#revision = Math.max(this.#revision, revision);
   }

@@ -6,7 +6,7 @@ import type { JsonRecord } from '../base/json.ts';
  */
 const MAX_BYTES = 2_000_000;
 const ENTRY_BYTES = 64;
-/** V8 stores integers of this size in a Map without allocating. */
+/** Limits hashes to 30 bits, because V8 can use such small integers as Map keys without allocating memory. */
 const HASH_MASK = 2 ** 30 - 1;
 
 const mix = (hash: number, value: number): number => Math.imul(hash ^ (hash >>> 15) ^ value, 0x9e3779b1);

@@ -5,7 +5,10 @@ import { invocationOf } from '../host/programs.ts';
 import type { Environment } from './http-proxy-url.ts';
 import type { CredentialPlugin, PluginCredential } from './kubeconfig.ts';
 
-/** Long enough for a browser login. An interactive plug-in has no timeout. */
+/**
+ * How long a credential plug-in may run, which is long enough for a browser login. The timeout does not apply to an
+ * interactive plug-in.
+ */
 const TIMEOUT_MS = 300_000;
 
 /** Runs a credential plug-in as kubectl does (KEP-541). Its stderr goes to the user. */

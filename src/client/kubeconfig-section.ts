@@ -31,7 +31,9 @@ export class Section {
     return value === '' ? undefined : value;
   }
 
-  /** kubectl reads YAML 1.1, in which `yes` and `on` are booleans. */
+  /**
+   * Reads a boolean field. Values such as `yes` and `on` are accepted, because kubectl parses kubeconfigs as YAML 1.1.
+   */
   flag(key: string): boolean {
     const value = String(this.value(key) ?? false);
     if (/^(true|y|yes|on)$/i.test(value)) return true;

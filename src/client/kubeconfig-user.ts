@@ -29,7 +29,7 @@ export async function credentialsOf(
   const own = compact<Credentials>({ ...tokens, ...(await certificateOf(user, options)), username, password });
   const hasHeader = tokens.token !== undefined || username !== undefined;
   if (provider !== undefined && !hasHeader) return { ...own, token: oidcTokenOf(provider) };
-  // The plug-in is not run for a user that has other credentials.
+  // Do not run the credential plug-in if the user entry already has a token, a username or a client certificate.
   if (exec === undefined || hasHeader || own.clientCertificate !== undefined) return own;
   const { runPlugin } = options;
   if (runPlugin === undefined)
@@ -121,7 +121,10 @@ function pluginOf(exec: Section, clusterInfo: () => Fields): CredentialPlugin {
   });
 }
 
-/** One run of the plug-in renews both the token and the certificate. */
+/**
+ * Runs a credential plug-in and returns credentials that renew themselves. The token and the certificate share one
+ * cached result, because a single run of the plug-in renews both.
+ */
 async function credentialsOfPlugin(run: () => Promise<PluginCredential>): Promise<Credentials> {
   const held = (credential: PluginCredential): Token => ({
     text: JSON.stringify(credential),

@@ -14,10 +14,16 @@ export interface Connection {
   readonly proxyUrl?: string;
   readonly clientCertificate?: string;
   readonly clientKey?: string;
-  /** Set if the certificate rotates. Returns the certificate and its key as one PEM string. */
+  /**
+   * Returns the current client certificate and its key as one PEM string. This field is present only if the certificate
+   * rotates.
+   */
   readonly currentCertificate?: TokenSource;
   readonly token?: string;
-  /** Set if the token rotates; `token` is then only the initial one. */
+  /**
+   * Returns the current token. This field is present only if the token rotates, in which case `token` holds the initial
+   * token.
+   */
   readonly currentToken?: TokenSource;
   readonly username?: string;
   readonly password?: string;

@@ -43,7 +43,10 @@ export class LeaderElection {
   readonly #o: Required<LeaderElectionOptions>;
   #timer: Timer | null = null;
   #leading = false;
-  /** Incremented on release, so that a round in flight neither takes the lead nor schedules another round. */
+  /**
+   * This counter is incremented when the Lease is released. An election round that began earlier sees the change, and
+   * neither takes leadership nor schedules another round.
+   */
   #epoch = 0;
   #seen = { record: '', at: 0 };
   /** Ends leadership if the lease is not renewed in time, even while a request is still in flight. */

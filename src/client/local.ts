@@ -119,7 +119,10 @@ export class LocalClient implements Client {
     return answer.isStatus === true ? null : answer.object;
   }
 
-  /** One commit completes many writes, and each caller then does more work. Yields to the event loop so that I/O is not starved. */
+  /**
+   * Performs a write, then yields to the event loop if this turn's time slice is used up. One commit resumes many
+   * waiting callers at once, and their follow-up work would otherwise starve I/O.
+   */
   async #written<T>(write: () => Promise<Answer>): Promise<T> {
     const { object } = await write();
     const turn = nextTurn(this.#resources.core.clock);

@@ -24,7 +24,10 @@ export function controllerOf(object: KubeObject): OwnerReference | undefined {
   return undefined;
 }
 
-/** This server's resourceVersions come from a single counter, so they can be compared as integers. */
+/**
+ * Returns the object's resourceVersion as a number. Perdure takes all resourceVersions from one counter, so the numbers
+ * can be compared.
+ */
 export function revisionOf(object: KubeObject): number {
   return Number(object.metadata.resourceVersion ?? 0);
 }

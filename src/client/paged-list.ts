@@ -2,7 +2,10 @@ import type { KubeObject } from '../schema/object.ts';
 import { StatusError } from '../schema/status.ts';
 import type { Client, ListOptions, ObjectList, Target } from './client.ts';
 
-/** A page of this size is freed by a minor garbage collection, and parsing it delays other work by only a few milliseconds. */
+/**
+ * The number of objects per list page. A page this small is freed by a minor garbage collection, and takes only a few
+ * milliseconds to parse.
+ */
 const PAGE_SIZE = 200;
 const PAGED_ATTEMPTS = 3;
 

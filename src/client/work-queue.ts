@@ -18,7 +18,10 @@ export interface WorkQueueOptions {
    * in this way.
    */
   readonly slowKeys?: { readonly afterMs: number; readonly limit: number };
-  /** Must not reject; the caller decides how to retry after a failure. */
+  /**
+   * Processes one key. This function must not reject: it has to catch its own errors and requeue the key if it wants a
+   * retry.
+   */
   readonly handle: (key: string) => Promise<void>;
   /** The initial and maximum delay of `addRateLimited`. Defaults: 5 ms and 1000 s. */
   readonly baseDelayMs?: number;
@@ -56,7 +59,7 @@ export class WorkQueue {
     this.#pump();
   }
 
-  /** Keys being handled run to completion; all others are dropped. */
+  /** Stops the queue. Handlers that are already running finish, but waiting and delayed keys are dropped. */
   stop(): void {
     this.#running = false;
     for (const { timer } of this.#delayed.values()) timer.cancel();
@@ -74,7 +77,9 @@ export class WorkQueue {
     this.#pump();
   }
 
-  /** If the key is already delayed, the earlier due time wins. */
+  /**
+   * Adds the key after `delayMs`. If the key is already waiting for a delay, the earlier of the two due times applies.
+   */
   addAfter(key: string, delayMs: number): void {
     if (delayMs <= 0) {
       this.add(key);

@@ -23,7 +23,7 @@ export interface ApplyOptions {
 }
 
 const DEFINITIONS: Target = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
-/** How long to wait for a CRD among the manifests to be served after it is applied. */
+/** After a CRD from the manifests is applied, the API server must start serving its kind within this time. */
 const SERVED_WITHIN_MS = 10_000;
 const POLL_MS = 25;
 

@@ -1,6 +1,9 @@
 import type { Manifest } from './read-objects.ts';
 
-/** Kinds that others refer to are applied first, and kinds that start pods last. Otherwise the user's order is kept. */
+/**
+ * The kinds in FIRST are applied first, because other objects refer to them. The kinds in LAST start pods and are
+ * applied last. All other objects keep the order of the manifests.
+ */
 const FIRST = [
   'Namespace',
   'CustomResourceDefinition',

@@ -1,4 +1,7 @@
-/** The bytes cannot be decoded reliably. The message is worded to follow the file name. */
+/**
+ * Thrown when a file's bytes cannot be decoded as text reliably. The caller should put the file name in front of the
+ * message.
+ */
 export class TextError extends Error {}
 
 /** Byte order marks and the encodings they indicate (Unicode standard, section 23.8). */
@@ -26,7 +29,10 @@ export function readText(bytes: Uint8Array): string {
   }
 }
 
-/** Guesses the encoding without a byte order mark. A manifest starts with an ASCII character, which has one zero byte in UTF-16. */
+/**
+ * Guesses the encoding of a file that has no byte order mark. A manifest starts with an ASCII character, so a zero in
+ * one of the first two bytes indicates UTF-16.
+ */
 function unmarked(bytes: Uint8Array): string {
   if (bytes.length >= 2 && bytes[0] === 0 && bytes[1] !== 0) return 'utf-16be';
   if (bytes.length >= 2 && bytes[0] !== 0 && bytes[1] === 0) return 'utf-16le';
@@ -50,7 +56,7 @@ function firstInvalid(bytes: Uint8Array): number {
   let [good, bad] = [0, bytes.length];
   while (good < bad) {
     const middle = (good + bad + 1) >> 1;
-    // `stream` tolerates a truncated character at the end.
+    // Decode with `stream: true`, so that a prefix that ends in the middle of a character is not an error.
     const decoder = new TextDecoder('utf-8', { fatal: true });
     try {
       decoder.decode(bytes.subarray(0, middle), { stream: true });

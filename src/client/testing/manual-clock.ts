@@ -38,7 +38,7 @@ export class ManualClock implements Clock {
   /** Runs promises, deferred work and due timers until none is left, without advancing the time. */
   async settle(): Promise<void> {
     for (;;) {
-      // The in-memory client's promise chains are much shorter than 200 turns.
+      // Let pending promises settle. 200 microtask turns are far more than any promise chain in MemoryClient needs.
       for (let turn = 0; turn < 200; turn++) await Promise.resolve();
       const next = this.#deferred.shift() ?? this.#due(this.#now);
       if (next === undefined) return;

@@ -47,7 +47,7 @@ export class MemoryClient implements Client {
   readonly #held = new Map<string, (() => void)[]>();
   #revision = 0;
   #uid = 0;
-  /** Every write, as `create pods/web-0`. */
+  /** The writes made so far, each in the form `create pods/web-0`. */
   readonly log: string[] = [];
   /** Called before each write. */
   intercept: (attempt: Attempt) => void = () => {};
