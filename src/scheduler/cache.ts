@@ -13,7 +13,10 @@ import type { Listers, World } from './types.ts';
 /** The maximum number of cached `Domains`, one for each distinct set of node requirements. */
 const MOST_DOMAINS = 256;
 
-/** Whether the cached `PodInfo` is still valid. Binding does not invalidate it; a resize or deletion does. */
+/**
+ * Whether the cached `PodInfo` still describes this version of the pod. It stays valid when the pod is bound, but not
+ * when the pod is resized or starts terminating.
+ */
 function samePlacement(info: PodInfo, pod: KubeObject, assumed: boolean): boolean {
   return (
     info.uid === pod.metadata.uid &&
@@ -139,7 +142,10 @@ export class SchedulerCache implements World {
     if (info.pods.size === 0) this.#nodes.delete(name);
   }
 
-  /** Records a bound pod from the API: confirms an assumed pod, or moves or refreshes a known one. */
+  /**
+   * Records a pod that the API server reports as bound. If the scheduler had assumed the pod onto that node, the
+   * assumption is confirmed. If the pod is already cached, its entry is updated.
+   */
   setPod(pod: KubeObject): void {
     const key = podKey(pod);
     const known = this.#placed.get(key);
@@ -198,7 +204,10 @@ export class SchedulerCache implements World {
     this.#scoringTerms.add(placed);
   }
 
-  /** Binding adds the node's topology labels to the pod. Only the label-based indexes need updating. */
+  /**
+   * Replaces a cached pod's labels and updates the indexes that depend on labels. This is needed after binding, which
+   * copies the node's topology labels to the pod.
+   */
   #relabel(info: PodInfo, labels: PodInfo['labels']): void {
     this.#byLabel.remove(info);
     this.#tallies.remove(info);

@@ -99,8 +99,9 @@ export function decide(pod: PodInfo, world: World, start: number, random: Random
 }
 
 /**
- * Runs the filters twice: with the node's nominated pods of equal or higher priority, and without them. The pod must
- * fit in both cases, because the nominated pods may end up on other nodes.
+ * Returns why the pod does not fit on the node, or null if it fits. The filters run twice: once counting the pods of
+ * equal or higher priority that are nominated to the node, and once without those pods. Both runs must pass, because
+ * the nominated pods may end up on other nodes.
  */
 function refusalOf(prepared: readonly PreparedFilter[], node: NodeInfo, pod: PodInfo, world: World): Refusal | null {
   const expected = world.withNominated(node, pod);

@@ -4,7 +4,10 @@ const NONE: ReadonlySet<PodInfo> = new Set();
 
 /** Indexes pods by namespace and label, so that counting one application's pods does not scan all pods. */
 export class LabelIndex {
-  /** A bucket with one pod holds it directly: a Set takes ten times the memory, and many labels are unique to a pod. */
+  /**
+   * The pods under each index key. A lone pod is stored without a Set, because many labels belong to only one pod and a
+   * Set takes ten times the memory.
+   */
   readonly #buckets = new Map<string, PodInfo | Set<PodInfo>>();
 
   add(pod: PodInfo): void {

@@ -13,7 +13,7 @@ const CANDIDATES = 'scheduler-candidates';
 const named = (namespace: string | undefined, name: string | undefined): string => `claim ${namespace}/${name}`;
 const free = (className: string | undefined): string => `class ${className ?? ''}`;
 
-/** Creates listers backed by shared informers. Calling this registers the informers. */
+/** Creates listers that read from shared informers. As a side effect, the informers are registered with the factory. */
 export function informerListers(informers: InformerFactory): Listers {
   const claims = informers.informer(PERSISTENT_VOLUME_CLAIMS);
   const volumes = informers.informer(PERSISTENT_VOLUMES);

@@ -9,7 +9,10 @@ const byCount = (reasons: Iterable<string>): string => {
     .join(', ');
 };
 
-/** Upstream prints this in place of the preemption result when a filter that runs before DynamicResources rejects the pod. */
+/**
+ * The end of the failure message for a pod that a filter rejected for all nodes. Upstream prints this text instead of
+ * the preemption result if that filter runs before its DynamicResources plugin.
+ */
 const REFUSED_TAIL = 'not found';
 
 /**

@@ -95,6 +95,9 @@ export class PlacedTerms {
   }
 }
 
-/** The key includes the term's index, so that a term listed twice counts twice. */
+/**
+ * Returns the key under which pods share an affinity term. `place` is the term's position in the pod's list. It is part
+ * of the key so that a term listed twice counts twice.
+ */
 const keyOf = (pod: PodInfo, term: AffinityTerm, weight: number, place: number): string =>
   `${pod.namespace}\n${place}\n${weight}\n${JSON.stringify(term)}`;

@@ -75,7 +75,10 @@ export class SchedulingQueue {
   #order = 0;
   #timer: Timer | null = null;
   #timerAt = Number.POSITIVE_INFINITY;
-  /** Events that arrived while pods were being scheduled, so that a failed pod does not miss them. */
+  /**
+   * The cluster events that arrived during scheduling attempts. When an attempt fails, the queue checks whether one of
+   * these events already justifies a retry.
+   */
   #events: { readonly at: number; readonly plugins: ReadonlySet<string> | null }[] = [];
   #taken = 0;
 

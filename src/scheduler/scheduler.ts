@@ -158,7 +158,7 @@ class Scheduler implements SchedulerHandle {
       this.#options.recorder.event(pod.pod, 'Normal', 'Scheduled', `Successfully assigned ${pod.key} to ${node.name}`);
     } catch (error) {
       this.#cache.forget(pod);
-      // The capacity assumed for this pod is free again, so retry the other pods.
+      // The binding failed, which frees the node capacity that was reserved for this pod. Retry the unschedulable pods.
       this.#queue.event(null);
       if (isStatus(error, 'NotFound') || !this.#running || !this.#queue.holds(item)) this.#queue.done(item);
       else this.#failed(item, (error as Error).message, mark);
@@ -197,7 +197,8 @@ class Scheduler implements SchedulerHandle {
     }
     const message = failureMessage(decision, this.#cache.nodes.length, why);
     this.#options.recorder.event(pod.pod, 'Warning', 'FailedScheduling', message);
-    // If there are no nodes, any node event triggers a retry. Otherwise only events relevant to the rejecting filters do.
+    // If there are no nodes, any node event triggers a retry. Otherwise the pod waits for an event that affects one of
+    // the filters that rejected it.
     this.#queue.failed(item, decision.kind === 'no-nodes' ? NO_NODES : decision.plugins, mark);
     this.#write(pod, 'Unschedulable', message, nominated);
   }

@@ -65,9 +65,15 @@ export interface World {
    * the key is new or a node has changed.
    */
   domains(key: string, domainOf: (node: NodeInfo) => string | undefined): Domains;
-  /** The required anti-affinity terms of scheduled pods that might select a pod with these labels. */
+  /**
+   * Returns the required anti-affinity terms that might select a pod with these labels. The terms belong to pods that
+   * are already scheduled.
+   */
   apart(labels: Readonly<Record<string, string>>): Iterable<PlacedTerm>;
-  /** The other affinity terms of scheduled pods that might affect the score of a pod with these labels. */
+  /**
+   * Like `apart`, but returns the terms that affect scoring: preferred affinity, preferred anti-affinity and required
+   * affinity.
+   */
   drawing(labels: Readonly<Record<string, string>>): Iterable<PlacedTerm>;
   /** A copy of the node with its nominated pods of equal or higher priority added, or null if there are none. */
   withNominated(node: NodeInfo, pod: PodInfo): NodeInfo | null;

@@ -11,8 +11,8 @@ import { volumeBinding } from './volume-binding.ts';
 import { volumeRestrictions } from './volume-restrictions.ts';
 
 /**
- * In upstream's order, which matters because the first failing filter gives the reason reported for a node
- * (pkg/scheduler/apis/config/v1/default_plugins.go).
+ * The filter plugins, in upstream's order (pkg/scheduler/apis/config/v1/default_plugins.go). The order matters, because
+ * only the first filter that rejects a node is reported for that node.
  */
 export const FILTERS: readonly Filter[] = [
   nodeUnschedulable,

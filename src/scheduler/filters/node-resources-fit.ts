@@ -2,7 +2,10 @@ import type { NodeInfo } from '../node-info.ts';
 import type { PodInfo } from '../pod-info.ts';
 import type { Filter, Verdict } from '../types.ts';
 
-/** A fast check that does not collect reasons, because most nodes have room. */
+/**
+ * A fast check for the common case in which the pod fits on the node. Unlike `shortage`, this function does not collect
+ * reasons.
+ */
 function fits({ requests }: PodInfo, { podCount, maxPods, allocatable, requested }: NodeInfo): boolean {
   return (
     podCount < maxPods &&

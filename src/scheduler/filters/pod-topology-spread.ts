@@ -26,7 +26,7 @@ interface Spread {
   readonly constraint: SpreadConstraint;
   /** Matching pods by domain, on eligible nodes. */
   readonly counts: DomainCounts;
-  /** 1 if the constraint selects the incoming pod itself. */
+  /** 1 if the constraint's selector matches the pod being scheduled, otherwise 0. */
   readonly own: 0 | 1;
 }
 
@@ -36,7 +36,8 @@ export function spreadOf(constraint: SpreadConstraint, keys: readonly string[], 
   const { labelSelector } = constraint;
   if (!labelSelector) return { constraint, counts: new DomainCounts(domains, NOWHERE), own: 0 };
   const tally = world.tally(pod.namespace, labelSelector);
-  // An empty selector normally matches every pod, but here it counts none, as upstream (pkg/scheduler/framework/plugins).
+  // An empty selector normally matches every pod. In a spread constraint it counts no pods, as in upstream
+  // (pkg/scheduler/framework/plugins).
   const counts = tally.matcher.everything ? new DomainCounts(domains, NOWHERE) : tally.over(domains);
   return { constraint, counts, own: tally.matcher.matches(pod.labels) ? 1 : 0 };
 }

@@ -3,7 +3,10 @@ import { type AffinityTerm, preferredTerms, talliesOf, termMatcher } from '../po
 import type { Score, World } from '../types.ts';
 import { spanned } from './normalize.ts';
 
-/** Adds `weight` to the node's topology domain for the term. Callers count it once for each matching pod on the node. */
+/**
+ * Adds `weight` to the score of the topology domain that contains the node, using the term's topology key. Each
+ * matching pod on the node contributes the term's weight once.
+ */
 type Add = (term: AffinityTerm, nodeName: string, weight: number) => void;
 
 function addOwn(pod: PodInfo, world: World, add: Add): void {

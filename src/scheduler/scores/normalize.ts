@@ -20,7 +20,10 @@ function rawOf(nodes: readonly NodeInfo[], raw: (node: NodeInfo) => number): Raw
   return { values, lowest, highest };
 }
 
-/** Scales raw counts to 0..100 relative to the highest. `reverse` ranks the lowest best. Returns null if all are zero. */
+/**
+ * Scales the nodes' raw counts to scores from 0 to 100, where the highest count gets 100. With `reverse`, the highest
+ * count gets 0. Returns null if all counts are zero.
+ */
 export function scaled(nodes: readonly NodeInfo[], raw: (node: NodeInfo) => number, reverse = false): Rate | null {
   const { values, highest } = rawOf(nodes, raw);
   if (highest <= 0) return null;

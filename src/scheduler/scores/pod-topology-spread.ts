@@ -28,7 +28,10 @@ function withoutMemberLabels(labels: Readonly<Record<string, string>>): Record<s
   return Object.fromEntries(Object.entries(labels).filter(([key]) => !MEMBER_LABELS.includes(key)));
 }
 
-/** Scores ScheduleAnyway constraints: domains with fewer matching pods score higher. Keys with fewer domains weigh less. */
+/**
+ * Scores nodes by the pod's ScheduleAnyway spread constraints. A node scores higher if its topology domain has fewer
+ * matching pods. A constraint has less weight if its topology key has fewer domains.
+ */
 export const spreadPreference: Score = {
   name: 'PodTopologySpread',
   weight: 2,

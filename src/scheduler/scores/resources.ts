@@ -18,7 +18,10 @@ export const leastAllocated: Score = {
   prepare: (pod) => (node) => least(pod, node),
 };
 
-/** Prefers nodes with balanced CPU and memory use. The standard deviation of two values is half their difference. */
+/**
+ * Prefers nodes on which similar fractions of the CPU and the memory would be requested. The score is based on the
+ * standard deviation of the two fractions, which is half their difference.
+ */
 export const balancedAllocation: Score = {
   name: 'NodeResourcesBalancedAllocation',
   weight: 1,

@@ -20,7 +20,7 @@ interface Waiter {
   readonly claims: readonly string[];
   readonly namespace: string;
   readonly node: NodeInfo;
-  /** Claims on which our selected-node annotation has been observed. */
+  /** The claims on which the watch has shown the selected-node annotation that this scheduler wrote. */
   readonly seen: Set<string>;
   finish(error: Error | null): void;
 }
@@ -160,7 +160,8 @@ export class VolumeBinder {
         waiter.finish(new Error(`binding volumes: persistentvolumeclaim "${name}" not found`));
         return;
       }
-      // Also wait for the phase, which is written last: the node rejects a claim that is not Bound.
+      // Wait for the claim's phase to be Bound too. The phase is the last write of a binding, and the node agent
+      // rejects a claim in any other phase.
       if (isBound(claim) && claim.status?.phase === 'Bound') {
         const volume = this.#listers.volume(claim.spec.volumeName);
         if (volume === undefined) return;
