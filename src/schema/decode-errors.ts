@@ -87,7 +87,8 @@ class Walk {
   }
 
   /**
-   * Decodes a union separately. Its first error aborts the outer walk, and is reported in the outer struct with the inner path appended.
+   * Checks a union value (see decode-unions.ts) in a nested walk. The first error in the union also aborts the outer
+   * walk. The error names the outer struct, and its path continues into the union.
    */
   private union(go: string, value: unknown, place: Place): void {
     const inner = new Walk([]);

@@ -2,8 +2,8 @@ import { structOf } from './structure.ts';
 import type { StructInfo } from './types.ts';
 
 /**
- * JSON schema fields that can hold one of two forms (apiextensions v1). Their contents are decoded leniently: unknown fields are silently
- * dropped, as in upstream's decoders for these types.
+ * The union types of CRD schemas (apiextensions v1). A union holds either a schema or the alternative listed here.
+ * Their contents are decoded leniently: unknown fields are silently dropped, as in upstream's decoders for these types.
  */
 const UNIONS: Readonly<Record<string, 'bool' | 'schemas' | 'strings'>> = {
   'v1.JSONSchemaPropsOrBool': 'bool',

@@ -14,12 +14,12 @@ export { DecodeError } from './decode-errors.ts';
 type Decoder = (value: unknown) => unknown;
 
 const decoders = new Map<string, Decoder>();
-/** Set by the struct decoders when they skip an unknown field. */
+/** A struct decoder sets this flag when it skips an unknown field. */
 let sawUnknown = false;
 
 /**
- * Structs that keep empty lists. An empty `policies` list is invalid but a missing one is defaulted, so validation must
- * be able to distinguish the two.
+ * The structs whose empty lists are not dropped during decoding. In HPAScalingRules, an empty `policies` list is
+ * invalid but a missing list is defaulted, so validation must see the difference.
  */
 const KEEPS_EMPTY: ReadonlySet<string> = new Set(['io.k8s.api.autoscaling.v2.HPAScalingRules']);
 
@@ -81,7 +81,9 @@ const roundedUp =
     return formatQuantity(quantityOfMilli(quantityMilli(amount), parseQuantity(amount).format));
   };
 
-/** Keys come out in byte order, as Go writes maps. */
+/**
+ * Returns the decoder for a map type. The decoded map has its keys sorted in byte order, as in the JSON that Go writes.
+ */
 function mapDecoder(type: Extract<TypeRef, { kind: 'map' }>, rounds = type.go === 'v1.ResourceList'): Decoder {
   const element = rounds ? roundedUp(decoderOf(type.value)) : decoderOf(type.value);
   // In a map of bytes, a null value becomes an empty string, as it does in upstream's storage. A Secret's data

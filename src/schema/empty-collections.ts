@@ -1,13 +1,16 @@
 import { isRecord, type JsonRecord } from '../base/json.ts';
 import type { FieldInfo, StructInfo, TypeRef } from './types.ts';
 
-/** CRDs are stored as JSON, which distinguishes an empty list from an absent one. */
+/**
+ * The name prefix of the structs that make up a CRD. Their empty lists are left alone, because upstream stores CRDs as
+ * JSON, which distinguishes an empty list from an absent list.
+ */
 const STORED_AS_JSON = 'io.k8s.apiextensions-apiserver.';
 
 /** A field that `emptyToNull` must visit. */
 interface Step {
   readonly name: string;
-  /** The field itself becomes null when it is empty. */
+  /** True if this field is replaced with null when it is empty. If false, only fields nested inside it are affected. */
   readonly own: boolean;
   readonly inner: StructInfo | null;
   readonly each: boolean;

@@ -12,7 +12,7 @@ const WORD = 64n;
 
 /** The seconds from Go's epoch (year 1) to the Unix epoch. */
 const UNIX_TO_GO_SECONDS = 62_135_596_800;
-/** The local time zone of a Go process on a host with no zone configured. */
+/** The text that Go prints for its local time zone on a host that has no time zone configured. */
 const UTC =
   '{name:(string)UTC zone:([]time.zone)<nil> tx:([]time.zoneTrans)<nil> extend:(string) ' +
   'cacheStart:(int64)0 cacheEnd:(int64)0 cacheZone:(*time.zone)<nil>}';
@@ -25,7 +25,10 @@ export function goText(value: unknown, struct: StructInfo): string {
   return `(${struct.go})${structText(value as Json, struct.fields, 0)}`;
 }
 
-/** The fields of an embedded struct are grouped in braces under its name. */
+/**
+ * Prints a struct's fields in braces. The fields of an embedded Go struct are printed as a nested struct, under the
+ * name of the embedded type.
+ */
 function structText(value: Json, fields: readonly FieldInfo[], depth: number): string {
   const parts: string[] = [];
   for (let i = 0; i < fields.length; ) {

@@ -66,7 +66,10 @@ export interface RowCondition {
 
 /** How one endpoint (the main resource, status or another subresource) prepares and validates an update. */
 export interface UpdateStrategy {
-  /** Overrides the kind's `metadataOnUpdate`, or for `status` the default of `['change']`. */
+  /**
+   * The metadata checks that this endpoint repeats on update. The default is `['change']` for the status endpoint, and
+   * the kind's `metadataOnUpdate` for other endpoints.
+   */
   readonly metadataOnUpdate?: KindDefinition['metadataOnUpdate'];
   /** Copies from `old` the fields that this endpoint may not change, and increments the generation if the kind has one. */
   prepare?(draft: Draft, old: KubeObject, context: StrategyContext): void;
@@ -119,18 +122,18 @@ export interface KindDefinition {
   readonly persisted?: boolean;
   readonly nameRule?: NameRule;
   readonly generation?: boolean;
-  /** An update without resourceVersion is accepted (default true). */
+  /** Whether an update without a resourceVersion is accepted. Default: true. */
   readonly unconditionalUpdate?: boolean;
   readonly createOnUpdate?: boolean;
   /**
-   * The metadata checks that the kind repeats on update, after the generic ones: `change` applies the update rules and
-   * `itself` the create rules. The default is both, which suits kinds whose update validation includes their create
-   * validation.
+   * The metadata checks that run a second time on update, after the checks that all kinds share. `change` repeats the
+   * rules for updates, and `itself` repeats the rules for creates. By default both are repeated, which is right for a
+   * kind whose update validation includes its create validation.
    */
   readonly metadataOnUpdate?: readonly ('change' | 'itself')[];
-  /** Finalizers without a domain are accepted, as they are on custom resources. */
+  /** If true, finalizer names need no domain prefix, as on custom resources. */
   readonly anyFinalizers?: boolean;
-  /** DELETE returns the object instead of a Status. */
+  /** If true, a DELETE returns the deleted object instead of a Status. */
   readonly returnsDeleted?: boolean;
   /**
    * If true, a create keeps the status in the request, as for Nodes. Otherwise the status is dropped before
@@ -188,6 +191,9 @@ export interface SubresourceInfo {
   readonly verbs: readonly string[];
   /** The structure of the request body, if its kind differs from the parent's. */
   readonly struct?: StructInfo;
-  /** Set only for subresources that update the parent object (ephemeralcontainers, resize, finalize, approval). */
+  /**
+   * The update strategy. Only subresources that update the parent object have one (ephemeralcontainers, resize,
+   * finalize, approval).
+   */
   readonly strategy?: UpdateStrategy;
 }

@@ -215,7 +215,9 @@ function validateFixed(object: KubeObject, old: KubeObject, errors: FieldErrors)
   }
 }
 
-/** A fast check for any metadata error. Unchanged fields are assumed to be valid. */
+/**
+ * Whether an update's metadata has any error. This check is fast because it assumes that unchanged fields are valid.
+ */
 function suspicious(object: KubeObject, old: KubeObject, kind: MetadataRules): boolean {
   const { metadata } = object;
   const before = old.metadata;

@@ -22,7 +22,7 @@ class SyntaxScanner {
   private invalid(context: string): string {
     const point = this.text.codePointAt(this.position);
     if (point === undefined) return 'unexpected end of JSON input';
-    // Go scans bytes, so it reports the first byte of a non-ASCII character.
+    // For a non-ASCII character, report only its first UTF-8 byte, because Go's scanner reads one byte at a time.
     const byte = point < 0x80 ? point : Buffer.from(String.fromCodePoint(point))[0]!;
     return `invalid character ${quoteByte(byte)} ${context}`;
   }

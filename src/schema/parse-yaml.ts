@@ -19,7 +19,7 @@ interface ParsedYaml {
 type YamlModule = typeof import('yaml');
 let loaded: YamlModule | null = null;
 
-/** The library is only loaded when the first YAML arrives. */
+/** Loads the `yaml` library on first use. */
 async function yamlModule(): Promise<YamlModule> {
   loaded ??= await import('yaml');
   return loaded;
@@ -45,7 +45,8 @@ const OWN_TAGS: ScalarTag[] = [
     tag: 'tag:yaml.org,2002:float',
     default: true,
     test: /^[-+]?(?:\.[0-9]+|[0-9][0-9_]*(?:\.[0-9_]*)?)(?:[eE][-+]?[0-9]+)?$/,
-    // A value that overflows a float stays a string: 12e3456 may be a commit hash.
+    // Text that would overflow a float stays a string. For example, `12e3456` looks like a number but may be a commit
+    // hash.
     resolve(text) {
       const value = Number(text.replaceAll('_', ''));
       return Number.isFinite(value) ? value : text;
@@ -71,7 +72,8 @@ const OWN_TAGS: ScalarTag[] = [
 /** Translates a parser error to upstream's message, where there is an equivalent. */
 function upstreamMessage(error: YAMLError): string {
   if (error.message.startsWith('Flow ')) return 'did not find expected node content';
-  // The library recurses once per nesting level, and has no depth limit other than the stack.
+  // A stack overflow means that the YAML is nested too deeply. The `yaml` library recurses once per nesting level and
+  // has no depth limit.
   if (error.message.includes('call stack')) return new TooDeep().message;
   switch (error.code) {
     case 'TAB_AS_INDENT':
@@ -139,7 +141,7 @@ function parseDocuments(yaml: YamlModule, text: string, options: Parameters<Yaml
   }
 }
 
-/** Limits alias expansion, because a few lines of YAML can expand to terabytes. */
+/** The limit on YAML alias expansion. Without a limit, a few lines of nested aliases could expand to terabytes. */
 const MOST_ALIASED = 10_000;
 
 /** One document of a YAML text. */

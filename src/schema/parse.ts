@@ -82,7 +82,10 @@ function typeMetaOf(value: unknown): { readonly apiVersion: string; readonly kin
   return { apiVersion: text(value.apiVersion), kind: text(value.kind) };
 }
 
-/** Whether Go's decoder reports a duplicate key at this path: it does in known fields and maps, but not in raw JSON values. */
+/**
+ * Whether Go's decoder would report a duplicate key at this path. Go reports duplicates in known struct fields and in
+ * maps, but not inside raw JSON values.
+ */
 function counts(path: JsonPath, struct: StructInfo): boolean {
   let type: TypeRef | undefined = { kind: 'struct', struct };
   for (const step of path) {
@@ -161,7 +164,10 @@ export async function parseYamlBody(bytes: Uint8Array): Promise<ParsedBody> {
   }
 }
 
-/** A fast path for JSON without duplicate keys. Returns null if the YAML parser is needed. */
+/**
+ * Parses a YAML body with JSON.parse, which is faster than the YAML parser. Returns null if the body is not JSON or has
+ * duplicate keys.
+ */
 function plainJson(bytes: Uint8Array, text: string): ParsedBody | null {
   let value: unknown;
   try {

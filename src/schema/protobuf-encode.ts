@@ -5,7 +5,10 @@ import { ProtobufWriter } from './protobuf-writer.ts';
 import type { StructInfo, TypeRef } from './types.ts';
 
 const MAGIC = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
-/** A shared writer, which is safe because encoding is synchronous. */
+/**
+ * One writer is reused for all messages. Encoding is synchronous, so two messages never use the writer at the same
+ * time.
+ */
 const scratch = new ProtobufWriter();
 const MICRO_DIGITS = /\.(\d{1,9})/;
 
@@ -37,7 +40,10 @@ function writeUnion(out: ProtobufWriter, number: number, value: unknown, go: str
   });
 }
 
-/** Writes the type tag, the integer and the string. Go always writes all three. */
+/**
+ * Writes an IntOrString as three fields: the type tag, the integer and the string. Go writes all three, although only
+ * one of the two values is used.
+ */
 function writeIntOrString(out: ProtobufWriter, number: number, value: unknown): void {
   const isText = typeof value === 'string';
   out.message(number, () =>
@@ -96,7 +102,8 @@ function writerOf(type: TypeRef): FieldWriter {
     };
   }
   const element = writerOf(type.element);
-  // Keep nulls in lists of raw JSON: null is a valid value in a schema's enum.
+  // Null items are normally skipped. Keep them in a list of raw JSON values, because null is a valid value in a CRD
+  // schema's `enum`.
   const nulls = type.element.kind === 'scalar' && type.element.scalar === 'any';
   const each: FieldWriter = (out, number, value) => {
     for (const item of value as readonly unknown[]) if (nulls || item !== null) element(out, number, item);
@@ -106,7 +113,7 @@ function writerOf(type: TypeRef): FieldWriter {
 
 interface Step {
   readonly number: number;
-  /** Null for an embedded struct, whose fields are inlined in JSON. */
+  /** The field's JSON name. Null for an embedded Go struct, which has no JSON name because its fields are inlined. */
   readonly name: string | null;
   readonly write: FieldWriter;
   readonly inner: readonly Step[];

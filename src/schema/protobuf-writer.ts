@@ -112,7 +112,10 @@ export class ProtobufWriter {
     return this.signed(field, value);
   }
 
-  /** Writes an int32 or int64, exact up to 2^53. Throws RangeError for a value beyond 64 bits; infinity would otherwise loop forever. */
+  /**
+   * Writes an int32 or int64. Values up to 2^53 are exact. Throws RangeError if the value does not fit in 64 bits.
+   * Without that check, encoding Infinity would loop forever.
+   */
   signed(field: number, value: number): this {
     if (!(Math.abs(value) < MOST)) throw new RangeError(`not an integer of 64 bits: ${value}`);
     this.varint(field * 8);

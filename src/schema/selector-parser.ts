@@ -75,7 +75,7 @@ function readList(reader: Reader): Set<string> {
       if (after.kind === ')') break;
       if (after.kind !== ',') throw unexpected(after, "expected: ',' or ')'");
     } else if (token.kind === ',') {
-      // An empty entry between commas or next to a parenthesis is the value ''.
+      // A missing value in a set, as in `(,a)` or `(a,,b)`, stands for the empty string.
       if (values.size === 0) values.add('');
       const after = reader.peek();
       if (after.kind === ')') {

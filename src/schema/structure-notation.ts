@@ -38,7 +38,7 @@ const SCALARS: Readonly<Record<string, readonly [Scalar, string]>> = {
 
 interface Options {
   readonly list: string | undefined;
-  /** Set if the field overrides the atomicity of its type. */
+  /** The field's override of whether its type is atomic. Undefined if the field has no override. */
   readonly atomic: boolean | undefined;
 }
 

@@ -87,7 +87,10 @@ function partialObjectMetadata(object: KubeObject, version = 'v1'): PartialObjec
   return { kind: 'PartialObjectMetadata', apiVersion: `meta.k8s.io/${version}`, metadata: object.metadata };
 }
 
-/** Removes derived annotations: upstream builds rows before it derives annotations from fields. */
+/**
+ * Returns the object without the annotations that are derived from its fields. Upstream's Table rows lack these
+ * annotations, because upstream builds the rows before it adds the annotations.
+ */
 function withoutDerived(object: KubeObject, derived: readonly string[] | undefined): KubeObject {
   const annotations = object.metadata.annotations;
   if (derived === undefined || annotations === undefined || !derived.some((key) => key in annotations)) return object;

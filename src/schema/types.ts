@@ -25,9 +25,9 @@ export type TypeRef =
       readonly listType: 'atomic' | 'map' | 'set';
       readonly mapKeys: readonly string[];
       readonly go: string;
-      /** Elements are Go pointers: a null element stays null. */
+      /** True if the list's elements are Go pointers, in which case a null element stays null. */
       readonly pointers: boolean;
-      /** A named slice type that protobuf wraps in a separate message (`ExtraValue`). */
+      /** True for a named Go slice type, such as `ExtraValue`, which protobuf wraps in a separate message. */
       readonly wrapped: boolean;
     }
   | {
@@ -75,7 +75,10 @@ export interface StructInfo {
   /** In Go order; embedded structs are flattened. */
   readonly fields: readonly FieldInfo[];
   readonly byName: ReadonlyMap<string, FieldInfo>;
-  /** The type of undeclared fields; if absent, none are allowed. Only custom kinds have it. */
+  /**
+   * The type of the fields that the struct does not declare. If this property is absent, undeclared fields are not
+   * allowed. Only custom kinds set it.
+   */
   readonly others?: TypeRef;
   /** `x-kubernetes-map-type: atomic` on the struct itself. */
   readonly atomic: boolean;

@@ -3,7 +3,7 @@ import type { CelType } from './types.ts';
 interface Common {
   /** The source position for error messages, as an offset in code points. */
   readonly at: number;
-  /** Set by the checker. */
+  /** The node's type, which the type checker fills in. */
   type?: CelType;
 }
 
@@ -21,7 +21,10 @@ interface Select extends Common {
   readonly field: string;
   /** True for a presence test, `has(a.b)`. */
   readonly test: boolean;
-  /** Set by the checker if the whole selection is a qualified variable name, such as `Object.spec`. */
+  /**
+   * If the whole expression is a qualified variable name, such as `Object.spec`, the type checker stores that name
+   * here.
+   */
   qualified?: string;
 }
 export interface Call extends Common {
@@ -29,9 +32,12 @@ export interface Call extends Common {
   readonly name: string;
   readonly target: Node | null;
   readonly args: readonly Node[];
-  /** Set by the checker: the overloads that match the argument types. */
+  /** The overloads that match the argument types. The type checker fills in this field. */
   overloads?: readonly Overload[];
-  /** Set by the checker when the target is part of the function's name: `strings.quote(x)`. */
+  /**
+   * The type checker sets this field to true if the apparent receiver is part of the function's name, as `strings` is
+   * in `strings.quote(x)`.
+   */
   global?: boolean;
 }
 interface ListNode extends Common {
@@ -49,7 +55,7 @@ interface MapNode extends Common {
   readonly kind: 'map';
   readonly entries: readonly Entry[];
 }
-/** `Object{spec: …}`. The keys are literals. */
+/** A struct literal, such as `Object{spec: …}`. The keys of its entries are literal nodes. */
 interface StructNode extends Common {
   readonly kind: 'struct';
   readonly name: string;

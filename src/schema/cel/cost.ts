@@ -23,7 +23,7 @@ interface Known {
   readonly place?: Declaration | null;
 }
 
-/** Estimates saturate at upstream's maximum. */
+/** Cost estimates are capped at this value, as they are in upstream. */
 const MOST = 2 ** 64;
 const UNKNOWN: Size = { min: 0, max: MOST };
 const ONE: Size = { min: 1, max: 1 };
@@ -34,7 +34,10 @@ const REGEX = 0.25;
 const NEW_LIST = 10;
 const NEW_MAP = 30;
 const NEW_OBJECT = 40;
-/** Length of the longest regular expression behind a named format. */
+/**
+ * The regular expression length that the cost estimate assumes for a named format's `validate`. It is the length of the
+ * longest expression that any format uses.
+ */
 const FORMAT_REGEX = 128;
 
 const capped = (value: number): number => Math.min(value, MOST);
@@ -143,7 +146,7 @@ const compared: (parts: readonly Part[]) => Estimate = ([a, b]) => ({
 });
 
 const nominal = (): Estimate => ({ cost: 1 });
-/** Every item of one list is compared with every item of the other. */
+/** Estimates the cost of comparing every item of list `a` with every item of list `b`. */
 const pairs = (a: Part, b: Part, factor: number): Estimate => ({
   cost: add(times(by(sized(a), sized(b)).max, factor), 1),
 });
@@ -375,7 +378,8 @@ class Estimator {
       const cost = add(range.known.cost, start.known.cost, result.known.cost);
       return { ...result.known, cost, ...sizeIf(sizeOf(result)) };
     }
-    // The accumulator is not part of a variable, so it has no declaration.
+    // Drop the declaration (`place`). Only values read from a variable have a declaration, and the loop's accumulator
+    // is not such a value.
     const { place: _place, ...carried } = carriedBy(start);
     this.#locals.push({ name: node.accumulator, known: carried });
     this.#locals.push(...this.#variables(node, range));

@@ -10,7 +10,10 @@ import { Duration, KeyedList, MapValue } from './values.ts';
 class JsonMap extends MapValue {
   readonly #json: JsonRecord;
   readonly #schema: Schema | null;
-  /** Whether keys are escaped. Schema properties are; the keys of a map are not. */
+  /**
+   * Whether expressions refer to the keys by their CEL-escaped names. This is true for properties that a schema
+   * declares, and false for the keys of a map.
+   */
   readonly #escaped: boolean;
 
   constructor(json: JsonRecord, schema: Schema | null) {

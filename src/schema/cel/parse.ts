@@ -12,7 +12,10 @@ const CONSTANTS: ReadonlyMap<string, unknown> = new Map<string, unknown>([
   ['null', null],
 ]);
 const RELATIONS = new Set(['==', '!=', '<', '<=', '>', '>=', 'in']);
-/** The tokens that can start an expression, for error messages. `)` or `?` is added where it is also valid. */
+/**
+ * Lists the tokens that can start an expression, for syntax error messages. Callers pass `close` or `question` to add
+ * `)` or `?` at positions where those tokens are also valid.
+ */
 const START = (close = '', question = ''): string =>
   `{'[', '{', '(', ${close}'.', '-', '!', ${question}'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}`;
 /** The maximum nesting depth, as upstream. */

@@ -200,7 +200,8 @@ class Compiler {
     const inner: Scope = { ...scope, slots: new Map([...outer.slots, ...names]) };
     const condition = this.step(node.condition, inner);
     const plain = this.#accumulate(node, inner, accumulator) ?? this.step(node.step, inner);
-    // Only `all` and `exists` defer errors, because a later iteration can still determine their result.
+    // In `all` and `exists`, an error in one iteration does not end the loop, because a later iteration can still
+    // determine the result. Other macros fail on the first error.
     const step: Step = node.condition.kind === 'literal' ? plain : (frame) => attempt(plain, frame);
     return (frame) => {
       const values = range(frame);

@@ -45,7 +45,7 @@ export function parseTimestamp(text: string): Timestamp | null {
   if (match === null) return null;
   const [, day, time, parts = '', zone = ''] = match;
   const local = Date.parse(`${day}T${time}Z`);
-  // Date.parse would accept 30 February as 2 March.
+  // Reject dates that do not exist. Date.parse alone would turn 30 February into a day in March.
   if (Number.isNaN(local) || new Date(local).toISOString().slice(0, 10) !== day) return null;
   const [, sign, hours, minutes] = /([+-])(\d\d):(\d\d)/.exec(zone) ?? [];
   const offset = sign === undefined ? 0 : (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000;

@@ -144,7 +144,7 @@ export class KeyedList extends Array<unknown> {
   static override get [Symbol.species](): ArrayConstructor {
     return Array;
   }
-  /** Null for a set. */
+  /** The names of the key fields if the list type is `map`. Null if the list type is `set`. */
   mapKeys: readonly string[] | null = null;
   static from2(items: readonly unknown[], mapKeys: readonly string[] | null): KeyedList {
     const result = new KeyedList();
@@ -209,7 +209,10 @@ function compareText(a: string, b: string): number {
   return Buffer.compare(Buffer.from(a), Buffer.from(b));
 }
 
-/** Negative, zero or positive. Throws for values that have no order. */
+/**
+ * Returns a negative number if `a` is less than `b`, zero if they are equal, and a positive number otherwise. Throws if
+ * the values cannot be ordered.
+ */
 export function compareValues(a: unknown, b: unknown): number {
   const [left, right] = [numeric(a), numeric(b)];
   if (left !== null && right !== null) {

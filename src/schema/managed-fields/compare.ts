@@ -144,7 +144,10 @@ function compareValues(type: TypeRef, left: unknown, right: unknown): Comparison
   return type.kind === 'struct' ? compareStructs(type.struct, before, after, NOTHING) : null;
 }
 
-/** Whether a value's shape differs from its type. Only custom resources can have such a value, which is treated as a leaf. */
+/**
+ * Whether a value is not the list or object that its type requires. This can happen only in custom resources. The
+ * comparison treats such a value as a leaf.
+ */
 function hasWrongShape(type: TypeRef, value: unknown): boolean {
   if (value === undefined || value === null) return false;
   return typeof value !== 'object' || Array.isArray(value) !== (type.kind === 'list');

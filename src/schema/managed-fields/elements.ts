@@ -35,7 +35,10 @@ interface KeyField {
 const MOST_KNOWN = 64;
 const LONGEST_KNOWN = 64;
 
-/** Upstream's OpenAPI defaults a string without omitempty to the empty string. */
+/**
+ * Returns the default value of a list's key field. In upstream's OpenAPI schema, a string field without omitempty
+ * defaults to the empty string.
+ */
 const defaultOf = (field: FieldInfo | undefined): unknown =>
   field?.default ??
   (field?.type.kind === 'scalar' && field.type.scalar === 'string' && !field.omitEmpty && !field.pointer
@@ -78,7 +81,10 @@ export function itemElement(type: ListType, item: unknown, index: number): strin
   return element;
 }
 
-/** A null key counts as present and is not defaulted. */
+/**
+ * Returns the value of a list item's key field, or the field's default if it is absent. An explicit null is returned as
+ * is.
+ */
 function keyValue(key: KeyField, item: object): unknown {
   const value = getOwn(item, key.name);
   return value === undefined ? key.default : value;

@@ -67,7 +67,10 @@ function isEntry(value: ManagedFieldsEntry): boolean {
   return fieldsV1 === undefined || isFieldSet(fieldsV1);
 }
 
-/** The entries in a request, or null if they are missing or malformed. Entries equal to the live ones are reused unchecked. */
+/**
+ * Returns the managedFields entries that a request sent, or null if they are missing or malformed. An entry that equals
+ * the stored entry at the same index is not validated again.
+ */
 export function requestedEntries(requested: Entries | undefined, live: Entries): Entries | null {
   if (requested === live) return live;
   if (!Array.isArray(requested) || requested.length === 0) return null;

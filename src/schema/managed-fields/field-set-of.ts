@@ -32,7 +32,10 @@ function isEmptyMap(value: unknown): boolean {
   return true;
 }
 
-/** Whether a key is a declared struct field. Other keys, such as map keys, are themselves members of the field set. */
+/**
+ * Whether `key` is a declared field of a struct. Any other key, such as a map key, gets its own path in the field set,
+ * in addition to the paths below it.
+ */
 const isDeclared = (type: TypeRef, key: string): boolean => type.kind === 'struct' && type.struct.byName.has(key);
 
 function ofMap(type: TypeRef, value: Readonly<Record<string, unknown>>, member: boolean): FieldSet | null {

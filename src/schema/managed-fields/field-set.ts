@@ -33,7 +33,10 @@ function compareElements(a: string, b: string): number {
   return ranks !== 0 ? ranks : compareText(a, b);
 }
 
-/** Builds one node, with `.` first. Children may be added in any order if `build` sorts them. Equal nodes are interned. */
+/**
+ * Builds one node of a field set, with the `.` key first. Add the children in sorted order, or call `build(true)` to
+ * sort them. Equal nodes share one object.
+ */
 export class NodeBuilder {
   #state: NodeState | null = null;
   readonly #member: boolean;
@@ -148,7 +151,7 @@ function intersectionNodes(a: FieldSet, b: FieldSet): FieldSet | null {
   return filtered(a, member, (key) => (b[key] === undefined ? null : intersectionNodes(a[key]!, b[key]!)));
 }
 
-/** Paths in both. */
+/** Returns the paths that are in both `a` and `b`. */
 export function intersection(a: FieldSet, b: FieldSet): FieldSet {
   return rootOf(a, (key) => (b[key] === undefined ? null : intersectionNodes(a[key]!, b[key]!)));
 }

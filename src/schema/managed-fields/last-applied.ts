@@ -6,7 +6,7 @@ import { difference, EMPTY, type FieldSet } from './field-set.ts';
 import { fieldSetOf } from './field-set-of.ts';
 import { typingProblem } from './typing.ts';
 
-/** Annotation of kubectl's client-side apply. */
+/** The annotation in which kubectl's client-side apply stores the configuration that it last applied. */
 export const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const MAX_ANNOTATION_BYTES = 256 * 1024;
 

@@ -24,7 +24,7 @@ interface ApplyRequest {
   readonly manager: string;
   /** The apiVersion of the request, such as `apps/v1`. */
   readonly apiVersion: string;
-  /** '' for the main endpoint. */
+  /** The subresource of the request, or '' for the main resource. */
   readonly subresource: string;
   readonly force: boolean;
   /** The current time in RFC 3339 format, in whole seconds. */
@@ -43,7 +43,10 @@ interface ApplyResult {
 
 /** The manager that owns the fields that existed before the first apply. */
 const BEFORE_FIRST_APPLY = 'before-first-apply';
-/** The manager that may take over fields from its earlier client-side applies. */
+/**
+ * The field manager name of kubectl's server-side apply. This manager may take over fields that kubectl set earlier
+ * with client-side apply.
+ */
 const KUBECTL = 'kubectl';
 
 /**
@@ -140,7 +143,8 @@ export function serverSideApply(request: ApplyRequest): ApplyResult {
   const entries = others.map((entry) => released(entry, changes)).filter((entry) => entry !== null);
   const set = withoutNeverOwned(applied);
   if (!isEmpty(set)) {
-    // An apply that changes nothing keeps the entry's time, even if it is unset.
+    // If the apply changes nothing, keep the timestamp of the manager's entry. An entry without a timestamp does not
+    // get one.
     const time = unchanged ? own?.time : request.now;
     entries.push(entryOf({ manager, operation: 'Apply', apiVersion, subresource }, time, set));
   }

@@ -13,7 +13,10 @@ export class NodeState {
   readonly #before: NodeState | null;
   readonly #element: string;
   readonly #child: FieldSet | null;
-  /** Most states have only one successor; further ones are in `#others`. */
+  /**
+   * The first state that was derived from this state. Most states have only one successor, and any further successors
+   * are in `#others`.
+   */
   #next: NodeState | null = null;
   #others: Map<string, Map<FieldSet, NodeState>> | null = null;
   #node: FieldSet | null = null;
@@ -70,7 +73,8 @@ function counted(): void {
 }
 
 /**
- * The initial state for building a node. Objects created from one template own the same paths, so their field sets are looked up step by
- * step instead of rebuilt, and are held in memory once.
+ * Returns the empty state from which every node is built. Objects created from one template have equal field sets.
+ * Starting from a shared state lets the builder find those sets child by child instead of rebuilding them, so each set
+ * is held in memory once.
  */
 export const firstState = (): NodeState => empty;

@@ -32,7 +32,7 @@ interface UpdateTracking {
   readonly manager: string;
   /** The apiVersion of the request, such as `apps/v1`. */
   readonly apiVersion: string;
-  /** '' for the main endpoint. */
+  /** The subresource of the request, or '' for the main resource. */
   readonly subresource: string;
   /** The current time in RFC 3339 format, in whole seconds. */
   readonly now: string;
@@ -90,7 +90,10 @@ function startingEntries(tracking: UpdateTracking): Entries {
   return requestedEntries(managedFields, live) ?? live;
 }
 
-/** Drops new entries from another API group, whose fields would be meaningless for this object. */
+/**
+ * Drops managedFields entries that the request adds for a different API group. Their field paths would be meaningless
+ * for this object.
+ */
 function withoutForeign(entries: Entries, { before, apiVersion }: UpdateTracking): Entries {
   const live = before?.metadata.managedFields ?? NO_ENTRIES;
   if (entries === live) return live;
@@ -111,7 +114,8 @@ export function booked(
   for (const entry of entries) {
     if (changes.changed !== null && isUpdateBy(entry, manager, owner.apiVersion, owner.subresource)) {
       found = true;
-      // The changed paths are added back anyway, so only the removed paths need to be subtracted.
+      // This entry belongs to the manager that made the write. Subtract only the removed paths, because the entry gains
+      // the changed paths below.
       const rest = changes.removed === null ? entry : released(entry, { changed: null, removed: changes.removed });
       const set = rest === null ? changes.changed : union(fieldsOf(rest), changes.changed);
       out.push(entryOf(entry, owner.now, set));

@@ -69,7 +69,7 @@ class Checker {
       this.#report(path, `expected map, got &{${goValue(value)}}`);
       return;
     }
-    // In OpenAPI, an object without declared properties may have any.
+    // In OpenAPI, an object that declares no properties accepts any property.
     if (type.kind === 'struct' && type.struct.fields.length === 0) return;
     for (const key of Object.keys(value).sort(compareText)) {
       const inner = memberType(type, key);

@@ -102,7 +102,7 @@ export class Definitions {
     const words = (field: string): { description?: string } => described(this.descriptions, name, field);
     const reference = referenceTo(metadata, this.version);
     const about = words('metadata');
-    // In OpenAPI 3, a `$ref` cannot have sibling keys.
+    // In OpenAPI 3, a `$ref` cannot have sibling keys, so a reference with a description must be wrapped in `allOf`.
     const alone = this.version === 2 || about.description === undefined;
     return {
       apiVersion: { ...words('apiVersion'), type: 'string' },

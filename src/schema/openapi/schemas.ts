@@ -105,7 +105,7 @@ function fieldSchema(
     ...extensionsOf(field),
   };
   if (version === 2 || schema.$ref === undefined || Object.keys(extra).length === 0) return { ...schema, ...extra };
-  // In OpenAPI 3, a `$ref` cannot have sibling keys.
+  // Wrap the reference in `allOf`, because a `$ref` cannot have sibling keys in OpenAPI 3.
   return { allOf: [schema], ...extra };
 }
 

@@ -17,7 +17,10 @@ function eachRecord(value: unknown, visit: (name: string, inner: JsonRecord) => 
 class DocumentWriter {
   private readonly out = new ProtobufWriter();
 
-  /** Writes a gnostic Any, which holds YAML. JSON is valid YAML. */
+  /**
+   * Writes a value as gnostic's Any message. That message holds YAML text, and the value is written as JSON because
+   * JSON is valid YAML.
+   */
   private any(field: number, value: unknown): void {
     this.out.message(field, () => this.out.text(2, `${JSON.stringify(value)}\n`));
   }

@@ -58,7 +58,10 @@ export function checkJsonPatch(patch: unknown): readonly JsonPatchOperation[] {
   return patch as JsonPatchOperation[];
 }
 
-/** Copies an object with sorted keys, as Go writes a map, because the patched JSON appears in error messages. */
+/**
+ * Returns a copy of the object with its keys sorted. The patched JSON appears in error messages, where the key order
+ * must match Go's.
+ */
 function sortedCopy(record: JsonRecord): JsonRecord {
   const copy: JsonRecord = {};
   for (const key of Object.keys(record).sort(compareText)) setOwn(copy, key, record[key]);

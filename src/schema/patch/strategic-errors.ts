@@ -6,12 +6,17 @@ export function badPatchFormat(what: 'primitive list' | 'retainKeys' | 'setEleme
   return badRequest(`invalid patch format of ${what}`);
 }
 
-/** Lists of lists have no merge semantics. */
+/**
+ * The error for a patch to a list whose elements are lists. Strategic merge does not define how to merge such a list.
+ */
 export function listsOfLists(): StatusError {
   return rejected();
 }
 
-/** Any other failure: upstream responds with 500 and no reason. */
+/**
+ * The error for a strategic merge failure that has no more specific error. As in upstream, the Status has code 500 and
+ * an empty `reason`.
+ */
 export function patchFailure(message: string): StatusError {
   return new StatusError(500, '', message);
 }

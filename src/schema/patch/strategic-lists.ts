@@ -43,8 +43,9 @@ function placesOf(list: List, mergeKey: string): Map<unknown, number> {
 }
 
 /**
- * Orders merged elements. Those in `order` follow that order. The others, which exist only on the server, keep their position in the live
- * list as far as both orders allow.
+ * Sorts the elements of a merged list. Elements that appear in `order` are sorted as in `order`. The remaining elements
+ * come only from the live list, and keep their relative positions from `live` where that does not conflict with
+ * `order`.
  */
 export function ordered(merged: List, order: List, live: List, mergeKey: string): unknown[] {
   const named: { element: unknown; rank: number; key: unknown }[] = [];
@@ -75,7 +76,10 @@ export function ordered(merged: List, order: List, live: List, mergeKey: string)
 
 const isDirective = (element: unknown): boolean => isRecord(element) && Object.hasOwn(element, '$patch');
 
-/** The patch list must be a subsequence of its `$setElementOrder` list; deletions do not count. */
+/**
+ * Checks that the elements of a patch list appear in its `$setElementOrder` list, in the same order. Directive
+ * elements, such as deletions, are ignored.
+ */
 export function checkOrder(patch: List, order: List, mergeKey: string): void {
   if (patch.length === 0 || order.length === 0) return;
   const wanted = mergeKey === '' ? patch : patch.filter((element) => !isDirective(element));

@@ -5,7 +5,10 @@ import { hasRules, validateRules } from './rules.ts';
 import type { Schema } from './schema.ts';
 import { validateSchema } from './validate.ts';
 
-/** Validates a default value. Upstream reports these errors under the field that holds the default. */
+/**
+ * Returns the errors from validating a schema's `default` value against that schema. Upstream reports these errors
+ * under the path of the `default` field.
+ */
 function judge(value: unknown, schema: Schema): readonly FieldError[] {
   const errors = new FieldErrors();
   validateSchema(value, schema, '', errors);

@@ -17,7 +17,8 @@ export function prune(value: unknown, schema: Schema, path: string, unknown: str
   const open = keepsUnknown(schema) || schema.additionalProperties === true;
   for (const key of Object.keys(value)) {
     const field = fieldSchema(schema, key) ?? values;
-    // Schemas declare `metadata` as an object without fields, so it is not pruned here.
+    // Copy a resource's apiVersion, kind and metadata unpruned. Schemas declare `metadata` as an object without fields,
+    // so pruning would empty it.
     if (embedded && TYPE_META.has(key)) setOwn(out, key, clone(value[key]));
     else if (field !== undefined && field !== null) setOwn(out, key, prune(value[key], field, at(path, key), unknown));
     else if (open) setOwn(out, key, clone(value[key]));
@@ -26,7 +27,10 @@ export function prune(value: unknown, schema: Schema, path: string, unknown: str
   return out;
 }
 
-/** A null in a non-nullable field counts as absent: it is replaced by the default, or removed. */
+/**
+ * Whether the value is a null that the schema does not allow. Defaulting treats such a null as absent, and either
+ * replaces it with the default or removes it.
+ */
 const isGap = (value: unknown, schema: Schema): boolean => value === null && schema.nullable !== true;
 
 /** Fills defaults of the schema in place. With `keepNulls`, a null that has no default stays. */

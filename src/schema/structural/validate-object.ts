@@ -15,7 +15,8 @@ const UNCHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
 
 /**
- * Validates an object against its schema and CEL rules. Errors already in `errors` can also block the rules. `old` is undefined on create.
+ * Validates an object against its schema and CEL rules. The CEL rules are skipped if `errors` contains a BLOCKING
+ * error, even one that was added before this call. `old` is undefined on create.
  */
 export function validateObject(value: unknown, old: unknown, schema: Schema, errors: FieldErrors): void {
   validateSchema(value, schema, '', errors, old);

@@ -230,10 +230,16 @@ function checkCombinations(value: unknown, schema: Schema, path: string, errors:
   return checks;
 }
 
-/** The format name that upstream reports for a value when a format is expected. */
+/**
+ * Returns the name that upstream's type error gives to the actual value when the schema has a `format`. The name is
+ * empty unless the value is a number.
+ */
 const formOf = (type: string): string => (type === 'integer' ? 'int64' : type === 'number' ? 'float64' : '');
 
-/** Checks a value's type and reports a mismatch. A format is treated as a type, except for strings and lists. */
+/**
+ * Checks a value's type and reports a mismatch. If the schema has a `format`, the error names that format as the
+ * expected type, unless the value is a string, a list or null.
+ */
 function checkType(value: unknown, schema: Schema, path: string, errors: FieldErrors): boolean {
   if (value === null && schema.nullable === true) return true;
   const type = typeOf(value);

@@ -53,7 +53,10 @@ const next =
     new Check(kind, ask, { ...question, [field]: value });
 
 const check = ({ ask, question }: Check, verb: string): Decided => new Decided(ask(verb, question));
-/** Selectors are accepted and ignored, because RBAC does not evaluate them. */
+/**
+ * Returns the check unchanged. Field and label selectors on an authorization check have no effect, because RBAC does
+ * not evaluate them.
+ */
 const same = (one: Check): Check => one;
 
 /** Declares the CEL authorizer library (KEP-3488). */

@@ -66,7 +66,7 @@ function fixed(value: number, precision: number): string {
   return fraction === undefined ? grouped : `${grouped}.${fraction}`;
 }
 
-/** Like upstream, ignores the precision. */
+/** Formats a number in scientific notation for `%e`. As in upstream, a precision in the format string is ignored. */
 function scientific(value: number): string {
   const [digits, exponent = '0'] = value.toExponential(DEFAULT_PRECISION).split('e');
   const power = String(Math.abs(Number(exponent))).padStart(2, '0');

@@ -43,7 +43,10 @@ const distinct = (items: List): unknown[] => {
   return out;
 };
 
-/** The maximum length of a `lists.range` result. Upstream relies on its cost limit instead. */
+/**
+ * The maximum length of a list that `lists.range` returns. Upstream has no such maximum and relies on the CEL cost
+ * limit.
+ */
 const MAX_RANGE = 1_000_000n;
 
 function range(count: bigint): bigint[] {

@@ -6,7 +6,10 @@ import { declareGlobals, declareMembers, FORMAT, type Functions, type Run } from
 
 type Check = (text: string) => readonly string[];
 
-/** Adapts a check for a name prefix, which may end in a dash because a suffix will be appended. */
+/**
+ * Turns a check for names into a check for name prefixes. Unlike a name, a prefix may end in a dash, because a suffix
+ * will be appended.
+ */
 const prefix =
   (check: Check): Check =>
   (text) =>

@@ -45,7 +45,7 @@ class Url implements Value {
   }
 }
 
-/** Go's `netip` rejects leading zeros. */
+/** Matches an IPv4 octet with a leading zero, which Go's `netip` package rejects. */
 const ZEROS = /(^|[.:])0\d+\./;
 
 function addressOf(text: string): Address {
@@ -119,7 +119,7 @@ function masked({ cidr }: Network): Network {
 function urlOf(text: string): Url {
   const uri = parseRequestUri(text);
   if (typeof uri === 'string') throw new CelError(`URL parse error during conversion from string: ${uri}`);
-  // Request URI parsing treats a fragment as part of the path, so parse again without it.
+  // `parseRequestUri` treats a `#fragment` as part of the path, so parse the URL again without the fragment.
   const [whole = ''] = text.split('#');
   const bare = parseRequestUri(whole);
   return new Url(text, typeof bare === 'string' ? uri : bare);

@@ -100,7 +100,10 @@ function parseVersion(text: string): Version | null {
   return new Version(match.slice(1, 4).map(BigInt), match[4]?.split('.') ?? []);
 }
 
-/** Normalizes `v01.2` to `1.2.0`. A short version may not have pre-release or build metadata. */
+/**
+ * Normalizes a version, for example `v01.2` to `1.2.0`. A version with fewer than three numbers is invalid if it has
+ * pre-release or build metadata.
+ */
 function normalized(text: string): string {
   const [major = '', minor, ...rest] = text.replace(/^v/, '').split('.');
   const parts = [major, ...(minor === undefined ? [] : [minor]), ...(rest.length === 0 ? [] : [rest.join('.')])];

@@ -156,7 +156,10 @@ function comparisons(sign: string, test: (order: number) => boolean): Record<str
 const forms = (run: Run, ...texts: readonly string[]): Record<string, Run> =>
   Object.fromEntries(texts.map((text) => [text, run]));
 
-/** Declares the operators. `&&`, `||`, `?:` and comprehensions short-circuit, so run.ts evaluates them, not these functions. */
+/**
+ * Declares the CEL operators. The declarations of `&&`, `||` and `?:` are used only for type checking. Like
+ * comprehensions, these operators short-circuit, so run.ts evaluates them itself.
+ */
 export function declareOperators(into: Functions): void {
   declareGlobals(into, {
     '_?_:_(bool, A, A) A': fail,

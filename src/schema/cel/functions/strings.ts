@@ -55,7 +55,7 @@ function split(text: string, separator: string, limit = -1n): string[] {
   return [...parts.slice(0, last), parts.slice(last).join(separator)];
 }
 
-/** Only ASCII letters change. */
+/** Changes the case of the ASCII letters that `from` matches. All other characters are left unchanged. */
 const ascii = (text: string, from: RegExp, change: (letter: string) => string): string => text.replace(from, change);
 
 /** Go's whitespace, which unlike JavaScript's includes U+0085 (next line) and excludes the byte order mark. */
