@@ -41,7 +41,10 @@ export class CommittedEvent implements StoreEvent {
     this.previous = previous;
   }
 
-  /** Allocated on first use, because most events are never sent over the wire. */
+  /**
+   * The cache of encoded watch frames for this event. The map is created on first use, because most events are never
+   * sent to an HTTP client.
+   */
   get frames(): Map<string, Buffer> {
     this.#frames ??= new Map();
     return this.#frames;

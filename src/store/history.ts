@@ -21,7 +21,7 @@ export class History {
   #events: CommittedEvent[] = [];
   #head = 0;
   #bytes = 0;
-  /** Every event with a higher revision than this is held. */
+  /** The history holds every event whose revision is greater than this value. */
   oldest: number;
 
   constructor(oldest: number, limits: HistoryLimits = DEFAULT_HISTORY) {

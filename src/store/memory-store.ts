@@ -128,7 +128,8 @@ export class MemoryStore implements Store {
       if (after !== undefined && key <= after) continue;
       then.set(key, previous);
     }
-    // This runs for each page of a list, so only the changed keys are sorted and compared.
+    // Merge the changed keys into the sorted entries instead of sorting everything again, because this code runs for
+    // every page of a paginated list.
     const reverted: Entry[] = [];
     let next = 0;
     for (const key of [...then.keys()].sort()) {

@@ -7,8 +7,8 @@ interface Slot {
 }
 
 /**
- * The maximum number of keys in one page of the index. Longer pages are split. With 150,000 pods in one array, an
- * insert would cost more than the rest of the write.
+ * The maximum number of keys in one page of the index. Longer pages are split. The index is paged because inserting a
+ * key into a single array of 150,000 pods would take longer than the rest of the write.
  */
 const PAGE = 512;
 

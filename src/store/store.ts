@@ -62,7 +62,10 @@ export class NotStored extends Error {
   }
 }
 
-/** Another process now writes to the backend. This process must stop writing and stop running the cluster. */
+/**
+ * Thrown when another process has become the backend's writer. The process that gets this error must stop writing and
+ * stop running the cluster.
+ */
 export class TakenOver extends Error {
   constructor(message: string) {
     super(message);
@@ -101,7 +104,9 @@ export interface Store {
   count(prefix: string): number;
   /** Resolves when the write is durable and visible. Rejects with StoreConflict, and writes nothing, if `expect` is not met. */
   put<T>(key: string, expect: Expectation, encode: Encode<T>): Promise<Entry<T>>;
-  /** Like `put`. `encode` builds the final state that the DELETED event carries. */
+  /**
+   * Deletes the key, with the same guarantees as `put`. `encode` builds the final state that the DELETED event carries.
+   */
   delete<T>(key: string, expect: Expectation, encode: Encode<T>): Promise<Entry<T>>;
   /**
    * Delivers every committed event under `prefix` with revision > `after`, in order, in batches, synchronously at

@@ -1,6 +1,6 @@
 /**
- * A writer thread with an open transaction waits for the main thread, and `process.exit` waits for the writer thread.
- * Exiting during a transaction would therefore deadlock.
+ * Settles when the latest transaction on LMDB's writer thread has ended. Exiting before then would deadlock: the writer
+ * thread waits for the main thread during a transaction, and `process.exit` waits for the writer thread.
  */
 let writing: Promise<unknown> = Promise.resolve();
 let leaving = false;

@@ -23,8 +23,9 @@ function metaAt(file: number, offset: number): Meta | null {
 }
 
 /**
- * Throws if the file is not an LMDB database or is truncated. LMDB memory-maps the file, so reading it would kill the
- * process with a signal. A missing or empty file counts as a new database.
+ * Throws if the file is not an LMDB database or is truncated. The check must run before LMDB opens the file. LMDB uses
+ * a memory map, so reading a damaged file would kill the process with a signal instead of throwing. A missing or empty
+ * file counts as a new database.
  */
 export function checkDatabaseFile(path: string): void {
   let file: number;

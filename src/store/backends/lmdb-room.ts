@@ -42,7 +42,7 @@ export function checkRoomToBegin(directory: string): void {
     writeFileSync(probe, Buffer.alloc(BEGINNING_BYTES));
   } catch (error) {
     rmSync(probe, { force: true });
-    // Undo the mkdir: a partly created database directory would not be recognized later.
+    // Remove the new directory again. A later start would not recognize a partly created database directory.
     if (created !== undefined) rmSync(created, { recursive: true });
     else if (readdirSync(directory).length === 0) rmdirSync(directory);
     throw error;

@@ -44,7 +44,10 @@ const IN_PLACE_WRITES = 256;
 const IN_PLACE_MS = 4;
 const OLDEST = 'oldest';
 const REVISION = 'revision';
-/** The key of the writer token. Each process that opens the database stores its own token there. */
+/**
+ * The key of the token that identifies the one process allowed to write. Each process that opens the database
+ * overwrites the token with its own.
+ */
 const WRITER = 'writer';
 
 /** Another process, possibly in another container, has the database open. */
@@ -82,7 +85,10 @@ export class LmdbBackend implements Backend {
   readonly #room: Room;
   /** Reused for every record, which is safe because LMDB copies a value on `put` inside a transaction. */
   readonly #scratch = Buffer.allocUnsafeSlow(64 * 1024);
-  /** Whether commits fsync. Without fsync, a commit of any size is faster on the main thread. */
+  /**
+   * Whether each commit calls fsync. Without fsync, a commit of any size is faster on the main thread than on LMDB's
+   * writer thread.
+   */
   readonly #sync: boolean;
   /** Moving average of the disk time of a main-thread commit. */
   #syncMs = 0;
@@ -102,10 +108,11 @@ export class LmdbBackend implements Backend {
       path: options.path,
       encoding: 'binary',
       cache: false,
-      // A commit must mean "on disk". With overlapping syncs it would only mean "visible".
+      // A commit must not return until its data is on disk. With `overlappingSync`, it would return as soon as the data
+      // was visible to readers.
       overlappingSync: false,
       noSync: options.sync === false,
-      // The store already batches the writes of an event loop turn.
+      // Turn off lmdb's batching, because MemoryStore already batches the writes of each event loop turn.
       eventTurnBatching: false,
       maxDbs: 4,
       maxReaders: 8,
@@ -216,7 +223,8 @@ export class LmdbBackend implements Backend {
       // Cap this measurement before averaging, because a single slow fsync does not mean that the next will be slow.
       this.#syncMs += (Math.min(performance.now() - began, 2 * IN_PLACE_MS) - this.#syncMs) / 8;
     } else {
-      // Decay the average, so that main-thread commits are retried after a slow period.
+      // Lower the average fsync time a little with each commit on the writer thread, so that commits eventually return
+      // to the main thread after a period of slow disk I/O.
       this.#syncMs *= 0.99;
       await withWriter(() => this.#root.transaction(write));
     }
