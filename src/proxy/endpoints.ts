@@ -7,7 +7,7 @@ export interface Endpoint {
   /** The endpoint's node, or null if the EndpointSlice names none. */
   readonly node: string | null;
   readonly ready: boolean;
-  /** Terminating but still serving. Such endpoints are the fallback when none is ready. */
+  /** True if the endpoint is terminating but still serving. Such endpoints are used only if no endpoint is ready. */
   readonly draining: boolean;
   /** Topology hints, or null if there are none. */
   readonly forZones: readonly string[] | null;
@@ -62,7 +62,8 @@ export function endpointsOf(
         const endpoint = endpointOf(each, port);
         if (endpoint.address === '' || (endpoint.node !== null && !here(endpoint.node))) continue;
         const key = `${endpoint.address}:${port}`;
-        // An endpoint that moves between slices is briefly in both. The ready copy is the newer one.
+        // An endpoint that moves to another EndpointSlice briefly appears in both slices. Prefer the ready copy, which
+        // is the newer of the two.
         if (found.get(key)?.ready !== true) found.set(key, endpoint);
       }
     }

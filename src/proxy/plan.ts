@@ -5,7 +5,10 @@ import { candidates, type TrafficPolicy } from './candidates.ts';
 import { type Endpoint, endpointsOf } from './endpoints.ts';
 
 export const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
-/** Labels that exclude a Service: the first assigns it to another proxy, the second marks it as headless. */
+/**
+ * The proxy ignores a Service that has either of these labels. The first label assigns the Service to another proxy,
+ * and the second marks the Service as headless.
+ */
 const NOT_OURS = ['service.kubernetes.io/service-proxy-name', 'service.kubernetes.io/headless'];
 const DEFAULT_AFFINITY_S = 10_800;
 

@@ -81,7 +81,8 @@ class UserspaceProxy implements ServiceProxy {
         delete: (service) => this.#sync(keyOf(service), null),
       }),
     ];
-    // Every Service has just been synced with all its slices, so skip the add events replayed for existing slices.
+    // `slices.on` immediately calls `add` for every cached EndpointSlice. Ignore those calls, because every Service has
+    // just been synced with its slices.
     let known = false;
     this.#unsubscribers.push(
       slices.on({

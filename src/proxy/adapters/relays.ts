@@ -40,7 +40,10 @@ export class Relays {
     return false;
   }
 
-  /** Whether either direction is blocked. A TCP handshake needs both. */
+  /**
+   * Whether packets between two addresses are dropped in at least one direction. That is enough to prevent a TCP
+   * handshake.
+   */
   separates(one: string, other: string): boolean {
     return this.drops(one, other) || this.drops(other, one);
   }
@@ -94,7 +97,10 @@ export class Relays {
 
 const flow = (from: SocketAddress, to: SocketAddress): Flow => ({ from, to });
 
-/** Returns null for a closed socket. A listener on `::` reports IPv4 addresses in IPv4-mapped form. */
+/**
+ * Builds the address of one end of a socket, or returns null if the socket is closed. The `::ffff:` prefix, which a
+ * listener on `::` adds to IPv4 addresses, is removed.
+ */
 const at = (address: string | undefined, port: number | undefined): SocketAddress | null =>
   address === undefined || port === undefined ? null : { address: unmapped(address), port };
 

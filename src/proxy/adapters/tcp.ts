@@ -2,13 +2,16 @@ import { connect, createServer, type Socket } from 'node:net';
 import type { Listener, Route, SocketAddress } from '../sockets.ts';
 import type { Relays } from './relays.ts';
 
-/** TCP keepalive detects pods that disappear without closing their connections. */
+/**
+ * The idle time before TCP keepalive probes start. The probes detect pods that disappeared without closing their
+ * connections.
+ */
 const KEEP_ALIVE_MS = 60_000;
 const TRANSPARENT = { allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS };
 
 /** Listens on one address and relays each connection unchanged, including half-closes. */
 export function listenTcp(at: SocketAddress, route: Route, relays: Relays): Promise<Listener> {
-  // Read nothing from the client until the upstream connection is open.
+  // `pauseOnConnect` keeps the client's data unread until the connection to the endpoint is open.
   const server = createServer({ ...TRANSPARENT, pauseOnConnect: true }, (client) => {
     const to = route.pick(client.remoteAddress ?? '');
     if (to === null) client.resetAndDestroy();
@@ -19,7 +22,8 @@ export function listenTcp(at: SocketAddress, route: Route, relays: Relays): Prom
     server.once('error', reject);
     server.listen({ host: at.address, port: at.port }, () => {
       server.off('error', reject);
-      // Running out of file descriptors is not fatal: waiting clients are accepted once some are free.
+      // Ignore accept errors, such as running out of file descriptors. The waiting clients are accepted once
+      // descriptors are available again.
       server.on('error', () => undefined);
       server.unref();
       resolve({ close: () => void server.close(), keep: () => undefined });
@@ -32,7 +36,8 @@ function relay(client: Socket, to: SocketAddress, relays: Relays): void {
   const tie = (one: Socket, other: Socket): void => {
     one.on('error', () => other.resetAndDestroy());
     one.on('close', () => {
-      // After a clean close, let the other socket flush its remaining data.
+      // Destroy the other socket only if this socket closed abruptly. After a clean close, the other socket must still
+      // flush its remaining data.
       if (!one.readableEnded) other.destroy();
     });
   };

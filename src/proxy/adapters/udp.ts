@@ -3,7 +3,10 @@ import type { Clock, Timer } from '../../base/clock.ts';
 import type { Listener, Route, SocketAddress } from '../sockets.ts';
 import type { Relays } from './relays.ts';
 
-/** Matches the conntrack timeout for a UDP flow that has seen replies. */
+/**
+ * A UDP flow is closed after this idle time. The value is Linux's conntrack timeout for a UDP flow that has had
+ * replies.
+ */
 const IDLE_MS = 120_000;
 /** The maximum number of flows per listener. Beyond it, the oldest flow is closed. */
 const FLOWS_LIMIT = 4096;

@@ -67,7 +67,7 @@ export function decideTraffic({ policies, pods, namespaces, dns }: PolicyWorld):
 const added = (before: TrafficRule[] | null, more: TrafficRule[] | null): TrafficRule[] | null =>
   more === null ? before : [...(before ?? []), ...more];
 
-/** Null matches all peers. */
+/** The pods and IP blocks that a rule's `from` or `to` selects. Null means that the rule matches all peers. */
 type Peers = { readonly pods: readonly PolicyPod[]; readonly blocks: readonly TrafficPeer[] } | null;
 
 const peerOf = ({ address }: PolicyPod): TrafficPeer => ({ cidr: `${address}/32`, except: [] });
@@ -111,7 +111,7 @@ const portsOn = (pod: PolicyPod | null, ports: readonly Part[]): TrafficPort[] =
 
 type IngressRule = (pod: PolicyPod) => TrafficRule[];
 
-/** In ingress rules, named ports resolve against the selected pod. */
+/** Builds an ingress rule. A named port is looked up in the pod that the policy applies to. */
 function ingressRule({ from, ports = [] }: Part, peersOf: (peers: readonly Part[]) => Peers): IngressRule {
   const peers = allOf(peersOf(from));
   return (pod) => {
@@ -121,7 +121,10 @@ function ingressRule({ from, ports = [] }: Part, peersOf: (peers: readonly Part[
   };
 }
 
-/** In egress rules, named ports resolve against each destination pod. They never match an `ipBlock`. */
+/**
+ * Builds the traffic rules for one egress rule. A named port is looked up in each destination pod, and so never matches
+ * an `ipBlock`.
+ */
 function egressRules(
   { to, ports = [] }: Part,
   peersOf: (peers: readonly Part[]) => Peers,

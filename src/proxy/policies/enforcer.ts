@@ -92,7 +92,8 @@ export class PolicyEnforcer {
     if (facts === null) return;
     const { uid } = facts;
     this.#pendingPods.set(uid, facts);
-    // Any rules written earlier were removed along with the pod's previous network.
+    // Forget any rules written for this pod earlier. They were lost when the pod's previous network was removed, so
+    // they must be written again.
     this.#written.delete(uid);
     await this.#sync();
     if (this.#written.get(uid) === UNKNOWN) throw new Error('the network policies of the pod could not be applied');
@@ -110,7 +111,8 @@ export class PolicyEnforcer {
     const traffic = (address: string): PodTraffic => this.#decided.get(this.#byAddress.get(address) ?? '') ?? OPEN;
     const { egress } = traffic(client);
     const target = { protocol, port: endpoint.port };
-    // If the endpoint is not a pod, a policy may also match it by its Service's IP.
+    // Check the client's egress rules. If the endpoint is not a pod, a rule that allows the Service's IP is also
+    // sufficient.
     const leaves =
       letsThrough(egress, endpoint.address, target) ||
       (!this.#byAddress.has(endpoint.address) &&
