@@ -51,7 +51,8 @@ export function reply(request: DecodedPacket, zone: Zone, alone = false): Packet
     questions: request.questions ?? [],
     additionals: opt,
   };
-  // BADVERS. The upper bits of the response code go in the OPT record (RFC 6891, 6.1.3).
+  // Reject any EDNS version other than 0 with BADVERS. That response code does not fit in the header, so its upper bits
+  // go in the OPT record (RFC 6891, 6.1.3).
   if (asked !== undefined && (asked as { ednsVersion?: number }).ednsVersion !== 0)
     return { ...base, flags, additionals: [{ ...OPT, extendedRcode: 1 } as Answer] };
   if (question === undefined || (request as { opcode?: string }).opcode !== 'QUERY')

@@ -13,7 +13,7 @@ const RESPONSE = 1 << 15;
 const IN = 1;
 const HEADER = 12;
 const OPT_BYTES = 11;
-/** A compression pointer has a 14-bit offset. */
+/** The highest message offset that a name compression pointer can refer to. The pointer's offset field has 14 bits. */
 const LAST_POINTER = 0x3fff;
 /** The largest message that the TCP length prefix can describe. */
 const LONGEST = 65_535;
@@ -64,7 +64,7 @@ class Message {
     head.writeUInt16BE(IN, 2);
     head.writeUInt32BE(ttl, 4);
     const at = this.#length;
-    // Names in RDATA are not compressed. RFC 2782 requires this for SRV records.
+    // Do not compress names inside the record's data. RFC 2782 forbids compressing the target of an SRV record.
     if (!this.#add(Buffer.concat([owner, head, this.#codec.record(type).encode(data)]))) return false;
     this.#remember(name, at);
     // Remember where the SRV target's name is, so that the address records that follow can point to it. The name comes
@@ -94,7 +94,8 @@ class Message {
     let offset = at;
     for (const [i, label] of labels.entries()) {
       const rest = labels.slice(i).join('.');
-      // A suffix that is already known was written as a pointer, so stop there.
+      // Stop at the first suffix of the name that is already recorded. That suffix was written as a compression
+      // pointer, so its labels are not at this offset.
       if (offset > LAST_POINTER || this.#names.has(rest)) return;
       this.#names.set(rest, offset);
       offset += Buffer.byteLength(label) + 1;

@@ -8,7 +8,10 @@ import type { DnsExchange } from './metrics.ts';
 import type { Zone } from './zone.ts';
 
 const UDP_LIMIT = 512;
-/** The largest size that resolvers ask for. Fragmentation is no concern, because the traffic stays on the host. */
+/**
+ * The maximum size of a UDP response with EDNS, which is the largest size that resolvers request. IP fragmentation is
+ * not a concern, because the traffic stays on the host.
+ */
 const UDP_LIMIT_EDNS = 4096;
 const CODES: Readonly<Record<number, string>> = {
   0: 'NOERROR',
@@ -29,7 +32,7 @@ export interface DnsServer {
 export interface DnsClients {
   /** Whether to serve the client. Rejected clients get no response. */
   admits(client: string): boolean;
-  /** Whether this is the client's only nameserver. */
+  /** Whether this DNS server is the client's only nameserver. */
   isAlone(client: string): boolean;
   /** Resolves names outside the cluster. If omitted, nothing is forwarded. */
   readonly forward?: Forwarder;

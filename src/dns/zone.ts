@@ -245,13 +245,14 @@ export class Zone {
   #ofService(name: string, rest: readonly string[], names: ServiceNames, full: string, type: RecordType): ZoneAnswer {
     if (rest.length === 0) {
       const addresses = names.kind === 'cluster' ? names.addresses : names.members;
-      // Per the specification, a headless Service without a ready endpoint is NXDOMAIN.
+      // The Kubernetes DNS specification requires NXDOMAIN for a headless Service that has no ready endpoint.
       if (addresses.length === 0) return NXDOMAIN;
       if (type === 'SRV') return this.#serviceRecords(names, full, () => true, name);
       return this.#addresses(name, addresses, type);
     }
     if (rest.length === 1) {
-      // CoreDNS answers endpoint names under any Service, although the specification requires it only for headless ones.
+      // Resolve `ENDPOINT.SERVICE` names for every Service, as CoreDNS does. The Kubernetes DNS specification requires
+      // these names only for headless Services.
       const members = names.byLabel.get(rest[0]!);
       return members === undefined ? NXDOMAIN : this.#addresses(name, members, type);
     }
@@ -316,7 +317,8 @@ export class Zone {
     const found = this.#reverse.get(address);
     if (found === undefined) return REFUSED;
     if (type !== 'PTR' && type !== 'ANY') return EMPTY;
-    // Resolvers use the first record. CoreDNS defines no order, so put hostnames before names derived from the IP.
+    // List real hostnames before names that are derived from the IP address, because resolvers use the first PTR
+    // record. CoreDNS defines no order, so this order is compatible with it.
     const isUnnamed = (data: string): number => Number(podAddress(data.split('.')[0]!) !== null);
     const names = [...found.values()].flat().sort((a, b) => isUnnamed(a) - isUnnamed(b));
     return this.#of(names.map((data) => ({ name, type: 'PTR' as const, data })));

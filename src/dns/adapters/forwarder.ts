@@ -11,7 +11,10 @@ export interface Nameserver {
   readonly port: number;
 }
 
-/** The same timeout as CoreDNS. It must be below the five seconds after which resolvers give up. */
+/**
+ * How long to wait for an upstream nameserver, as in CoreDNS. The timeout must be below five seconds, after which the
+ * client's resolver gives up.
+ */
 const TIMEOUT_MS = 2000;
 const MOST_AT_ONCE = 1000;
 const HEADER_BYTES = 12;
@@ -27,7 +30,7 @@ export function framed(message: Buffer): Buffer {
 const answers = (response: Buffer, query: Buffer): boolean =>
   response.length >= HEADER_BYTES && response.readUInt16BE(0) === query.readUInt16BE(0);
 
-/** Each query has a new socket, and so an unpredictable source port. */
+/** Sends a query to one nameserver. Each query uses a new socket, so that its source port is unpredictable. */
 function ask({ address, port }: Nameserver, query: Buffer, over: Transport): Promise<Buffer | null> {
   return new Promise((resolve) => {
     const deadline = AbortSignal.timeout(TIMEOUT_MS);
