@@ -1,4 +1,5 @@
-// Paths of this host. Paths in containers and archives always use node:path's `posix`.
+// Helpers for file paths on the host, in the host's own path syntax. For paths inside containers and archives, use
+// `posix` from node:path instead.
 import path, { type PlatformPath } from 'node:path';
 
 /** Whether `inner` is `directory` or below it. Links are not resolved. */

@@ -2,10 +2,10 @@ export const platform: NodeJS.Platform = process.platform;
 export const isLinux = platform === 'linux';
 export const isWindows = platform === 'win32';
 
-/** Always false on Windows, which has no user IDs. */
+/** Whether this process runs as root. Always false on Windows, which has no user IDs. */
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
-/** How to get Linux on a host that runs something else. */
+/** The advice shown to a user who needs Linux but runs another operating system. */
 export const LINUX_ADVICE = 'Run Perdure in a Linux VM: Lima on macOS, or WSL 2 on Windows';
 
 /** @throws Error on any system other than Linux, with advice on how to run Linux there */

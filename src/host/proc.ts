@@ -16,7 +16,7 @@ export const procText = (entry: string): string | null => attempt((path) => read
 export const procEntries = (entry: string): string[] | null =>
   attempt((path) => readdirSync(path).map((name) => `${path}/${name}`), entry);
 
-/** The fields of `stat`, starting with the state. */
+/** Returns the fields of `/proc/PID/stat`, starting with the third field, which is the process state. */
 export function processStat(pid: number): readonly string[] | null {
   const stat = attempt((path) => readFileSync(path, 'latin1'), `${pid}/stat`);
   return stat === null ? null : stat.slice(stat.lastIndexOf(')') + 2).split(' ');

@@ -12,7 +12,7 @@ interface Invocation {
   readonly windowsVerbatimArguments?: boolean;
 }
 
-/** The device from which to read an answer when standard input is redirected. */
+/** The terminal device. A prompt reads the user's answer from this device when standard input is redirected. */
 export const TERMINAL = isWindows ? '\\\\.\\CONIN$' : '/dev/tty';
 
 /** Opens a file in the user's default application. */
