@@ -13,7 +13,7 @@ export interface OperationStep {
 
 /** One kind of simulated user operation. */
 export interface OperationDefinition {
-  /** `scale`, `roll`, `delete-pod` … */
+  /** The operation's name, such as `scale`, `roll` or `delete-pod`. */
   readonly name: string;
   readonly title: string;
   readonly weight: number;

@@ -68,7 +68,8 @@ export async function repair(world: World): Promise<void> {
       else if (hasUnboundClaim(world, pod)) {
         const uid = pod.metadata.uid ?? '';
         waiting.set(uid, (waiting.get(uid) ?? 0) + 1);
-        // Wait less in the final rounds, since there is no later chance to delete the pod.
+        // In the last repair rounds, delete the pod without waiting the full UNBOUND_CLAIM_ROUNDS, because no later
+        // round could delete it.
         if ((waiting.get(uid) ?? 0) >= Math.min(UNBOUND_CLAIM_ROUNDS, MAX_ROUNDS - round))
           await attempt(world.client.delete(PODS_HERE, pod.metadata.name ?? ''));
       }

@@ -7,7 +7,7 @@ import type { OperationDefinition } from './operation.ts';
 const SNAPSHOTS = { ...VOLUME_SNAPSHOTS, namespace: NAMESPACE };
 const CLAIMS = { ...PERSISTENT_VOLUME_CLAIMS, namespace: NAMESPACE };
 const GROUP = 'snapshot.storage.k8s.io';
-/** Resource keys in the history. */
+/** The names under which `ObjectHistory` stores the snapshot resources. */
 const TAKEN = `${GROUP}/volumesnapshots`;
 const CLASSES = `${GROUP}/volumesnapshotclasses`;
 /** A storage request that is at least as large as any simulated PVC can become. */
