@@ -20,7 +20,7 @@ interface Move {
 
 interface Apart {
   readonly objects: readonly KubeObject[];
-  /** Where something was rewritten. The values are not listed, because they may be secret. */
+  /** The places in the objects where a value was rewritten. The values are not listed, because they may be secret. */
   readonly changed: readonly string[];
   /** What the copy would still share with its source. */
   readonly shares: readonly string[];
@@ -84,7 +84,7 @@ type Edit = (text: string, key: string, where: string) => string;
 
 const HANDLERS = ['lifecycle', 'startupProbe', 'readinessProbe', 'livenessProbe'] as const;
 
-/** Edits the commands and hosts of hooks or of a probe. */
+/** Applies `edit` to every `command` and `host` string in a container's lifecycle hooks or in a probe. */
 function withAddresses(value: unknown, edit: (text: string) => string, key = ''): unknown {
   if (typeof value === 'string') return key === 'command' || key === 'host' ? edit(value) : value;
   if (Array.isArray(value)) return value.map((each) => withAddresses(each, edit, key));

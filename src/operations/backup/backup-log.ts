@@ -31,7 +31,10 @@ import {
 } from './source.ts';
 import { type Destination, streamSource, writeBackup } from './write.ts';
 
-/** How many log pieces each run checks. Checking all of them would get slower as the log grows. */
+/**
+ * How many pieces of the archived log each log backup checks. Checking every piece would take longer and longer as the
+ * log grows.
+ */
 const CHECKED_PIECES = 30;
 
 /**
@@ -60,7 +63,7 @@ interface Archive {
   readonly destination: Destination;
   readonly source: Source;
   readonly set: SetOfLog;
-  /** The name of the newest backup. `span` is the range of the log that this backup covers. */
+  /** The name of the newest backup. The field `span` is the range of the database's log that the backup covers. */
   readonly base: string;
   readonly span: LogSpan;
   /** Newest first. */
@@ -124,7 +127,8 @@ async function saveByDriver(context: Context, archive: Archive, driver: LogDrive
   const described =
     last &&
     (await describedIn(destination.store, last.name).catch((error: unknown) => {
-      // A damaged piece from before the newest backup must not stop the log for good.
+      // Ignore a damaged piece that ends before the newest backup. Otherwise that piece would block log archiving
+      // permanently.
       if (last.to >= span.from) throw error;
     }));
   const previous = described?.status.log;
@@ -161,8 +165,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const [backup] = backups;
   const span = backup?.status.log;
   if (backup === undefined || span === undefined) {
-    // First check that the server keeps a usable log. Otherwise the error below would ask for a backup that cannot
-    // help.
+    // First check that the server keeps a usable log. If it does not, the error below would tell the user to take a new
+    // backup, which would not help.
     if (isLogDriver(log)) await logEndOf(source, log, []);
     if (isLogDriver(log) && backup?.status.consistency === 'live')
       throw new OperationError(

@@ -51,7 +51,10 @@ export async function findWorkload(context: Context, options: SourceOptions): Pr
   return { uid, workloadUids: [uid], save: (order) => saveWorkload(context, workload, order, 'backup') };
 }
 
-/** Tolerates a denied request, because write-only credentials cannot list the store. */
+/**
+ * Returns a `catch` handler that turns AccessDenied into the value `otherwise`. Write-only credentials cause that
+ * error, because they cannot list the store.
+ */
 const unlessDenied =
   <T>(otherwise: T) =>
   (error: unknown): T => {
@@ -69,7 +72,7 @@ export async function freeName(context: Context, store: BackupStore, subject: st
   }
 }
 
-/** A workload or an application. */
+/** The workload or application that is being backed up. */
 export interface Subject {
   readonly uid: string | undefined;
   readonly workloadUids: readonly (string | undefined)[];

@@ -27,7 +27,7 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
     const backup = await describedIn(store, name).catch(({ message }: Error) => {
       errors.push(`${store.address(name)} cannot be read (${message}). If that lasts, repair or delete it`);
     });
-    // Skip a backup that was copied to another name: that copy belongs to the user.
+    // Skip an entry whose name differs from the name in its description. Such an entry is a copy that the user made.
     if (backup?.metadata.name === name && (backup.spec.method !== undefined || has('data')))
       found.push({ backup, files });
   }

@@ -5,12 +5,12 @@ import { isEmpty, whyDiverged } from '../members/lineage.ts';
 
 type Choice =
   | { readonly leader: MemberFacts; readonly warning?: string; readonly mayLackData?: true }
-  /** `mayPass`: a member did not answer or may be resyncing, so another attempt may succeed. */
+  /** `mayPass` is true if the refusal may be temporary, because a member did not answer or may be resyncing. */
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
 /**
- * The reason codes with which a driver reports that a replica may have transactions that its primary lacks. They do not
- * prevent a backup, because a single stray write to the replica can cause them.
+ * A driver reports these reason codes when a replica may have transactions that its primary lacks. The codes do not
+ * prevent a backup, because a single stray write to the replica is enough to cause them.
  */
 const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource', 'GaleraLeftOut'];
 
@@ -62,7 +62,7 @@ export function chooseSource(data: SetDataFacts): Choice {
   }
   const lost = whyDataLost(data);
   if (lost !== null) doubts.push(`this backup may lack data that earlier ones have: ${lost.message}`);
-  // A member that is merely down does not suggest a loss.
+  // Mark the backup only if there is a sign of lost data. A member that is merely down is no such sign.
   const loss = (lost !== null || members.some(hasMore)) && { mayLackData: true as const };
   if (unknown.length > 0)
     doubts.push(

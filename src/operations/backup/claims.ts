@@ -4,7 +4,10 @@ import type { StatefulSet } from '../base/observed.ts';
 import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 import { kindOf, templateNames, volumesOf } from './proof/volumes.ts';
 
-/** Identifies the restore that created an object. A restore deletes only objects with this annotation. */
+/**
+ * This annotation identifies the restore that created an object. When a restore cleans up, it deletes only objects with
+ * this annotation.
+ */
 export const RESTORE_ANNOTATION = 'perdure.dev/restore';
 
 export const uidsOf = ({ metadata: { annotations, uid } }: KubeObject): readonly string[] => [

@@ -11,7 +11,10 @@ import { runningPods } from './workload.ts';
 /** A backup can wait longer for a busy member than a rollout gate does. */
 const ANSWER_MS = 20_000;
 
-/** Builds the means to query the StatefulSet's database, using the pods that are running now. */
+/**
+ * Returns a `DatabaseAccess` for querying the StatefulSet's database. It covers only the pods that are running at the
+ * time of this call.
+ */
 export async function databaseAccess(
   context: Context,
   set: StatefulSet,

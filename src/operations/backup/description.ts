@@ -24,7 +24,10 @@ export const formatVersionOf = ({ spec }: Backup): number => spec.formatVersion 
 export const isReadable = (backup: Backup): boolean => formatVersionOf(backup) <= LATEST_FORMAT;
 export const storedName = ({ spec }: Backup, file: string): string => (spec.encryption ? `${file}.age` : file);
 
-/** A backup's compression method. Before format 3, log pieces were gzipped but did not record it. */
+/**
+ * Returns a backup's compression method. Before backup format 3, log pieces were gzipped, but their descriptions did
+ * not say so.
+ */
 export const compressionOf = (backup: Backup): Compression | undefined =>
   formatVersionOf(backup) < 3 && backup.metadata.name.startsWith('log.') && !NAME.test(backup.metadata.name)
     ? 'gzip'
@@ -35,12 +38,15 @@ type DataFile = Omit<StoredFile, 'source'>;
 export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
 
 /**
- * The name in the store of a file that a backup driver saves. The prefix keeps retention from mistaking a user's file,
- * such as `data.sql`, for a driver's file.
+ * Returns the name under which a backup driver's file is stored. Because of the prefix, retention never mistakes a
+ * user's file, such as `data.sql`, for a driver's file.
  */
 export const driverFile = (name: string): string => `data.file.${name}`;
 
-/** The files with data that Perdure wrote itself. */
+/**
+ * Lists a backup's data files: `data`, a driver's files and the volume archives. Snapshots that restic took in a mover
+ * pod are not included.
+ */
 export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
   ...(backup.spec.method === undefined ? [dataOf(backup)] : []),
   ...(backup.status.files ?? []),

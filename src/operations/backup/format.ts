@@ -3,8 +3,8 @@ import type { LogSpan } from './log.ts';
 import type { Measured } from './transfer/receipt.ts';
 
 /**
- * Format 1 has no `formatVersion`, and none of the proofs in docs/reference/backups.md. Format 2 has no compression,
- * volumes or applications.
+ * The version of the backup format. Format 1 lacks the field `formatVersion` and the proofs described in
+ * docs/reference/backups.md. Format 2 does not support compression, volume backups or application backups.
  */
 export const FORMAT_VERSION = 3;
 /**
@@ -77,7 +77,10 @@ export interface BackupStatus extends Measured {
   readonly partners?: readonly Partner[];
   /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
-  /** Set if the source had lost data, or might have. Such a backup does not replace the backups from before the loss. */
+  /**
+   * True if the source database had lost data, or might have. Retention does not treat such a backup as a replacement
+   * for the backups from before the loss.
+   */
   readonly mayLackData?: true;
   /** Set if the backup, or a part of it, leaves out a database's main data. */
   readonly partial?: PartialScope;
@@ -196,11 +199,14 @@ export interface Contents {
   readonly unreadCount?: number;
   /** The largest databases, tables or keyspaces. An encrypted backup lists them only in its encrypted description. */
   readonly objects?: readonly Counted[];
-  /** For a profile that cannot count: the output of its `read` before and after the copy. */
+  /**
+   * The output of the profile's `read` command before and after the copy. It is recorded if the profile cannot count
+   * rows or keys.
+   */
   readonly read?: readonly Reading[];
   /** Describes the data that a restore changes or drops. If this is set, the backup never counts as verified. */
   readonly altered?: string;
-  /** Why nothing was recorded. */
+  /** The reason why the database's contents were not recorded. */
   readonly unknown?: string;
 }
 

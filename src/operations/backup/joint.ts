@@ -15,7 +15,10 @@ const distinct = <T>(all: readonly T[], keyOf: (each: T) => string): readonly T[
 export const joinManifests = (lists: readonly (readonly KubeObject[])[]): readonly KubeObject[] =>
   distinct(lists.flat(), ({ kind, metadata }) => `${kind}/${metadata.name}`);
 
-/** The backup is named after the first set. The joint inventory keeps the locations and claim sizes of that set. */
+/**
+ * Merges the inventories and volumes of a cluster's StatefulSets for a joint backup. The backup is named after the
+ * first StatefulSet, so the merged inventory keeps that StatefulSet's locations and claim sizes.
+ */
 export function joinSets(
   sets: readonly SavedSet[],
 ): Omit<SavedSet, 'name'> & { readonly partners?: readonly Partner[] } {

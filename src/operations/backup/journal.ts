@@ -38,7 +38,7 @@ export interface FoundJournal<State> {
   readonly object: KubeObject;
   readonly state: State;
   readonly updatedAt: number;
-  /** Empty after an operation that ended in an orderly way. */
+  /** Identifies the run that holds the journal. It is empty if the operation released the journal when it ended. */
   readonly holder: string;
 }
 
@@ -125,7 +125,10 @@ export class Journal<State extends JournalState> {
     return { holder, updatedAt: String(this.#context.clock.now()), state: JSON.stringify(this.state) };
   }
 
-  /** Creates the ConfigMap, or takes over that of an abandoned run. Does nothing if it is held already. */
+  /**
+   * Creates the journal's ConfigMap, or takes over the ConfigMap of an abandoned run. Does nothing if this run already
+   * holds the journal.
+   */
   async acquire(abandoned?: FoundJournal<State>): Promise<void> {
     if (this.#isHeld) return;
     const { client, warn } = this.#context;

@@ -138,7 +138,10 @@ export function useWorkloadVolumes(options: VolumesOptions, given: OperationCont
   });
 }
 
-/** Why the data that replaced a volume set is not yet known to be safe. */
+/**
+ * Explains why the kept volumes may still be needed, for example because the workload is not Ready on its new volumes.
+ * Returns undefined if there is no such reason.
+ */
 async function whyUnproven(
   context: Context,
   { namespace, workload, member, isOutdated }: VolumeSet,

@@ -15,12 +15,12 @@ export interface Leader {
   readonly mayLackData?: true | undefined;
 }
 
-/** Every member replicates from somewhere else. */
+/** Thrown if the StatefulSet has no leader because all of its members are followers. */
 export class OnlyFollowers extends OperationError {}
 
 /**
- * The members report a topology that needs another profile, because a copy of one leader would not be a complete
- * backup.
+ * Thrown if the members report a topology that needs another profile. In such a topology, a copy of one leader would
+ * not be a complete backup.
  */
 export class OtherTopology extends OperationError {
   readonly profile: DataProfile;

@@ -15,11 +15,14 @@ export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'D
 export interface ListedBackup extends Backup {
   readonly path: string;
   readonly state: BackupState;
-  /** The name of the last earlier backup with more than twice as many rows or keys. Data may have been lost since. */
+  /**
+   * The name of the most recent earlier backup that has more than twice as many rows or keys as this backup. Data may
+   * have been lost between the two backups.
+   */
   readonly shrunkSince?: string;
   /** How far the archived log reaches. Set only on a StatefulSet's newest backup. */
   readonly logUntil?: string;
-  /** The first piece of that log that is damaged, or follows a gap. */
+  /** The first piece of the archived log that is damaged or follows a gap. */
   readonly logBrokenAt?: string;
 }
 
@@ -27,12 +30,16 @@ function stateOf(backup: Backup, isWhole: boolean): BackupState {
   const { status } = backup;
   if (!isWhole) return 'Damaged';
   if (status.testFailedAt !== undefined) return 'TestFailed';
-  // Require verifiedBy as well. Tests of earlier releases set verifiedAt without looking at the contents.
+  // Require `verifiedBy` as well as `verifiedAt`. In earlier Perdure releases, a restore test set `verifiedAt` without
+  // checking the contents.
   if (status.verifiedAt !== undefined && status.verifiedBy !== undefined) return 'Verified';
   return hasPassed(backup) ? 'Stored' : 'Unproven';
 }
 
-/** Compares by name, because a recreated StatefulSet has a different UID. */
+/**
+ * Whether two backups are of the same StatefulSet. Names are compared instead of UIDs, because a recreated StatefulSet
+ * has a new UID.
+ */
 const hasSameSource = (a: Backup, b: Backup): boolean =>
   a.metadata.namespace === b.metadata.namespace && a.spec.statefulSet === b.spec.statefulSet;
 

@@ -20,7 +20,10 @@ export const logsOf = (statefulSet: string): string => `log.${statefulSet}.`;
 const prefixOf = ({ statefulSet, uid }: SetOfLog): string => `${logsOf(statefulSet)}${uid}.`;
 const REST = /^(\w+)\.(\d+)-(\d+)-[0-9a-f]{4}$/;
 
-/** The name contains the end position, so a listing is in log order without any clock. Concurrent pieces get different names. */
+/**
+ * Builds the name of a log piece. The name contains the piece's end position, so pieces can be ordered without relying
+ * on a clock. A random suffix keeps concurrent runs from choosing the same name.
+ */
 export const pieceName = (set: SetOfLog, { database, term, to }: LogSpan, random: Random): string =>
   `${prefixOf(set)}${database}.${term}-${to}-${Buffer.from(random.bytes(2)).toString('hex')}`;
 

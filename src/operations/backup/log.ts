@@ -48,19 +48,24 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
 /**
- * The length of the history that a later log shares with an earlier point; -1 if the later log does not descend from
- * that point.
+ * Returns the log position up to which `later` has the same history as the first argument. Returns -1 if `later` does
+ * not descend from the first argument's term.
  */
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
 
 export const continues = (reach: LogPlace, piece: LogSpan): boolean => piece.from <= shared(reach, piece);
 
-/** False if a failover discarded writes that the backup contains. */
+/**
+ * Whether the log in `later` continues the backup. It does not if a failover discarded writes that the backup contains.
+ */
 const follows = (backup: LogSpan, later: LogSpan): boolean => shared(backup, later) === backup.to;
 
 type NextPiece =
-  /** `skips`: the log between the last piece and the newest backup is no longer available. */
+  /**
+   * `skips` is true if the archive gets a gap, because the log between the last piece and the newest backup is no
+   * longer available.
+   */
   { readonly after: LogPlace; readonly skips: boolean } | { readonly broken: 'dropped' | 'diverged' | 'rewound' };
 
 /** Where the next log piece begins: at the end of the previous piece, or else at the newest backup. */
@@ -106,8 +111,8 @@ export interface CursorPlace {
 
 /**
  * Builds the span for a log that a driver archives. The span's positions are times in milliseconds, which serve only to
- * order the spans and link them together. When a piece is saved, the driver uses the cursors to prove the link. The
- * span always ends later than `after`, even if a new leader's clock is behind.
+ * order the spans and link them together. When a piece is saved, the driver uses the cursors to prove that the piece
+ * continues the log. The span always ends later than `after`, even if a new leader's clock is behind.
  */
 export function cursorSpan(
   from: CursorPlace,

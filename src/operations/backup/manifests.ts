@@ -124,7 +124,8 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
       spec?.[field] !== undefined && labelSelectorMatcher(spec[field]).matches(template.metadata?.labels);
 
   const account = template.spec.serviceAccountName || 'default';
-  // Skip the "default" ServiceAccount and all token references: the target namespace gets its own.
+  // Skip the "default" ServiceAccount and all references to token Secrets, because Kubernetes provides both in the
+  // target namespace.
   const accounts = (await tryRead(here(SERVICE_ACCOUNTS), account === 'default' ? [] : [account])).map(
     ({ secrets: _, ...rest }) => rest as KubeObject,
   );
@@ -216,19 +217,24 @@ export function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, 
   if (metadata.name === set.spec.serviceName) return true;
   const labels = set.spec.template.metadata?.labels ?? {};
   const selector = Object.entries<string>(spec?.selector ?? {});
-  // A Service without a selector may have its endpoints written by the database.
+  // A Service without a selector can still belong to the workload, because the database may write the endpoints itself.
+  // Match such a Service by its name or labels.
   if (selector.length === 0)
     return metadata.name === set.metadata.name || labelSelectorMatcher(set.spec.selector).matches(metadata.labels);
   const podLabels = pods.map((pod) => pod.metadata.labels ?? {});
   if (podLabels.some((each) => selector.every(([key, value]) => each[key] === value))) return true;
-  // The Service may select a role label that no member has at the moment.
+  // No pod matches the selector now. The Service still belongs to the workload if it selects a role that no member has
+  // at the moment.
   return (
     selector.some(([key]) => key in labels) &&
     selector.every(([key, value]) => (key in labels ? labels[key] === value : podLabels.some((each) => key in each)))
   );
 }
 
-/** Removes the partition that a DataPolicy set, because the policy in the target sets its own. */
+/**
+ * Removes the rollout partition if a DataPolicy wrote it. After a restore, the restored DataPolicy writes a new
+ * partition.
+ */
 function withoutPolicyPartition(set: KubeObject, hasPolicy: boolean): KubeObject {
   const { updateStrategy = {}, ...spec } = set.spec ?? {};
   const { partition, ...rollingUpdate } = updateStrategy.rollingUpdate ?? {};

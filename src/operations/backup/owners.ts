@@ -16,7 +16,10 @@ const CLUSTER_WIDE = [
 const WITHIN_NAMESPACE =
   /^(meta\.helm\.sh\/.*|app\.kubernetes\.io\/managed-by|kubectl\.kubernetes\.io\/last-applied-configuration)$/;
 
-/** Whether a label or annotation names an owner, whatever the object's namespace. */
+/**
+ * Whether a label or annotation key marks an object as owned by a deployment tool, even if the object is in another
+ * namespace.
+ */
 export const isOwnerMark = (key: string): boolean => CLUSTER_WIDE.some((mark) => mark.test(key));
 
 export type Marks = Pick<KubeObject['metadata'], 'labels' | 'annotations'>;

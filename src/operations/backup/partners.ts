@@ -15,7 +15,11 @@ const areLinked = (one: StatefulSet, other: StatefulSet): boolean =>
   (Boolean(one.spec.serviceName) && one.spec.serviceName === other.spec.serviceName) ||
   discoverPartners(one, [other], PROFILES).length + discoverPartners(other, [one], PROFILES).length > 0;
 
-/** `declared` is the list in the set's DataPolicy, which takes precedence. The driver proves that the result is one whole cluster. */
+/**
+ * Picks the StatefulSets that form one database cluster with `set`. If the DataPolicy lists several StatefulSets
+ * (`declared`), that list is used instead of detecting them. The backup driver later checks that the result is one
+ * complete cluster.
+ */
 export function partnersAmong(
   set: StatefulSet,
   all: readonly StatefulSet[],
@@ -31,7 +35,10 @@ export function partnersAmong(
   return others.filter((other) => linked.has(other));
 }
 
-/** The cluster's other StatefulSets. Those that a DataPolicy lists may be scaled to zero. */
+/**
+ * Reads the other StatefulSets of the database cluster. A StatefulSet that is scaled to zero is included only if the
+ * DataPolicy lists it.
+ */
 export async function readPartners(
   { client }: Context,
   set: StatefulSet,

@@ -31,7 +31,8 @@ export class Records {
 
   async #try(write: () => Promise<unknown>): Promise<void> {
     await write().catch((error: Error) => {
-      // Without permission the answer is Forbidden, whether or not the CRD is installed.
+      // Do not warn if the CRD is missing. Do not warn about Forbidden either: a user without permission gets that
+      // error even if the CRD is missing.
       if (!isMissing(error) && !isStatus(error, 'Forbidden'))
         this.#warn(`it was not recorded in the cluster: ${(error as Error).message}`);
     });

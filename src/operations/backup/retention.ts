@@ -16,7 +16,7 @@ export const newestBefore = (backups: readonly Backup[], moment: string): Backup
 export const hasPassed = ({ status }: Backup): boolean =>
   status.source !== undefined && (status.readBack === true || status.verifiedAt !== undefined) && !status.testFailedAt;
 
-/** Clocks of different hosts may differ by this much without being reported. */
+/** The largest clock difference between hosts that is tolerated without a report. */
 const SKEW_MS = 60_000;
 
 export const isFromFuture = ({ status }: Backup, now: number): boolean => parseTime(status.holdsUntil) > now + SKEW_MS;

@@ -76,7 +76,10 @@ const withMissing = (survey: Survey, { missing = [], isConsistent }: Saved<unkno
   isConsistent: isConsistent && survey.isConsistent,
 });
 
-/** The pod in which a set is surveyed: the driver's member if the set has it, and otherwise a member that responded. */
+/**
+ * Picks the pod in which to run a StatefulSet's survey. The member that the backup driver named is preferred if it is
+ * among `pods`. Otherwise a member that responded is used.
+ */
 const surveyedPod = (pods: readonly Pod[], { member }: Saved<unknown>, { members }: SetDataFacts): Pod =>
   [member, ...members.filter(({ silent }) => !silent).map(({ name }) => name)].flatMap((name) =>
     pods.filter(({ metadata }) => metadata.name === name),
@@ -95,7 +98,9 @@ async function readSets(context: Context, { set, profile }: Cluster, order: Save
     sets.push({ ...each, ...(await readManifests(context, { set: each.set, profile }, each.pods, order)) });
   }
   const lists = sets.map(({ manifests }) => manifests);
-  // The restored DataPolicy waits for every set that it lists. In an application, a set without members is a part of its own.
+  // Also save the manifests of StatefulSets without members, because the restored DataPolicy waits for every
+  // StatefulSet that it lists. An application backup skips this, because it saves each such StatefulSet as a separate
+  // part.
   for (const idle of order.savedClaims === undefined ? found.filter((each) => !hasMembers(each)) : [])
     lists.push((await readManifests(context, { set: idle, profile }, [], order)).manifests);
   return { sets, partners, manifests: joinManifests(lists) };

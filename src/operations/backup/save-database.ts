@@ -128,8 +128,8 @@ async function destinationFor(
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
   const { name, holdsUntil, options } = order;
   const { set, leader } = given;
-  // Marking the log commits a transaction. The marks are made before the survey and after the count, so that an idle
-  // database still appears idle.
+  // Marking the log commits a transaction. The first mark therefore comes before the survey, and the second after the
+  // count, so that the marks do not make an idle database appear to have had writes.
   const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);

@@ -18,9 +18,12 @@ export interface SaveOptions extends VolumeOptions {
   readonly withSecrets?: boolean | undefined;
   /** Copies the files of MySQL or MariaDB instead of taking a dump. */
   readonly physical?: boolean | undefined;
-  /** False: does not count rows or keys, so a restore has nothing to compare with. */
+  /** If false, the backup records no row or key counts, so a restore cannot compare its counts with the source's. */
   readonly counts?: boolean | undefined;
-  /** Also records checksums of values where the backup is a physical copy. That reads every value of the source. */
+  /**
+   * If true, checksums of the values are recorded even for a physical backup. Computing them reads every value in the
+   * source database.
+   */
   readonly valueChecksums?: boolean | undefined;
   /**
    * `auto`, the default: copies the claims that the database's own backup does not cover. `none`: copies no claim. `only`: copies all

@@ -62,7 +62,7 @@ export interface StoredBackup {
   decrypted(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
   /** Like `stored`, but decrypted and decompressed. */
   data(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;
-  /** Changes these fields of `backup.yaml`; undefined removes one. */
+  /** Updates the test results in `backup.yaml`. A field whose value is undefined is removed. */
   recordTest(status: { readonly [Field in keyof TestStatus]: TestStatus[Field] | undefined }): Promise<void>;
 }
 

@@ -19,7 +19,7 @@ export interface Destination {
   /** The public keys to encrypt for, or null if the backup is not encrypted. */
   readonly recipients: readonly Buffer[] | null;
   readonly compression?: Compression | undefined;
-  /** gzip was chosen only because this process cannot write zstd. */
+  /** True if `compression` is gzip only because this process cannot write zstd. */
   readonly prefersZstd?: boolean;
 }
 
@@ -48,7 +48,7 @@ export type WriteFile = (file: string, from: FileSource) => Promise<StoredFile>;
 interface Ahead {
   /** Reads back the files that have been written so far. */
   readBack(): void;
-  /** Stores the manifests, if the store is slow to start a write. */
+  /** Starts storing the manifests early. It does so only if the store is slow to start a write. */
   manifests(manifests: readonly KubeObject[]): void;
 }
 
@@ -131,7 +131,7 @@ export async function writeBackup(
     return allRead;
   };
   const storeManifests = async (documents: readonly object[], isRead: boolean): Promise<Measured> => {
-    // restic stores no empty file.
+    // Write a newline if there are no manifests, because restic cannot store an empty file.
     const stored = await put('manifests.yaml', Readable.from([Buffer.from(formatDocuments(documents) || '\n')]));
     if (isRead) await readBack(quietly, draft, fileOf('manifests.yaml'), stored);
     return stored;

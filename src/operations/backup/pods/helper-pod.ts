@@ -4,7 +4,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Labels } from '../../../schema/selectors.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 
-/** Nothing sets this condition. A helper is therefore never Ready, and not even a budget for all pods counts it as healthy. */
+/**
+ * A readiness gate whose condition is never set. A helper pod is therefore never Ready, so no PodDisruptionBudget
+ * counts it as healthy, even if the budget selects all pods.
+ */
 const NEVER_READY = { conditionType: 'perdure.dev/never-ready' };
 /** Annotations that are not copied, because they name a container or an address that only the member has. */
 const MEMBER_ANNOTATION = /^container\.(apparmor|seccomp)\.|^cni\.projectcalico\.org\/ipAddrs/;
@@ -26,7 +29,10 @@ export interface Resources {
   readonly limits?: Readonly<Record<string, string>>;
 }
 
-/** The resources of the member's largest container, without devices. Quotas and LimitRanges already accept them. */
+/**
+ * Returns the requests and limits of the member's largest container, without devices. Helper pods use these values
+ * because the namespace's quotas and LimitRanges already accept them.
+ */
 export function memberResources({ spec }: StatefulSet): Required<Resources> {
   const compute = (all: Resources['limits'] = {}) =>
     Object.fromEntries(Object.entries(all).filter(([name]) => COMPUTE.includes(name)));
@@ -40,7 +46,7 @@ export function memberResources({ spec }: StatefulSet): Required<Resources> {
 
 function inheritedFrom({ spec: { template } }: StatefulSet): object {
   const { nodeSelector, affinity, tolerations, schedulerName, priorityClassName, runtimeClassName } = template.spec;
-  // The ServiceAccount may have pull Secrets too.
+  // Inherit the ServiceAccount as well as `imagePullSecrets`, because the account may provide further pull Secrets.
   const { serviceAccountName, imagePullSecrets, securityContext } = template.spec;
   return {
     ...{ nodeSelector, tolerations, schedulerName, priorityClassName, runtimeClassName },

@@ -11,7 +11,7 @@ const HELPER = 'perdure-helper';
 /** Keys that request sidecar injection. A sidecar would keep a Job from completing. */
 const INJECTS = /inject|^istio\.io\//;
 
-/** The pods that a Service, budget, NetworkPolicy or workload selects. */
+/** Returns a matcher for the pod selector of a Service, PodDisruptionBudget, NetworkPolicy or workload. */
 export const selectorOf = ({ kind, spec }: KubeObject): LabelMatcher =>
   kind === 'Service' ? labelSetMatcher(spec.selector) : labelSelectorMatcher(spec?.selector ?? spec?.podSelector);
 

@@ -7,7 +7,7 @@ import type { Pod } from '../../base/observed.ts';
 export interface PodState {
   readonly state: 'failed' | 'blocked' | 'starting';
   readonly reason: string;
-  /** The container whose log says more. */
+  /** The name of the container whose log may explain the pod's state. */
   readonly container?: string;
 }
 
@@ -31,7 +31,10 @@ const UNFINISHED = /code = (Aborted|DeadlineExceeded)\b/;
 const FINAL =
   /code = (InvalidArgument|NotFound|OutOfRange|PermissionDenied|ResourceExhausted|Unauthenticated|Unimplemented)\b/;
 
-/** Drivers such as CephFS report `ProvisioningFailed` until a clone is complete. */
+/**
+ * Whether the events show that a volume is still being provisioned. `ProvisioningFailed` does not always mean failure:
+ * CSI drivers such as CephFS report it until a clone is complete.
+ */
 function isProvisioning(events: readonly PodEvent[]): boolean {
   const failures = events.filter(({ reason }) => reason === 'ProvisioningFailed');
   if (failures.length === 0) return events.some(({ reason }) => reason === 'Provisioning');

@@ -9,7 +9,10 @@ import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from './claims.ts';
 import { type PodEvent, type PodState, stateOf } from './stuck.ts';
 
-/** The first polls are quick, because a member may be down meanwhile. */
+/**
+ * Polling starts at a short interval and then slows down. The first polls are quick because a member may be down for as
+ * long as the wait lasts.
+ */
 const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 /** The timeout for work that the control plane does by itself. */
 const SOON_MS = 5 * 60_000;
@@ -17,10 +20,13 @@ const LOG_LINES = 5;
 /** A claim may have been created up to this long before its pod. */
 const CLAIMS_FIRST_MS = 5000;
 
-/** Thrown by a condition that will never hold. */
+/** A condition throws this error to make `until` stop polling, because the condition can never become true. */
 class Hopeless extends OperationError {}
 
-/** Polls until a condition holds. Other errors are retried, and the last one is reported when time is up. */
+/**
+ * Polls until `holds` returns true. A `Hopeless` error ends the wait at once. After any other error the polling
+ * continues, and the last such error is included in the timeout message.
+ */
 export async function until(
   context: Context,
   what: string,

@@ -7,11 +7,14 @@ export interface Outcome {
   readonly detail: string;
   /** Set if a comparison with the source passed. `counted`: for some or all objects, only counts or sizes were compared. */
   readonly compared?: 'values' | 'counted';
-  /** Some of the data could not be looked at, so no other check can verify the whole. */
+  /**
+   * True if this check could not examine some of the data. The backup then does not count as verified, even if other
+   * checks pass.
+   */
   readonly incomplete?: true;
 }
 
-/** Keeps `backup.yaml` small. */
+/** The maximum number of databases, tables or keyspaces that a backup lists. The limit keeps `backup.yaml` small. */
 const MAX_OBJECTS = 5000;
 
 const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
@@ -94,7 +97,7 @@ function compareValues(recorded: Contents, restored: readonly Counted[], counts:
       : { result: 'failed', detail };
   }
   if (comparable.length === 0) return { result: 'passed', compared: 'counted', detail: `counted ${counts}` };
-  // Some objects, such as a database, have no rows of their own.
+  // Do not expect a checksum for objects that have no rows of their own, such as a database.
   const rowless = objects.filter(({ name, count }) => count === null && found.get(name)?.count === null);
   const withValues = Math.max(objectCount - rowless.length, restored.filter(({ checksum }) => checksum).length);
   const rest = withValues - comparable.length;

@@ -9,12 +9,16 @@ export interface Check extends Outcome {
 const WEAKEST_FIRST = ['none', 'counted', 'query', 'bytes', 'values'] as const;
 
 /**
- * What shows that the restored data is the source's. `values`: checksums of all values match. `bytes`: the backup holds the values
- * as they were stored, its checksums match, and the workload accepts it. `query`: the user's query. `counted`: only counts or sizes.
+ * The kind of evidence that the restored data equals the source's data. `values`: checksums of all values match.
+ * `bytes`: the backup holds the values as they were stored, its checksums match, and the workload accepts it. `query`:
+ * the user's query. `counted`: only counts or sizes.
  */
 export type Evidence = (typeof WEAKEST_FIRST)[number];
 
-/** `isVerbatim`: no value was converted on its way into or out of the backup. */
+/**
+ * Returns the kind of evidence that these checks provide. `isVerbatim` is true if no value was converted on its way
+ * into or out of the backup.
+ */
 export function evidenceOf(checks: readonly Check[], isVerbatim: boolean): Evidence {
   const passed = checks.filter(({ result }) => result === 'passed');
   const ofContents = passed.filter(({ proves }) => proves === 'contents');

@@ -70,7 +70,10 @@ function missingOf({ pod, container, survey, copied }: Source, { name }: Volume)
   return isPartial ? "only the database's files are saved, nothing outside its subPath" : null;
 }
 
-/** Whether the database's own backup has, or may have, data of this volume. */
+/**
+ * Whether the database-native backup includes data from this volume. Without a survey, every volume that the container
+ * mounts counts.
+ */
 export const holdsDatabase = (container: Container, survey: Survey | null, { name }: Volume): boolean =>
   survey === null
     ? (container.volumeMounts ?? []).some((mount) => mount.name === name)

@@ -30,7 +30,10 @@ export function countedContents(context: Context, rows: readonly (readonly strin
   return contentsOf(objects);
 }
 
-/** Starts recording what the source holds; the function that it returns finishes after the copy. */
+/**
+ * Starts recording a summary of the source database's contents. After the copy, call the returned function to get the
+ * summary.
+ */
 export async function recordContents(
   context: Context,
   { commands, member }: Source,

@@ -16,7 +16,10 @@ interface AbandonedSwap {
   readonly undo?: () => Promise<void>;
 }
 
-/** Changes nothing. @throws OperationError */
+/**
+ * Finds a volume swap that an earlier command left unfinished, and decides whether to resume or undo it. This function
+ * changes nothing. @throws OperationError
+ */
 export async function abandonedSwap(
   context: Context,
   target: Target,

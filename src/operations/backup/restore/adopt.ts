@@ -11,7 +11,10 @@ import { LOADED_FILE, LOADER, memberLabels, RESTORED_HASH } from './loader.ts';
 import type { DatabaseRun } from './run.ts';
 import { firstMember } from './storage.ts';
 
-/** Gives the loaded pod the labels and revision of the StatefulSet, which must already exist and then adopts it. */
+/**
+ * Gives the loaded pod the StatefulSet's labels and revision, so that the StatefulSet adopts the pod. The StatefulSet
+ * must already exist.
+ */
 export async function joinStatefulSet({ context, target }: DatabaseRun): Promise<void> {
   const { client } = context;
   const { namespace, set } = target;
@@ -55,7 +58,10 @@ export async function joinReplicaSet(run: DatabaseRun): Promise<void> {
   });
 }
 
-/** Ends the init container that holds the pod, unless an earlier run did. */
+/**
+ * Tells the loader's init container to exit, so that the pod can start. Does nothing if an earlier run has already
+ * ended that container.
+ */
 export async function releaseLoader(run: DatabaseRun): Promise<void> {
   const { context, target } = run;
   await until(context, 'the loader has ended', async () => {

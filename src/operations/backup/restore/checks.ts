@@ -89,7 +89,9 @@ export async function checkFiles(run: DatabaseRun): Promise<void> {
   await run.journal.save({ expected, checks: run.found.checks });
 }
 
-/** The server must run on the volumes that were loaded, and not on others or on a new, empty database. */
+/**
+ * Checks that the restored server uses the volumes that this restore filled, and has not started a new, empty database.
+ */
 async function placement(
   { target, stored, journal, found, isConverted }: DatabaseRun,
   member: Member,

@@ -44,7 +44,10 @@ function withMembers(set: StatefulSet, replicas: number, start = set.spec.ordina
   return { ...set, spec: { ...set.spec, replicas, ...(start !== undefined && { ordinals: { start } }) } };
 }
 
-/** A workload that was scaled to zero is tested with the members that have data. */
+/**
+ * Returns the StatefulSet for a restore test. If the source was scaled to zero, the replica count is raised to include
+ * the members that have saved volumes.
+ */
 function tested(set: StatefulSet, volumes: readonly SavedVolume[]): StatefulSet {
   if (set.spec.replicas !== 0) return set;
   const start = set.spec.ordinals?.start ?? 0;
@@ -53,7 +56,10 @@ function tested(set: StatefulSet, volumes: readonly SavedVolume[]): StatefulSet 
   return withMembers(set, replicas);
 }
 
-/** `names`: the new names of objects, by `KIND/NAME`. @throws OperationError */
+/**
+ * Selects the saved volumes to restore, and the claim for each. `names` maps `KIND/NAME` to the new name of each
+ * renamed object. @throws OperationError
+ */
 export function chooseVolumes(
   whole: StatefulSet,
   backup: Backup,

@@ -39,7 +39,8 @@ export async function checkFit(run: Run): Promise<void> {
   const { context, target, cluster = [] } = run;
   const { commands, set, profile, test } = target;
   const restored = cluster.map(nameOf);
-  // Members that kept their data would join the restored ones, and might then delete that data as obsolete.
+  // Refuse if the cluster has StatefulSets that are not being restored. Their members would join the restored members,
+  // and might then delete their own data as obsolete.
   const others = (test ? [] : await readPartners(context, set, profile)).filter(
     (each) => hasMembers(each) && !restored.includes(nameOf(each)),
   );

@@ -18,7 +18,10 @@ import { abortSwap } from './swap-in.ts';
 export const UNDO: PlannedStep = { name: 'roll-back', description: 'delete what an interrupted restore left behind' };
 export const CLEAN_UP: PlannedStep = { name: 'clean-up', description: 'delete what the restore created' };
 
-/** Notes the result of a test in the store, where retention finds it, and in the cluster. */
+/**
+ * Records the result of a restore test in two places: in the backup store, where retention reads it, and in the
+ * cluster's Backup object.
+ */
 export async function recordTest(
   context: Context,
   stored: StoredBackup,
@@ -133,7 +136,10 @@ export class Execution {
     return abortSwap({ ...this.#run, context: { ...context, signal: journal.lost.signal } }, stays);
   }
 
-  /** Deletes what was created, unless clients may have written to it. Returns a value if the safety copy should be restored now. */
+  /**
+   * Deletes the objects that the restore created, unless clients may have written to the restored data. A result other
+   * than undefined tells the caller to restore the safety copy.
+   */
   async abort(): Promise<Run['undoes']> {
     const { context, target, journal, stored, undoes } = this.#run;
     const { namespace, set, commands } = target;

@@ -8,7 +8,10 @@ import { withProgress } from '../transfer/progress.ts';
 import type { Measured } from '../transfer/receipt.ts';
 import type { Streams } from '../transfer/transfer.ts';
 
-/** A stored file as the input of a command. The container decompresses it if it can. Format 1 has no `source`. */
+/**
+ * Prepares a stored file as the input of a command. Where possible, the file is decompressed in the container instead
+ * of in this process. `file.source` is undefined in backup format 1.
+ */
 export async function inputFor(
   context: Pick<Context, 'signal' | 'report'>,
   member: Pick<Member, 'text'>,

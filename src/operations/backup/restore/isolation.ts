@@ -108,7 +108,10 @@ export function unshared(set: StatefulSet): Confined {
   };
 }
 
-/** A sidecar is needed only if an init container comes after it. */
+/**
+ * Drops the sidecars at the end of a list of init containers. A sidecar is kept only if a regular init container runs
+ * after it.
+ */
 export const neededInitContainers = (all: readonly Container[]): readonly Container[] =>
   all.slice(0, all.findLastIndex(({ restartPolicy }) => restartPolicy !== 'Always') + 1);
 
@@ -130,7 +133,10 @@ const writtenBy = (set: StatefulSet, { volumeMounts = [] }: Container): readonly
       kindOf(set, volume) !== 'api' && volumeMounts.some(({ name, readOnly }) => name === volume.name && !readOnly),
   );
 
-/** Whether an init container can write to a volume. If it cannot, it only waits for or notifies another service. */
+/**
+ * Whether an init container can write to a volume. An init container that cannot is assumed only to wait for or notify
+ * another service.
+ */
 const prepares = (set: StatefulSet, init: Container): boolean =>
   writtenBy(set, init).length > 0 || init.volumeDevices !== undefined;
 

@@ -26,7 +26,10 @@ export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
   await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
 }
 
-/** The access that movers need for this backup. @throws OperationError if they cannot have it */
+/**
+ * Returns the settings with which mover pods reach the backup's restic repository, or null if the backup has no restic
+ * snapshots. @throws OperationError if pods cannot reach the repository
+ */
 export async function accessFor({ stored }: Pick<Run, 'stored'>) {
   if (snapshotsOf(stored.backup).length === 0) return null;
   const access = await stored.store.repository?.moverAccess();

@@ -25,7 +25,7 @@ import type { Recovered } from './state.ts';
 import { firstMember, loadedMembers, startingAt } from './storage.ts';
 import type { Target } from './target.ts';
 
-/** Enough for an image pull and the init containers. */
+/** The timeout for the loader pod to start. It allows for an image pull and for the init containers. */
 const LOADER_MS = 15 * 60_000;
 
 export const loaderOf = ({ context, target }: DatabaseRun): Member =>
@@ -36,7 +36,10 @@ export const locationsOf = ({ stored }: DatabaseRun): { readonly locations: stri
   locations: (stored.backup.status.inventory?.locations ?? []).map(({ role, path }) => `${role}\t${path}`).join('\n'),
 });
 
-/** The argument `{host}`: the first member's DNS name, without the cluster's domain. Empty if it has none. */
+/**
+ * The value of the placeholder `{host}`: the first member's DNS name, without the cluster domain. It is empty if the
+ * StatefulSet has no `serviceName`.
+ */
 const hostOf = ({ set, namespace }: Target): string =>
   set.spec.serviceName ? `${firstMember(set)}.${set.spec.serviceName}.${namespace}.svc` : '';
 
@@ -184,7 +187,10 @@ export async function recover(run: DatabaseRun): Promise<void> {
   await journal.save({ recovered });
 }
 
-/** A member's own pod stays until the StatefulSet has adopted it. */
+/**
+ * Deletes the loader pod. If the data was loaded in the member's own pod, that pod is kept so that the StatefulSet can
+ * adopt it.
+ */
 export async function stopLoader({ context, target }: DatabaseRun): Promise<void> {
   if (target.storage.loadsInMember) return;
   const pods = { ...PODS, namespace: target.namespace };

@@ -11,7 +11,9 @@ import type { DatabaseTarget, Target } from './target.ts';
 
 /** The name of the container in which the profile's `load` command runs, and of that container's scratch volume. */
 export const LOADER = 'perdure-restore';
-/** Creating this file lets a member's pod go on to start. */
+/**
+ * The loader container waits for this file. Creating the file ends that container, so that the member's pod can start.
+ */
 export const LOADED_FILE = `/${LOADER}/loaded`;
 const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1 & wait $!; done`;
 
@@ -35,8 +37,8 @@ export const memberLabels = (set: StatefulSet): Readonly<Record<string, string>>
 });
 
 /**
- * Puts the member's name and labels into the container's variables. The loader pod cannot carry them itself, because
- * the set's Services would then select it.
+ * Sets the container's downward API variables to the first member's name and labels. The loader pod cannot have those
+ * labels itself, because the StatefulSet's Services would then select it.
  */
 export function asMember(set: StatefulSet, container: Container): Container {
   const labels = memberLabels(set);

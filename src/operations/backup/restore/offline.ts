@@ -36,7 +36,10 @@ interface Offline {
   readonly keepsDns: boolean;
 }
 
-/** The names by which the first member may address itself. The kubelet adds its full name. */
+/**
+ * The host names by which the first member may address itself. The pod's fully qualified name is omitted, because the
+ * kubelet adds that name to /etc/hosts.
+ */
 function ownNames(set: StatefulSet, objects: readonly KubeObject[]): string[] {
   const { namespace } = set.metadata;
   const forms = (name = ''): string[] => [name, `${name}.${namespace}`, `${name}.${namespace}.svc`];

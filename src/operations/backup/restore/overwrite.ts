@@ -21,7 +21,10 @@ import type { Target } from './target.ts';
 
 const STOP_MS = 30 * 60_000;
 
-/** The rollback state of an interrupted restore, unless a workload may have served from the claims since. */
+/**
+ * Returns the rollback state that a new restore takes over from an interrupted restore. The result is empty if a
+ * workload may have served clients from the claims in the meantime.
+ */
 export async function inheritedFrom(
   context: Context,
   target: Target,
@@ -44,7 +47,8 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const { replaced } = journal.state;
   const { uid } = current.metadata;
   const { replicas = 1 } = current.spec;
-  // A database started by an unfinished restore may be too broken to save. That must not block the rollback.
+  // A database that an unfinished restore started may be too broken to back up. The failed backup must not block the
+  // rollback, so it causes only a warning.
   const isUnfinished = undoes !== undefined || (replaced !== undefined && replaced.uid !== uid);
   const saved = await saveRunningDatabase(run, current).catch((error: Error) => {
     if (!isUnfinished || context.signal.aborted) throw error;

@@ -54,7 +54,10 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
 /** The backup that was asked for, and where it goes. */
 export interface Request extends FoundBackup {
   readonly options: RestoreOptions;
-  /** Set for one part of an application. `peers` has the objects of all parts, and the first part creates the namespace. */
+  /**
+   * Present if this request restores one of several workloads (parts) in a backup. `peers` holds the Kubernetes objects
+   * of all parts. `isFirst` marks the part that creates a restore test's temporary namespace.
+   */
   readonly part?: { readonly peers: readonly KubeObject[]; readonly isFirst: boolean } & Pick<Run, 'cluster'>;
   readonly namespace: string;
   readonly test: boolean;
@@ -65,7 +68,7 @@ export interface Request extends FoundBackup {
 export interface Plan {
   readonly run: Omit<Run, 'journal'>;
   readonly state: RestoreState;
-  /** The journal of an earlier restore, and what becomes of that restore. */
+  /** The journal of an earlier, unfinished restore, and the decision to resume, roll back or ignore that restore. */
   readonly abandoned?: {
     readonly journal: FoundJournal<RestoreState>;
     readonly decision: 'resume' | 'roll-back' | 'ignore';

@@ -8,7 +8,7 @@ import script from './probe.sh?raw' with { type: 'text' };
 import type { Run } from './run.ts';
 
 const PORT = '7391';
-/** A network plugin needs a moment to follow a change of labels. */
+/** How long the network plugin is given to apply the NetworkPolicy after a pod's labels change. */
 const SETTLE_MS = 10_000;
 const RETRY_MS = 300;
 /** Several connections in a row must fail, because a single failure may be a lost packet. */
@@ -60,7 +60,8 @@ export async function probeEnforcement(run: Run): Promise<Enforcement> {
     const caller = await movers.start({ mounts: [], readOnly: true });
     const address = await server.address();
     context.report({ kind: 'waiting', reason: 'trying a connection that its NetworkPolicy forbids' });
-    // The listener exits with its pod. If it exits earlier, the control connection fails.
+    // The listener runs until its pod is deleted, so it is not awaited. If it exits early, `tryLink` notices, because
+    // connections then fail even without the NetworkPolicy.
     server.run(shell([script], 'listen', address, PORT)).catch(() => {});
     found = await tryLink(context, {
       async connects() {

@@ -12,8 +12,9 @@ import { FIELD_MANAGER } from './place.ts';
 import type { Target } from './target.ts';
 
 /**
- * Returns the fields of the restored objects to the clients that managed them at the source. Otherwise the next server-side apply by
- * Helm or a GitOps controller conflicts with the restore, and does not remove what a new chart no longer has.
+ * Restores the `managedFields` that the objects had at the source. Otherwise the next server-side apply by Helm or a
+ * GitOps controller would conflict with the restore's field manager, and would not remove fields that a new chart has
+ * dropped.
  */
 export async function releaseFields({ client, warn }: Context, target: Target, token: string): Promise<void> {
   const { namespace, objects, set, storage, fieldManagers } = target;
@@ -37,7 +38,7 @@ export async function releaseFields({ client, warn }: Context, target: Target, t
     const others = managersOf(live).filter(({ manager }) => manager !== FIELD_MANAGER);
     const isCreated = isMarked(live, token);
     if (!isCreated && others.length === managersOf(live).length) continue;
-    // An object that was there before keeps the managers that it has.
+    // An object that existed before the restore keeps its current field managers instead of getting the saved ones.
     const managedFields = isCreated || others.length === 0 ? (fieldManagers.get(`${kind}/${name}`) ?? []) : others;
     if (managedFields.length === 0) continue;
     await client

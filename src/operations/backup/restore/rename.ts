@@ -35,7 +35,10 @@ interface Renamed {
 
 const escaped = (name: string): string => name.replaceAll('.', '\\.');
 
-/** Rewrites the names of members and Services where they can only be addresses. */
+/**
+ * Builds an editor that renames members and Services in a text. A name is changed only where its context shows that it
+ * is a host name.
+ */
 function addressEditor(services: ReadonlyMap<string, string>, from: string, to: string, namespace: string) {
   const member = new RegExp(String.raw`(?<![\w.-])${escaped(from)}-(?=\d+(?![\w-])|[$%{])`, 'g');
   const afterMember = String.raw`(?<![\w.-])${escaped(to)}-(?:\d+|\$\w+|%\w)\.`;
@@ -82,8 +85,8 @@ function selectingLabels(
 }
 
 /**
- * The objects of a backup under another name, so that the copy can run beside its source.
- * `live`: the selectors of the Services and budgets that it will run beside; null if they are unknown.
+ * Renames the objects of a backup, so that the copy can run beside its source. `live` holds the selectors of the
+ * existing Services and PodDisruptionBudgets in the target namespace, or is null if those selectors are unknown.
  */
 export function renamed(
   objects: readonly KubeObject[],

@@ -98,7 +98,7 @@ async function putBack(
 ): Promise<boolean> {
   const { keyFile, moverImage, pendingTimeoutMs } = options;
   const name = safetyCopy.replace(/.*[/:\\]/, '');
-  // An earlier run may have used another store.
+  // An earlier run may have written the safety copy to another store. In that case, open the copy by its full address.
   const backup = store.address(name) === safetyCopy ? { store, name } : safetyCopy;
   context.report({ kind: 'step', step: 'put-back', description: `the restore failed: return to ${safetyCopy}` });
   try {

@@ -14,7 +14,7 @@ export interface RestoreResult {
   readonly rtoSeconds: number;
   /** `rtoSeconds`, rounded. */
   readonly seconds: number;
-  /** The window of lost writes: from `holdsUntil` to `startedAt`, or to the time that was asked for. */
+  /** The window of lost writes: from `holdsUntil` to `startedAt`, or to the target time of a point-in-time recovery. */
   readonly rpoSeconds: number;
   /** Every write that was acknowledged by this time is in the restored data. */
   readonly holdsUntil: string;
@@ -23,7 +23,7 @@ export interface RestoreResult {
   readonly logPieces: number;
   /** How many bytes a restore test read. */
   readonly bytesRead?: number;
-  /** No check failed, and the evidence is more than counts. */
+  /** True if no check failed and `evidence` is stronger than a mere comparison of counts. */
   readonly verified: boolean;
   readonly evidence: Evidence;
   readonly checks: readonly Check[];

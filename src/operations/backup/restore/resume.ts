@@ -45,7 +45,10 @@ interface SwapLeftovers {
   readonly current: StatefulSet | null;
 }
 
-/** `back`: the volume set that returns to service before the new restore starts over. */
+/**
+ * Whether a new restore resumes an abandoned swap. If it starts over instead, `back` is the volume set that must first
+ * return to service.
+ */
 type SwapDecision = { readonly resumes: true } | { readonly resumes: false; readonly back: VolumeSet | undefined };
 
 export function decideOnSwap(

@@ -47,7 +47,8 @@ export async function rollBack(context: Context, target: Target, { token, create
     ({ target: where, name }: Created) =>
     (error: Error) =>
       void warn(`${where.resource}/${name} may be left behind: ${error.message}`);
-  // A class that retains volumes would keep a copy of the database for each test.
+  // Warn if the StorageClass retains volumes, because every restore test would then leave a copy of the database
+  // behind.
   const onRetained = ({ spec }: KubeObject): void => {
     if (retaining.includes(spec.storageClassName))
       warn(

@@ -43,7 +43,10 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly undoes?: 'used' | 'unused' | undefined;
   /** Set during an in-place restore, until the new volumes are filled. */
   readonly staging?: Staging | undefined;
-  /** Set if the restore swaps volumes. `savesCopy`: the old volumes are then saved to the store. */
+  /**
+   * Present if the restore swaps in new volumes instead of overwriting the old volumes. If `savesCopy` is true, the old
+   * volumes are also backed up to the store.
+   */
   readonly swaps?: { readonly savesCopy: boolean } | undefined;
   /** The loaded data is converted to another major version, which gives the database a new ID. */
   readonly isConverted?: boolean;

@@ -86,7 +86,7 @@ async function saveRunningCluster(
   return { databaseCopy: address, filesSuffice: persists ? 'after-shutdown' : 'never' };
 }
 
-/** Takes the database's own backup, if one is running. @throws OperationError if that fails */
+/** Takes a database-native backup if the database is running. @throws OperationError if the backup fails */
 export async function saveRunningDatabase(
   run: Run,
   set: StatefulSet,
@@ -106,7 +106,8 @@ export async function saveRunningDatabase(
     return { databaseCopy, filesSuffice: source.commands.save === redisBackup.save ? 'after-shutdown' : 'always' };
   } catch (error) {
     context.signal.throwIfAborted();
-    // A driver refuses some set-ups that work, such as Kafka with ZooKeeper. Their stopped claims are a complete copy.
+    // A backup driver refuses some valid setups, such as Kafka with ZooKeeper. Only warn in that case, because the
+    // claims are copied after the database stops, and they hold all its data.
     if (workload.profile?.clusterBackup && (await keepsDataOnClaims(run, workload))) {
       context.warn(
         `only the files of the running database are saved, because its own backup failed: ${(error as Error).message}`,
@@ -141,7 +142,10 @@ async function keepsDataOnClaims({ context, target }: Run, workload: Workload): 
   return surveyed().catch(() => mountsClaimsAt(workload, target.storage.dataPaths));
 }
 
-/** Saves a database that may lose data when it stops. Returns that backup, and its pod's UID, if the claims certainly lack the data. */
+/**
+ * Backs up a database that may lose data when it stops. If the claims are known to lack the data, returns the backup's
+ * address and the UID of the pod that was backed up.
+ */
 export async function saveVolatileData(run: Run): Promise<{ address: string; pod: string | undefined } | undefined> {
   const { context, target } = run;
   const set = await currentOf(context, target);
@@ -154,7 +158,10 @@ export async function saveVolatileData(run: Run): Promise<{ address: string; pod
   return filesSuffice === 'never' ? { address, pod } : undefined;
 }
 
-/** Backs up the replaced volumes. A failure is only a warning, because the restore succeeded and they are kept. */
+/**
+ * Backs up the replaced volumes. A failure is only a warning, because the restore succeeded and the replaced volumes
+ * still exist.
+ */
 export async function saveKeptVolumes(run: Run): Promise<void> {
   const { context, target, journal } = run;
   if (journal.state.safetyCopy !== undefined) return;

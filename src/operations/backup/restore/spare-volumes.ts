@@ -1,5 +1,5 @@
-// A new claim binds an existing PersistentVolume before a new volume is provisioned. A restore test must not use up or
-// overwrite such a spare volume.
+// Keeps a restore test from using up or overwriting an unbound PersistentVolume. The risk exists because Kubernetes
+// prefers binding a new claim to an existing volume over provisioning a new volume.
 import { compareQuantity } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';

@@ -25,7 +25,10 @@ export interface Staging {
   readonly claims: readonly KubeObject[];
   /** The volumeClaimTemplates that hold the database. */
   readonly templates: readonly string[];
-  /** ConfigMaps and Secrets that differ from those in service. The loader gets copies of them. */
+  /**
+   * The backup's ConfigMaps and Secrets that differ from the live objects. The loader pod uses temporary copies of the
+   * backup's versions.
+   */
   readonly configuration: readonly KubeObject[];
   readonly surroundings: Surroundings;
 }
@@ -86,7 +89,7 @@ export const podAdapter =
     );
   };
 
-/** Creates the new claims, and what the loader needs. Changes no object that exists. */
+/** Creates the new claims and the other objects that the loader pod needs. No existing object is changed. */
 export async function stage(run: Run): Promise<void> {
   const { namespace } = run.target;
   const { id, claims, configuration } = run.staging!;

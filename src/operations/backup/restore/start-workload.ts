@@ -82,7 +82,8 @@ export async function checkWorkload(run: Run): Promise<void> {
   const pods = await readyMembers(run);
   const hasFiles = found.checks.some(({ name, result }) => name === 'files' && result === 'passed');
   const detail = `${counted(pods.length, 'pod')} became Ready${hasFiles ? ' on the restored files' : ''}`;
-  // Matching files count as proof of the contents only here, once the application has become Ready on them.
+  // A passed `files` check alone does not prove the contents. The contents count as proven once the application has
+  // also become Ready on those files.
   const proves = hasFiles ? 'contents' : 'placement';
   found.checks.push({
     name: 'ready',

@@ -138,7 +138,8 @@ export async function startOthers(run: Run): Promise<void> {
       await client.create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
   const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
   const { replicas = 1 } = set.spec;
-  // A user may have scaled the StatefulSet since an earlier run of this restore.
+  // Scale up only if the replica count is still 1, because a user may have scaled the StatefulSet since an earlier run
+  // of this restore.
   if (replicas > 1 && (await client.get<KubeObject>(sets, name)).spec.replicas === 1)
     await client.patch(sets, name, 'merge', { spec: { replicas } });
   await applyPolicy(context, target);

@@ -5,10 +5,13 @@ import type { Check } from './checks.ts';
 export interface Recovered {
   /** The time of the newest commit or checkpoint. */
   readonly time?: string;
-  /** Replaces the target time, if the log's timestamps are too coarse for it. */
+  /**
+   * The time to use instead of the requested target time, if the log's timestamps are too coarse to stop exactly at the
+   * target.
+   */
   readonly until?: string | undefined;
   readonly position?: number;
-  /** Databases that were being dropped where recovery stopped. */
+  /** The databases that were in the middle of being dropped at the point where recovery stopped. */
   readonly halfDropped?: readonly string[];
   readonly notes?: readonly string[];
 }
@@ -42,11 +45,14 @@ interface SwapState {
   readonly staged: string;
   readonly kept: string;
   readonly isUndoing?: boolean;
-  /** The UID of the pod that held data outside its claims. */
+  /** The UID of the pod whose database held data that was not on the pod's claims. */
   readonly volatilePod?: string | undefined;
 }
 
-/** The workload that a restore in place has begun to overwrite. Later runs inherit this and `safetyCopy`. */
+/**
+ * Describes the workload that an in-place restore has begun to overwrite. If the restore is interrupted, later runs
+ * inherit this record and `safetyCopy`.
+ */
 export interface Replaced {
   readonly uid: string | undefined;
   /** The replica count before the workload was stopped. */

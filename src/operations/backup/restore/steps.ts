@@ -30,7 +30,7 @@ export interface PlannedStep {
 }
 
 export interface Step extends PlannedStep {
-  /** A failure of this step is the backup's fault, or may be. */
+  /** True if a failure of this step may mean that the backup is bad. */
   readonly judgesBackup?: boolean;
   run(run: Run): Promise<void>;
 }

@@ -78,7 +78,7 @@ export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined,
   return Array.from({ length }, (_, index) => `${set.metadata.name}-${startOf(set) + index}`);
 }
 
-/** The StatefulSet and its storage as if the member at this index were the first. */
+/** Returns copies of the StatefulSet and its storage in which the member at `index` is the first member. */
 export function startingAt(index: number, set: StatefulSet, storage: Storage) {
   const start = startOf(set) + index;
   const newClaims = memberClaims(set, start, storage.claimSizes, storage.claimMetadata);

@@ -31,7 +31,7 @@ import type { RestoreState } from './state.ts';
 
 type Leftovers = Pick<RestoreState, 'token' | 'created' | 'swap'>;
 
-/** Deletes the restore's pods, and its temporary objects of these resources. */
+/** Deletes the restore's pods, and then its temporary objects of the resource types in `resources`. */
 async function deleteTemporary(
   context: Context,
   { token, created, swap }: Leftovers,
@@ -123,7 +123,8 @@ export async function discardStaged(
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
   for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set);
   const id = state.swap?.kept;
-  // The Secret is created before its record and deleted after it, so it can exist without a record.
+  // Delete a leftover Secret of the kept volume set. That Secret is created before the volume set's record and deleted
+  // after the record, so an interruption can leave only the Secret.
   if (id && !sets.some((each) => each.id === id))
     await context.client
       .delete({ ...SECRETS, namespace }, recordName({ id, workload: { metadata: { name: workload } } as KubeObject }))
@@ -132,8 +133,8 @@ export async function discardStaged(
 }
 
 /**
- * Returns to the old volumes after a failure, unless the restored data `stays` in service. Returns a value if the safety copy has to
- * be loaded too.
+ * Switches back to the old volumes after a failure, unless `stays` is true. A result other than undefined tells the
+ * caller to restore the safety copy as well.
  */
 export async function abortSwap({ context, target, journal }: Run, stays: boolean): Promise<Run['undoes']> {
   const { namespace, set } = target;

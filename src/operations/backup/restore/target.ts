@@ -58,7 +58,7 @@ interface Choices extends TargetOptions {
   readonly namespace: string;
   readonly test: boolean;
   readonly withLog?: boolean;
-  /** True if the same restore has an earlier workload. */
+  /** True if the restore covers several workloads and this workload is not the first. */
   readonly isLaterPart?: boolean;
   /** When restoring one part of an application, this holds the objects of all parts. */
   readonly peers?: readonly KubeObject[] | undefined;
@@ -80,8 +80,8 @@ export interface Target extends ChosenVolumes {
   readonly storage: Storage;
   readonly fieldManagers: FieldManagers;
   /**
-   * The test must check its network isolation before running a container. If it is not isolated, `isolate` changes the
-   * next two fields.
+   * True if the restore test must check its network isolation before running a container. If the test is not isolated,
+   * `isolate` changes `set` and `staysStopped`.
    */
   readonly needsIsolation: boolean;
   set: StatefulSet;
@@ -141,7 +141,10 @@ async function underName(
   return result;
 }
 
-/** Whether the target is the backup's source. Compares claims, because another cluster can have the same namespace. */
+/**
+ * Whether the restore goes to the place where the backup was taken. Claim UIDs are compared, because another cluster
+ * can have a namespace with the same name.
+ */
 async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
   if (namespace !== metadata.namespace) return false;
   const uids = Object.values(status.inventory?.claimUids ?? {});
@@ -170,7 +173,8 @@ function confined(
   if (sourceIsGone || database === undefined) return set;
   if (needsApi(database))
     context.warn('the test cannot rule out connections to ports 443, 6443 and 8443, which are open for the API server');
-  // The rest of an application, or a user's own profile, may reach the database through a sidecar.
+  // Keep all containers for a part of an application or for a custom profile. The other parts, or the profile's
+  // commands, may reach the database through a sidecar.
   else if (peers !== undefined || !PROFILES.some(({ name }) => name === database.name)) return set;
   const needed = needsApi(database) ? databaseOnly(set, database) : withoutBystanders(set, database);
   if (needed.removed.length > 0) context.warn(`the test runs the database without ${listed(needed.removed, 8)}`);
@@ -243,7 +247,8 @@ export async function targetOf(
   const claimSizes = Object.fromEntries(
     Object.entries(status.inventory?.claimSizes ?? {}).filter(([volume]) => sizeFor(sizes, volume) === undefined),
   );
-  // Other tools act on a claim's labels, and must not act on a test.
+  // A restore test omits the claims' saved labels and annotations, which could make other tools act on the test's
+  // claims.
   const claimMetadata = test
     ? {}
     : recordedClaimMetadata(manifests.find(isWorkload)!, (marks) =>

@@ -68,7 +68,10 @@ function sizeChange(newer: Backup, older: Backup): Change | undefined {
     : shrinkage(what, 'rows or keys', now, before);
 }
 
-/** Detects the loss of one shard or node, which the total can hide. Files are compared only if both backups have the same ones. */
+/**
+ * Detects that one shard or node has lost data, which the backup's total size can hide. File sizes are compared only if
+ * both backups have the same file names.
+ */
 function shardChange(newer: Backup, older: Backup): Change | undefined {
   const now = new Map(newer.status.files?.map(({ file, source }) => [file, source]));
   const { files = [] } = older.status;
@@ -84,7 +87,8 @@ const lossChange = (newer: Backup, older: Backup): Change | undefined =>
 function databaseChange(newer: Backup, older: Backup): Change | undefined {
   if (older.spec.method !== undefined) return undefined;
   if (newer.spec.method !== undefined) return lacks(`the database's own backup of ${older.spec.statefulSet}`);
-  // A driver stores no file if the data stays in the database's own repository.
+  // A driver's backup has no files if the data stays in the database's own snapshot repository. Such a backup does not
+  // replace a backup that has files.
   if (older.status.files?.length && newer.status.files?.length === 0)
     return lacks(`the data files of ${older.spec.statefulSet}`);
   return (

@@ -49,8 +49,8 @@ export interface RetentionRules {
   /** A time in RFC 3339: `keep` and `keepForMs` spare the backups that a restore to this time or later needs. */
   readonly keepSince?: string | undefined;
   /**
-   * Backups after which the data shrank or was replaced on purpose. The normal retention rules then apply to these
-   * backups, and to earlier backups of the same data.
+   * The names of backups after which the user deliberately deleted or replaced data. The normal retention rules then
+   * apply to these backups, and to earlier backups of the same data.
    */
   readonly acceptChanges?: readonly string[] | undefined;
 }
@@ -70,7 +70,10 @@ export type RetentionReason =
 export interface RetentionVerdict {
   readonly name: string;
   readonly reason: RetentionReason;
-  /** Set on the last backup before a change. The user names this backup to accept the change. */
+  /**
+   * Present on the last backup before the data shrank or was replaced. The user accepts that change by passing this
+   * backup's name in `acceptChanges`.
+   */
   readonly change?: Change;
 }
 
@@ -79,7 +82,7 @@ interface Suspension {
   readonly message: string;
 }
 
-/** All names are those of entries in the store. */
+/** The outcome of the retention decision. Every name in the plan is the name of an entry in the backup store. */
 export interface RetentionPlan {
   /** Why nothing is deleted. */
   readonly suspended?: Suspension;

@@ -1,5 +1,5 @@
-// A restore marks the store while it reads, so that retention on any host waits. All the information in a marker is
-// encoded in its name.
+// A restore keeps a marker in the store while it reads a backup, so that retention on any host postpones its deletions.
+// All of a marker's information is encoded in the marker's name.
 import { Readable } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
 import type { Context } from '../../base/context.ts';

@@ -37,7 +37,8 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // Mark the oldest backup first. If this is interrupted, the backup that the user named is still there to be accepted.
+  // Mark the backups as accepted from oldest to newest. The backup that the user named is thus marked last, so after an
+  // interruption the user can accept it again.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

@@ -63,14 +63,14 @@ export class DirectoryStore implements BackupStore {
     const part = `${path}${DRAFT_SUFFIX}`;
     await mkdir(this.#path, { recursive: true, mode: 0o700 });
     await removeAbandonedDrafts(this.#path);
-    // Fails if another backup is being written under this name.
+    // This mkdir is not recursive, so it fails if another backup is being written under the same name.
     await mkdir(part, { mode: 0o700 });
     await claimDraft(part);
     return {
       write: (file, content) =>
         pipeline(Readable.from(content), createWriteStream(join(part, file), PRIVATE)).catch(
           (error: NodeJS.ErrnoException) => {
-            // The error of a write does not name its file.
+            // Add the file's path, because Node.js leaves it out of write and sync errors.
             throw /^f?(write|sync)/.test(error.syscall ?? '')
               ? new Error(`cannot write ${join(path, file)}: ${error.message}`)
               : error;

@@ -6,13 +6,19 @@ import { isAlive } from '../../../host/processes.ts';
 import { isOwnFile } from './store.ts';
 
 export const DRAFT_SUFFIX = '.part';
-/** Names the process that writes a draft. */
+/** The file in a draft that identifies the process writing the draft. */
 const WRITER = 'writer.json';
-/** The drafts of backups, log pieces and restore markers, and nothing else that a user may keep in the store. */
+/**
+ * Matches the names of drafts of backups, log pieces and restore markers. It must not match other files that a user
+ * keeps in the store.
+ */
 const DRAFT = /(-\d{8}t\d{6}z|^log\..+-[0-9a-f]{4}|^restoring\..+\.until-\d+-\w+)\.part$/;
 /** A writer on another host, or in another container, counts as dead after this long without a write. */
 const ABANDONED_MS = 24 * 3_600_000;
-/** An empty draft counts as abandoned after this long, because its writer is recorded right after it is created. */
+/**
+ * An empty draft counts as abandoned after this long. The time is short because a live process adds the writer file
+ * right after creating the draft.
+ */
 const EMPTY_MS = 1000;
 
 /** Identifies the host, boot and PID namespace within which a process ID is meaningful. */

@@ -50,7 +50,8 @@ export async function extractInto(
   try {
     const found = join(root, await unpack(root));
     const parent = await realpath(dirname(found)).catch(() => '');
-    // A link in the backup must not lead to a file of this host.
+    // Check that the resolved path is inside the temporary directory, because a symbolic link in the backup could point
+    // to a file on this host.
     const isOwn = parent !== '' && isInside(parent, await realpath(temporary));
     if (!isOwn || (await lstat(found).catch(() => null)) === null) throw new Error('the backup has no such path');
     await rename(found, join(to, name));

@@ -18,7 +18,10 @@ export class ResticFailed extends Error {
     this.cannotLock = /Save\(<lock\/|unable to create lock/.test(stderr);
   }
 
-  /** Whether the repository does not exist. Before 0.17, restic has no distinct exit status for this or for a lock. */
+  /**
+   * Whether restic failed because the repository does not exist. The message is checked too, because restic before 0.17
+   * has no distinct exit status for a missing or locked repository.
+   */
   get isMissing(): boolean {
     return this.status === 10 || /unable to open config file.*(no such file|not exist)/s.test(this.message);
   }

@@ -53,7 +53,10 @@ export class ResticStore implements BackupStore, Repository {
   #listedAt = Number.NEGATIVE_INFINITY;
   #exists = false;
   #canLock = true;
-  /** Why a listing was incomplete. It is never reset, because a caller may still act on that listing. */
+  /**
+   * The reason why a listing of snapshots was incomplete. A later successful listing does not clear this field, because
+   * a caller may still act on the incomplete listing.
+   */
   #unlisted: string | undefined;
 
   constructor(address: string, env: Environment) {
@@ -63,7 +66,8 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   #stream(args: readonly string[], input?: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
-    // The local cache would hide damaged snapshots, indexes and trees from a reader.
+    // Turn off restic's local cache for reads, because the cache would hide damaged snapshots, indexes and trees in the
+    // repository.
     const uncached = READERS.includes(args[0]!) ? ['--no-cache'] : [];
     return restic(this.#address, this.#env, [...args, ...uncached], input, (stderr) => {
       // restic skips a snapshot that it cannot load, and exits with 0.

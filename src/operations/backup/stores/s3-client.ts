@@ -44,7 +44,7 @@ export class Bucket {
   static async open(name: string, settings: AwsSettings, { clock, stallMs = STALL_MS }: S3Timing): Promise<Bucket> {
     const { env, ca, region, endpoint, maxAttempts } = settings;
     const common = {
-      // The mode `auto` would ask the EC2 metadata service.
+      // Set the SDK's defaults mode explicitly, because the mode `auto` would contact the EC2 metadata service.
       defaultsMode: 'standard',
       requestHandler: {
         httpAgent: createEnvironmentAgent({ secure: false, ca }, env),
@@ -58,7 +58,7 @@ export class Bucket {
       ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
       credentials: await awsCredentials(settings, common),
       retryStrategy: retryStrategy(clock, maxAttempts),
-      // Many S3-compatible stores refuse the SDK's CRC headers. Uploads carry Content-MD5, which all of them check.
+      // Many S3-compatible stores refuse the SDK's CRC headers. Uploads carry Content-MD5, which all stores check.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       expectContinueHeader: false,

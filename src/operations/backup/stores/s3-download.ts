@@ -6,7 +6,10 @@ import { pauseAfter } from './s3-retries.ts';
 
 const ATTEMPTS_WITHOUT_PROGRESS = 5;
 
-/** Reads an object. A download that breaks off or stalls resumes where it stopped, and only from the same object. */
+/**
+ * Reads an S3 object. If the download breaks off or stalls, it resumes where it stopped, provided that the object's
+ * ETag has not changed.
+ */
 export async function* downloadObject(bucket: Bucket, Key: string, clock: Clock): AsyncGenerator<Buffer> {
   let first: { readonly ETag?: string | undefined; readonly ContentLength?: number | undefined } | undefined;
   let delivered = 0;
@@ -16,7 +19,8 @@ export async function* downloadObject(bucket: Bucket, Key: string, clock: Clock)
       client.send(new GetObjectCommand({ Bucket: bucket.name, Key, ...rest })),
     );
     if (delivered === 0) first = response;
-    // A store that ignores the range starts again at the beginning.
+    // A store that ignores the Range header sends the whole object again. The bytes that were already delivered are
+    // then skipped.
     let position = response.$metadata.httpStatusCode === 206 ? delivered : 0;
     try {
       for await (const chunk of response.Body as AsyncIterable<Buffer>) {

@@ -2,10 +2,11 @@ import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { type Clock, sleep } from '../../../base/clock.ts';
 import { systemRandom } from '../../../base/random.ts';
 
-/** The pauses add up to between 43 and 85 s. */
+/** The number of attempts for a request. The pauses between the attempts add up to between 43 and 85 s. */
 const ATTEMPTS = 10;
 /**
- * Give up sooner on an endpoint that has never answered, because its address is more likely wrong than the server busy.
+ * Fewer attempts are made if the endpoint has never answered, because a wrong address is then more likely than a busy
+ * server.
  */
 const ATTEMPTS_BEFORE_ANY_ANSWER = 5;
 const FIRST_PAUSE_MS = 400;
@@ -41,7 +42,8 @@ export function retryStrategy(
       const failures = token.getRetryCount() + 1;
       hasAnswered ||= statusOf(error) !== undefined;
       const attempts = maxAttempts ?? (hasAnswered ? ATTEMPTS : ATTEMPTS_BEFORE_ANY_ANSWER);
-      // BadDigest: the body was damaged on its way.
+      // Retry BadDigest even though it is a client error, because it means that the request body was corrupted in
+      // transit.
       const isRefused = errorType === 'CLIENT_ERROR' && error?.name !== 'BadDigest';
       if (failures >= attempts || isRefused || isNotImplemented(error)) throw error;
       await pauseAfter(clock, failures);

@@ -71,7 +71,7 @@ export class S3Store implements BackupStore {
       client.send(new HeadObjectCommand(object)),
     );
     if (ContentLength !== undefined) return ContentLength;
-    // A proxy that compresses responses drops the length.
+    // Content-Length is missing if a proxy compresses the response, so download the file and count its bytes.
     let bytes = 0;
     for await (const chunk of this.read(name, file)) bytes += chunk.length;
     return bytes;
@@ -102,7 +102,7 @@ export class S3Store implements BackupStore {
       const object = { Bucket: this.#bucket.name, Key: this.#key(name, file) };
       await this.#bucket.call(object.Key, (client) =>
         client.send(new DeleteObjectCommand(object)).catch((error: Error) => {
-          // Amazon deletes a missing object without complaint; Google Cloud Storage does not.
+          // Ignore a missing object. Amazon S3 reports success in that case, but Google Cloud Storage returns an error.
           if (error.name !== 'NoSuchKey') throw error;
         }),
       );

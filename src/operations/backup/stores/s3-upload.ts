@@ -45,7 +45,8 @@ function unlessItExists(
     create(client).catch(async (error: Error) => {
       const exists = error.name === 'PreconditionFailed' || statusOf(error) === 412;
       if (!exists && error.name !== 'NoSuchUpload') throw error;
-      // An earlier attempt may have succeeded, and its response been lost.
+      // Check whether this upload wrote the existing object. That happens if an earlier attempt succeeded but its
+      // response was lost.
       const stored = await client.send(new HeadObjectCommand({ Bucket: bucket.name, Key })).catch(() => null);
       if (stored?.Metadata?.upload === upload) return;
       if (!exists) throw error;

@@ -44,7 +44,7 @@ export interface Repository {
    * repository, in which case the data must pass through this process.
    */
   moverAccess(): Promise<MoverAccess | null>;
-  /** The tags that make a snapshot a file of a backup. */
+  /** Returns the restic tags that identify a snapshot as this file of this backup. */
   tagsOf(name: string, file: string): readonly string[];
   has(snapshot: string): Promise<boolean>;
   /** Reads and checks all data of a snapshot. */
@@ -61,7 +61,7 @@ export interface MoverAccess {
   readonly files: Readonly<Record<string, string>>;
 }
 
-/** A backup that is being written. It does not count until `finish`. */
+/** A backup that is being written. It is not treated as a backup until `finish` has completed. */
 export interface Draft {
   /** `expectedBytes` is a rough estimate, if there is one. */
   write(file: string, content: AsyncIterable<Buffer>, expectedBytes?: number): Promise<void>;

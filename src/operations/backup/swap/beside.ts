@@ -18,7 +18,7 @@ export interface Surroundings {
   readonly set: StatefulSet;
   /** The temporary claims, ConfigMaps and Secrets to use instead of the live objects, keyed by `KIND/NAME`. */
   readonly standIns: ReadonlyMap<string, string>;
-  /** Claims that stay in service, and that only one node can mount. */
+  /** The claims that the helper pod cannot use, because they stay in service and only one node can mount them. */
   readonly unavailable: readonly string[];
   /** Keyed by the name that the claim has when in service. */
   readonly sites: ReadonlyMap<string, Site>;

@@ -20,7 +20,10 @@ const annotationsOf = ({ metadata }: KubeObject, except: RegExp): Record<string,
     Object.entries(metadata.annotations ?? {}).filter(([key]) => !except.test(key) && key !== RESTORE_ANNOTATION),
   );
 
-/** The owners that a StatefulSet's retention policy adds. A swap deletes these owners. */
+/**
+ * Whether an owner reference points to a workload or pod, as those added by a StatefulSet's claim retention policy do.
+ * A swap deletes the objects that such references point to.
+ */
 export const isWorkloadOwner = ({ kind }: { readonly kind: string }): boolean =>
   ['StatefulSet', 'Deployment', 'Pod'].includes(kind);
 

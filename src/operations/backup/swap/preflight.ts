@@ -41,7 +41,7 @@ const namesPaths = (parameters: ClassParameters): boolean =>
     ([key, value]) => /^(pathPattern|subDir)$/i.test(key) && !/\bPVName\b|\bpv\.metadata\.name\b/.test(value),
   );
 
-/** Why these claims cannot be given new volumes, if anything prevents it. */
+/** Returns the reason why these claims cannot get new volumes, or undefined if they can. */
 export async function whyNoNewVolumes(context: Context, namespace: string, claims: readonly KubeObject[]) {
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) return missing;

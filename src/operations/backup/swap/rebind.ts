@@ -138,7 +138,8 @@ export async function rebind(
     throw new Error(`a pod or a finalizer holds ${listed(left.map(nameOf))}`);
   };
   await until(context, 'the former claims are gone', areGone, REBIND_MS);
-  // A quota takes a moment to notice the deletions, so errors are retried.
+  // Retry after errors, because a ResourceQuota still counts the deleted claims for a moment and may reject the new
+  // claims.
   const allBound = async (): Promise<boolean> => {
     const pending: string[] = [];
     for (const each of bindings) if (!(await bind(context, namespace, each))) pending.push(nameOf(each.claim));

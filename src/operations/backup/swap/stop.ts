@@ -52,7 +52,10 @@ export async function disownClaims(context: Context, namespace: string, workload
       });
 }
 
-/** With `OrderedReady`, a scale-down waits for ever if several members are not Ready. */
+/**
+ * Deletes the pods that are not Ready, if there are several. With `OrderedReady`, the scale-down would otherwise wait
+ * for those pods forever.
+ */
 export async function unblockScaleDown({ client }: Context, pods: readonly Pod[]): Promise<void> {
   const broken = pods.filter((pod) => !isReady(pod));
   if (broken.length < 2 || pods.some(isTerminating)) return;
@@ -93,7 +96,7 @@ export async function stopWorkload(context: Context, namespace: string, workload
 export async function deleteWorkload(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const address = addressOf(workload, namespace);
   await context.client.delete(address, nameOf(workload), { propagationPolicy: 'Background' }).catch(nullIfMissing);
-  // Compare UIDs, because a GitOps controller may recreate the workload at once.
+  // Compare UIDs instead of waiting for a 404, because a GitOps controller may recreate the workload at once.
   const isGone = async (): Promise<boolean> =>
     (await liveVersionOf(context, namespace, workload))?.metadata.uid !== workload.metadata.uid;
   await until(context, `${referenceTo(typed(workload))} is gone`, isGone);

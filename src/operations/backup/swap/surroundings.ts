@@ -59,7 +59,10 @@ async function hostnamesOf(context: Context, running: StatefulSet): Promise<read
   return names.flatMap((name) => [name, ...['', '.svc', ...domains].map((suffix) => `${name}.${namespace}${suffix}`)]);
 }
 
-/** `set`: the workload that will use the new volumes. `replaced`: the claims that get new volumes. */
+/**
+ * Reads where a helper pod may run beside a running workload. `set` is the workload that will use the new volumes, and
+ * `replaced` names the claims that get new volumes.
+ */
 export async function surroundingsOf(
   context: Context,
   set: StatefulSet,

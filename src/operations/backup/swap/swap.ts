@@ -172,7 +172,7 @@ async function isInPlace(
 async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promise<void> {
   const { namespace, workload } = incoming;
   const { persistentVolumeClaimRetentionPolicy } = workload.spec;
-  // A user may have scaled the workload up in the meantime.
+  // Keep the current replica count unless it is 0, because a user may have scaled the workload up in the meantime.
   const replicas = (await liveVersionOf(context, namespace, workload))?.spec.replicas || workload.spec.replicas;
   await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
     spec: { replicas, persistentVolumeClaimRetentionPolicy },

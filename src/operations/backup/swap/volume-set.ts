@@ -20,12 +20,18 @@ export interface Binding {
 /** This record is stored in users' clusters, so later releases must be able to read it. */
 export interface VolumeSet {
   readonly namespace: string;
-  /** Such as `x7k2m-old`. It ends in a letter, so that no StatefulSet takes a claim with this suffix for its own. */
+  /**
+   * An ID such as `x7k2m-old`, which is appended to the claims' names. The ID ends in a letter, so that no StatefulSet
+   * mistakes the suffix for an ordinal.
+   */
   readonly id: string;
   readonly createdAt: string;
   readonly reason: string;
   readonly workload: KubeObject;
-  /** Set if the volumes belong to this one member. The other members kept running. */
+  /**
+   * Present if the volume set covers only one member, which this field names. The other members kept running during the
+   * swap.
+   */
   readonly member?: string;
   /** True if `member` got empty volumes in place of these volumes. */
   readonly isRebuilt?: boolean;
@@ -100,7 +106,7 @@ export async function updateSet({ client }: Context, set: VolumeSet): Promise<Vo
   return set;
 }
 
-/** Deletes only the record. */
+/** Deletes a volume set's record, but not its claims. */
 export async function forgetSet({ client }: Context, set: VolumeSet): Promise<void> {
   for (const resource of [CONFIG_MAPS, ...(set.objects.some(isSecret) ? [SECRETS] : [])])
     await client.delete({ ...resource, namespace: set.namespace }, recordName(set)).catch(nullIfMissing);

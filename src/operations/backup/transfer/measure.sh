@@ -11,8 +11,8 @@ elif command -v sha256sum >/dev/null; then checksum() { sha256sum; }
 else report lacks sha256sum; exit 0; fi
 for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
 
-# Copies stdin to stdout, and reports under the prefix $1. tee writes to this shell's own pipes, because the container's
-# user may be unable to open the pipes of the container runtime.
+# Copies stdin to stdout, and reports the data's size and checksum in lines that start with $1. tee writes to this
+# shell's own pipes, because the container's user may be unable to open the pipes of the container runtime.
 measure() {
   {
     { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report "$1copied"; } 4>&1 | report "$1sha256" "$(checksum)"; } 5>&1 | report "$1size" "$(wc -lc)"

@@ -43,7 +43,10 @@ export function memberOf(
   });
 }
 
-/** `prepare` completes each command, and gives it its secret variables. */
+/**
+ * Returns a `Member` that runs commands in the container at `place`. `prepare` turns each command into the final
+ * command line, and supplies its secret environment variables.
+ */
 export function containerAt(
   context: Context,
   place: Omit<ExecRequest, 'command'>,

@@ -11,13 +11,13 @@ export interface Receipt {
   readonly bytes?: number;
   readonly lines?: number;
   readonly sha256?: string;
-  /** A program that the image lacks. */
+  /** The name of a program that measure.sh needs but the container's image lacks. */
   readonly lacks?: string;
   /** The filter command's exit status and, for a compressor, the length and checksum of its output. */
   readonly wire?: Receipt;
 }
 
-/** Takes in one line of measure.sh, without its tag. */
+/** Adds one line of measure.sh's report to the receipt. The line's leading tag must already have been removed. */
 export function withLine(receipt: Receipt, line: string): Receipt {
   const [name, first = '', second = ''] = line.trim().split(/\s+/);
   if (name === 'wire') return { ...receipt, wire: withLine(receipt.wire ?? {}, line.replace(name, '')) };

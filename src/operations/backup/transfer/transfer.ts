@@ -9,7 +9,10 @@ import bootstrap from './bootstrap.sh?raw' with { type: 'text' };
 import measure from './measure.sh?raw' with { type: 'text' };
 import { encodeWords, isComplete, type Measured, mismatch, type Receipt, withLine } from './receipt.ts';
 
-/** With neither stream, the output is measured in the container and discarded there. */
+/**
+ * The input and output of a command. If neither `input` nor `output` is given, the command's output is measured in the
+ * container and then discarded.
+ */
 export interface Streams {
   readonly input?: AsyncIterable<Buffer> | undefined;
   /** Receives the command's output. The transfer does not end this stream. */
@@ -18,7 +21,7 @@ export interface Streams {
   readonly filter?: string | undefined;
   /** The length and checksum that the command's input must have. */
   readonly source?: Measured | undefined;
-  /** Gets the end of the stderr of a command that has succeeded. */
+  /** Called with the last part of the command's stderr if the command succeeds. */
   readonly onMessages?: ((text: string) => void) | undefined;
 }
 
@@ -33,7 +36,9 @@ export interface Transferred extends Measured {
 export class CommandFailed extends Error {}
 
 const STDERR_TAIL = 2000;
-/** Large enough for several messages, so that the connection is not paused after each one. */
+/**
+ * The buffer holds several messages of the exec connection, so that the connection is not paused after every message.
+ */
 const BUFFER_BYTES = 1024 * 1024;
 /** How long to wait for the remaining output after the command has exited. */
 const TAIL_MS = 120_000;

@@ -23,7 +23,10 @@ const restic = (mover: Mover, ...args: readonly string[]): Promise<string> =>
     throw error instanceof CommandFailed ? new CommandFailed(`restic: ${resticErrors(error.message)}`) : error;
   });
 
-/** `hasChanged`: tar saw a file change while it read the volume. */
+/**
+ * Saves a volume as a tar archive. In the result, `hasChanged` is true if a file changed while tar was reading the
+ * volume.
+ */
 export async function saveArchive(
   mover: Mover,
   volume: string,
@@ -43,7 +46,10 @@ export async function saveArchive(
   return { archive, entries, ...(fileBytes !== undefined && { fileBytes }), hasChanged: status !== 0 };
 }
 
-/** `compare` fails with a CommandFailed if a file differs in content, type, mode, owner, time or link. */
+/**
+ * Sends a tar archive to a mover, which unpacks it (`load`) or compares it with the volume (`compare`). `compare`
+ * throws CommandFailed if a file differs in content, type, mode, owner, time or link.
+ */
 export async function sendArchive(
   mover: Mover,
   action: 'load' | 'compare',
@@ -60,7 +66,10 @@ export const beginSnapshots = (mover: Mover): Promise<unknown> => restic(mover, 
 export const readSnapshotsBack = (mover: Mover): Promise<unknown> => restic(mover, 'read-back');
 
 interface SnapshotOrder {
-  /** restic skips the files that have not changed since the last snapshot with this host and these paths. */
+  /**
+   * The host name that restic records in the snapshot. restic skips the files that have not changed since the last
+   * snapshot with the same host name and paths.
+   */
   readonly host: string;
   readonly tags: readonly string[];
   /** Each path starts with the name of a volume. */

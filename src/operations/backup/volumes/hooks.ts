@@ -14,7 +14,7 @@ type Stage = 'pre' | 'post';
 export type Hooks = { readonly [S in Stage]?: Hook | undefined };
 type HookCommands = { readonly [S in Stage]?: readonly string[] | undefined };
 
-/** Velero's default. */
+/** The default timeout of a hook that is defined in annotations. Velero has the same default. */
 const ANNOTATION_TIMEOUT = '30s';
 const DEFAULT_TIMEOUT_MS = 10 * 60_000;
 const DOMAINS = ['perdure.dev', 'velero.io'];

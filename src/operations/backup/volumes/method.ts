@@ -16,8 +16,8 @@ export const methodFor = ({ users, snapshotClass }: ClaimState): SavedVolume['co
   users.length === 0 ? 'unused-volume' : snapshotClass === undefined ? 'live-volume' : 'snapshot';
 
 /**
- * The consistency of a claim's copy. `quiesced` is the pod whose hooks succeeded, which counts only if no other pod
- * uses the claim.
+ * Returns the consistency level of a claim's copy. `quiesced` names the pod whose hooks succeeded. The copy is
+ * application-consistent only if that pod is the claim's only user.
  */
 export function consistencyOf(claim: ClaimState, quiesced: string | undefined): SavedVolume['consistency'] {
   const { users } = claim;

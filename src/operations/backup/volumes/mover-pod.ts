@@ -9,9 +9,12 @@ export const MOVER = 'mover';
 /** Each claim is mounted below this directory, under the name of its volume in the workload's pods. */
 export const VOLUMES = '/volumes';
 export const ALIVE_FILE = '/mover/alive';
-/** A mover whose client is gone ends within ten minutes, and so releases its volumes. */
+/**
+ * The mover pod's main script. If the process that started the mover dies, the script exits within ten minutes, which
+ * releases the volumes.
+ */
 const WAIT = `trap "exit 0" TERM; touch ${ALIVE_FILE}; while rm ${ALIVE_FILE}; do sleep 300 & wait $!; done`;
-/** Small, because a mover beside a member has to fit on a node that may be full. */
+/** The requests are small, because a mover that runs beside a member must fit on a node that may already be full. */
 const REQUESTS = { cpu: '10m', memory: '32Mi' };
 /** Fallback limits for a quota that has no room for a second pod of the member's size. */
 const LEAST_LIMITS = { cpu: '100m', memory: '128Mi' };
@@ -52,7 +55,7 @@ function spreadLike({ spec: { template } }: StatefulSet, token: string): object 
       (each) => ({ ...each, podAffinityTerm: moved(each.podAffinityTerm) }),
     ),
   });
-  // The scheduler spreads the pods of a StatefulSet by default.
+  // Imitate the scheduler's default behaviour, which spreads a StatefulSet's pods across nodes and zones.
   const defaults = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'].map((topologyKey) => ({
     weight: 100,
     podAffinityTerm: { topologyKey, labelSelector },

@@ -29,7 +29,7 @@ export interface MoverOptions {
   readonly pendingTimeoutMs?: number | undefined;
 }
 
-/** A mover pod was rejected, or did not start. */
+/** Thrown if a mover pod was rejected or did not start. */
 export class MoverUnavailable extends OperationError {}
 
 /** A running mover pod. */
@@ -91,7 +91,8 @@ export class Movers {
       } catch (error) {
         context.signal.throwIfAborted();
         const { message } = error as Error;
-        // A quota counts the previous mover for a moment after its deletion.
+        // Retry after a quota error, because a ResourceQuota still counts the previous mover pod for a moment after
+        // that pod is deleted.
         if (!message.includes('exceeded quota') || context.clock.monotonic() > end)
           throw new MoverUnavailable(`a mover pod was rejected: ${message}`);
         await pause(context, QUOTA_POLL_MS);
@@ -103,8 +104,8 @@ export class Movers {
     const tryAs = (asRoot: boolean): Promise<boolean> =>
       this.#pod({ asRoot, mounts: [], readOnly: true }).then(() => asRoot);
     this.#asRoot ??= await tryAs(true).catch((error: Error) => {
-      // Admission checks quotas last, so a quota error means that running as root was accepted. Another user would not
-      // help.
+      // Admission checks quotas last, so a quota error means that running as root was accepted. Retrying as a non-root
+      // user would not help.
       if (error.message.includes('exceeded quota')) throw error;
       return tryAs(false);
     });

@@ -21,7 +21,10 @@ export interface VolumeOptions extends MoverOptions {
    * StorageClass supports them.
    */
   readonly snapshots?: 'auto' | 'require' | 'never' | undefined;
-  /** Commands for each member, before and after its claims are copied. They replace those in annotations. */
+  /**
+   * Commands that run in each member before and after its claims are copied. They take precedence over the hooks in the
+   * pod's annotations.
+   */
   readonly preHook?: readonly string[] | undefined;
   readonly postHook?: readonly string[] | undefined;
 }

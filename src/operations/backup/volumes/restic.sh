@@ -64,7 +64,7 @@ case $action in
     if [ "$(id -u)" = 0 ]; then
       restore "$snapshot" $options --target /volumes
     else
-      # Only root can set the mode of the mount point.
+      # Without root, restore each volume's contents separately, because only root can set the mode of a mount point.
       for volume; do restore "$snapshot:/$volume" $options --target "/volumes/$volume"; done
     fi
     for volume; do sync -f "$volume"; done ;;

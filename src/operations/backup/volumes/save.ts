@@ -16,7 +16,7 @@ import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
 import { claimFromSnapshot, cloneTopology, cutSnapshot, SnapshotRejected } from './snapshots.ts';
 
-/** Where the copies go. */
+/** The backup into which the copies of the volumes are written. */
 export interface Into {
   readonly store: BackupStore;
   readonly name: string;

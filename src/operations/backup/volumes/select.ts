@@ -29,7 +29,7 @@ interface Found {
   readonly set: StatefulSet;
   readonly claims: readonly KubeObject[];
   readonly pods: readonly Pod[];
-  /** Whether something else saves this volume. */
+  /** Whether the backup already includes this volume's data by other means, so that its claims need not be copied. */
   isCovered(volume: Volume): boolean;
 }
 

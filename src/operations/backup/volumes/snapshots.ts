@@ -58,7 +58,8 @@ async function untilSnapshot({ context }: Recorded, namespace: string, name: str
     snapshot = await context.client.get<KubeObject>({ ...SNAPSHOTS, namespace }, name);
     const { status } = snapshot;
     if (status?.[field] || status?.readyToUse) return true;
-    // The snapshot controller retries, so this is reported only if time runs out.
+    // The snapshot controller retries after an error. `until` therefore keeps polling, and reports this error only if
+    // the wait times out.
     if (status?.error) throw new Error(status.error.message);
     return false;
   };

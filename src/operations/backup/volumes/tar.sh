@@ -25,7 +25,7 @@ case $1 in
   load)
     # Only root can set owners, and the mode of the mount point.
     if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
-    # tar only warns if it cannot set an xattr.
+    # Treat any message from tar as a failure, because tar merely warns if it cannot set an xattr.
     errors=$(with_xattrs -xpf - --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 2>&1) || errors=${errors:-tar failed}
     fail_unless_empty "$errors"
     sync -f . ;;
