@@ -88,7 +88,10 @@ export interface ScheduleStatus {
     readonly rtoSeconds?: number;
   };
   readonly verifiedAt?: string;
-  /** The requests that were acted on: the value of the annotation, and the revision of a held rollout. */
+  /**
+   * The backup requests that have already been handled: the last value of the run-now annotation, and the revision of
+   * the last rollout that was held for a backup.
+   */
   readonly handled?: { readonly annotation?: string; readonly rollout?: string };
   readonly conditions?: PolicyStatus['conditions'];
 }

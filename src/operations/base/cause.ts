@@ -5,7 +5,10 @@ import type { Reason } from './reason.ts';
 import { type Subject, type SubjectKind, subjectOf } from './subject.ts';
 import type { World } from './world.ts';
 
-/** What a cause found. `explain` turns it into a Finding by following `next`. */
+/**
+ * The result of evaluating a `Cause`. `explain` turns the result into a `Finding` by also explaining the objects in
+ * `next`.
+ */
 export interface Found {
   /** `follows`: the worst severity found under `next`, or `blocks` if nothing is found there. */
   readonly severity: Severity | 'follows';
@@ -14,7 +17,10 @@ export interface Found {
   readonly override?: string;
   readonly rule?: Rule;
   readonly ways?: readonly Fix[];
-  /** These fixes replace those of deeper findings, except read-only fixes. */
+  /**
+   * If true, the fixes in `ways` replace the fixes of the findings under `next`. Read-only fixes of those findings are
+   * kept.
+   */
   readonly instead?: boolean;
   /** The objects that explain this finding further. */
   readonly next?: readonly Subject[];
@@ -30,7 +36,10 @@ export interface Cause {
   readonly kind: SubjectKind;
   /** Evaluated only when no other cause explains why the object is stuck. */
   readonly fallback: boolean;
-  /** Plausible but unproven: evaluated only when the object is stuck anyway, and reported with that severity. */
+  /**
+   * True if the cause is plausible but unproven. Such a cause is evaluated only when the object is stuck anyway, and is
+   * reported with the severity that the object already has.
+   */
   readonly suspect: boolean;
   applies(object: KubeObject, world: World): Found | readonly Found[] | null;
 }
@@ -49,7 +58,7 @@ export function cause<K extends SubjectKind>(declared: {
     kind,
     fallback: declared.fallback === true,
     suspect: declared.suspect === true,
-    // The engine looks causes up by kind and takes objects of that kind from the world.
+    // The cast is safe, because `explain` calls a cause only with objects of the cause's kind.
     applies: (object, world) => declared.applies(object as unknown as Kinds[K], world),
   };
 }

@@ -58,7 +58,7 @@ export function contextOf({ client, clock, random, signal, onProgress }: Operati
   };
 }
 
-/** For work that has to run to its end, such as cleaning up. */
+/** Returns a context that ignores cancellation. Use it for work that must finish, such as cleaning up. */
 export const uncancellable = (context: Context): Context => ({ ...context, signal: new AbortController().signal });
 
 /** Waits, and rejects as soon as the operation is cancelled. */

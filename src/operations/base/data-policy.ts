@@ -27,8 +27,9 @@ export const PARTITION_ANNOTATION = 'perdure.dev/partition';
 export const POLICY_ANNOTATION = 'perdure.dev/data-policy';
 
 /**
- * The partition between rollouts. It is above any replica count, so a new template reaches no pod before the gates allow it.
- * The replica count itself would not do: a pod added by a scale-up would get the new revision at once.
+ * The value of `rollingUpdate.partition` between rollouts. It exceeds any replica count, so no pod gets a new template
+ * before the gates allow that. A partition equal to the replica count would not be enough: a pod added by a scale-up
+ * would get the new revision at once.
  */
 export const IDLE_PARTITION = 1_000_000;
 
@@ -84,7 +85,7 @@ export interface PolicySpec {
   readonly requireBackupMs?: number;
   readonly pauseBeforeLeader: boolean;
   readonly allowDowntime: boolean;
-  /** Restart a leader that would come back without its data, as suits a cache. */
+  /** If true, a leader may be restarted even if it would come back without its data. This suits a cache. */
   readonly allowDataLoss: boolean;
 }
 
@@ -123,7 +124,10 @@ export interface ActionStatus {
   /** The member's ID in the database. */
   readonly id?: string;
   readonly since: string;
-  /** For `beforeStop`: when a rollout, an eviction or a deletion last passed the safety checks. */
+  /**
+   * Used only for `beforeStop`. This is the last time that a rollout, eviction or deletion of the member passed the
+   * safety checks.
+   */
   readonly wantedAt?: string;
   /** This field and those below hold the result of the last step. */
   readonly done?: boolean;
@@ -239,7 +243,7 @@ export interface PolicyStatus extends StoredReason {
   readonly unit?: string;
   /** The last known leader of each shard, to detect failovers. */
   readonly leaders?: readonly KnownLeader[];
-  /** Switchovers requested since a member was last disrupted. */
+  /** The number of switchovers that have been requested since a member was last disrupted. */
   readonly handOvers?: number;
   readonly members?: readonly MemberStatus[];
   readonly formats?: readonly ObservedFormat[];

@@ -9,7 +9,10 @@ export type ContainerLog = {
   readonly previous: boolean;
 } & ({ readonly text: string } | { readonly error: string });
 
-/** A mounted claim in a kubelet's summary API. File systems without a fixed number of inodes report none. */
+/**
+ * The usage of a mounted claim, from the kubelet's summary API. The inode fields are absent if the file system has no
+ * fixed number of inodes.
+ */
 export interface VolumeUsage {
   readonly namespace: string;
   readonly claim: string;
@@ -25,7 +28,10 @@ type Item =
       readonly container: string;
       readonly previous: boolean;
       readonly lines: readonly string[];
-      /** Lines before `lines` that look like errors. A stack trace or a shutdown message can push the cause out of the tail. */
+      /**
+       * Log lines that look like errors and come before the tail in `lines`. They are kept because a stack trace or a
+       * shutdown message can push the real cause out of the tail.
+       */
       readonly earlierErrors: readonly string[];
     }
   | {
@@ -47,7 +53,7 @@ type Item =
     }
   /** A message in the object's status: a condition, a waiting container, or why a pod failed. */
   | { readonly kind: 'status'; readonly field: string; readonly reason: string; readonly message: string }
-  /** Evidence that could not be read, or that exceeds the limits. */
+  /** A placeholder for evidence that could not be read, or that was left out because of a limit. */
   | {
       readonly kind: 'unavailable';
       readonly what: 'log' | 'events' | 'pods';

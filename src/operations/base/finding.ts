@@ -47,7 +47,7 @@ export interface Finding {
   readonly subject: Subject;
   /** CamelCase, and stable across releases. One cause may have several. */
   readonly reason: string;
-  /** The names and numbers in `says`. */
+  /** The names and numbers that appear in the message `says`. */
   readonly params: Params;
   /** One sentence without a full stop. Its wording may change. */
   readonly says: string;
@@ -77,9 +77,9 @@ export interface Chain {
   readonly timeline?: readonly TimelineEntry[];
   /** A StatefulSet's worst production risks, and how many more `perdure check` reports. */
   readonly production?: { readonly worst: readonly Finding[]; readonly more: number };
-  /** What the answer is based on. */
+  /** A list of what was examined to reach this result. */
   readonly examined: readonly string[];
-  /** The facts about the databases that were not checked, because their profiles do not report them. */
+  /** The database facts that were not checked, because the database's profile does not report those facts. */
   readonly notChecked: readonly string[];
   /** What could not be read, and why. Causes that depend on it are not reported. */
   readonly unseen: readonly string[];
@@ -89,13 +89,13 @@ export const keepsData: DataEffect = { kind: 'keeps' };
 export const losesData = (what: string): DataEffect => ({ kind: 'loses', what });
 export const risk = (what: string): DataEffect => ({ kind: 'risk', what });
 
-/** `keeps data`, `loses data of pvc data-web-1`, `risk: …`. */
+/** Describes a fix's effect on data, as in `keeps data`, `loses data of pvc data-web-1` or `risk: …`. */
 export function dataText(effect: DataEffect): string {
   if (effect.kind === 'keeps') return 'keeps data';
   return effect.kind === 'loses' ? `loses data of ${effect.what}` : `risk: ${effect.what}`;
 }
 
-/** By default a fix keeps all data. */
+/** Builds a `Fix`. Unless a data effect is given, the fix is declared to keep all data. */
 export const fix = (does: string, commands: readonly string[] | string, data: DataEffect = keepsData): Fix => ({
   does,
   commands: typeof commands === 'string' ? [commands] : commands,

@@ -54,7 +54,7 @@ export interface Link {
 export interface Writes {
   /** Why the member refuses writes. Null if it accepts them. */
   readonly refusal: Reason | null;
-  /** The refusal concerns a part of the data that may be read-only on purpose. */
+  /** True if the member refuses writes to only a part of its data. That part may be read-only on purpose. */
   readonly partial?: boolean;
 }
 
@@ -65,7 +65,9 @@ export interface Commit {
   readonly by: readonly string[];
   /** The database setting that makes commits wait for replicas. */
   readonly setting: string;
-  /** With too few replicas, the leader soon continues asynchronously instead of blocking. */
+  /**
+   * True if a leader with too few replicas soon switches to asynchronous replication instead of blocking its commits.
+   */
   readonly fallsBack?: boolean;
 }
 
@@ -73,7 +75,7 @@ export interface Commit {
 export interface SoleCopies {
   readonly count: number;
   readonly examples: readonly string[];
-  /** The data comes from writes that bypassed the leader, not from a deliberately unreplicated layout. */
+  /** True if the data comes from writes that bypassed the leader, as opposed to data that is unreplicated by design. */
   readonly errant?: boolean;
   /** A restart discards this data. */
   readonly volatile?: boolean;
@@ -116,8 +118,8 @@ export interface KnownData {
    */
   readonly survivors?: readonly string[];
   /**
-   * Set while the leader does not have this data. `leader` is the leader's name, term and identity. `run` is dropped
-   * once the leader has written past the recorded position.
+   * Present while the leader lacks the recorded data. `leader` holds that leader's name, term and identity. `run` is
+   * the leader's `MemberFacts.run`, and is dropped once the leader has written past the recorded position.
    */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
@@ -139,8 +141,8 @@ export interface MemberFacts extends SafetyFacts {
   /** The member's name inside the database, if that is not the pod's name. */
   readonly id?: string | null;
   /**
-   * True if the member copies the log and has no vote. This and the next two fields are absent where the profile does
-   * not report them.
+   * True if the member copies the log but has no vote. `learner`, `persistent` and `appends` are absent if the profile
+   * does not report them.
    */
   readonly learner?: boolean;
   /** Whether the member writes its data to disk. */
@@ -188,7 +190,10 @@ export interface MemberFacts extends SafetyFacts {
    * other members are unhealthy.
    */
   readonly interrupted?: boolean;
-  /** The profile to use instead, for an image that runs in several modes. */
+  /**
+   * The name of a profile that fits this member better than the current profile. This is for images that can run in
+   * several modes.
+   */
   readonly profile?: string;
   /** An ID that changes whenever the member's pod or one of its containers restarts. */
   readonly run?: string;

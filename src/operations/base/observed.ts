@@ -139,11 +139,20 @@ export interface Referenced {
   readonly writtenAt?: number | undefined;
 }
 
-/** What was read. `unseen` names the lists that could not be read, so that nothing is concluded from their being empty. */
+/**
+ * Everything that was read for an explanation. `unseen` names the object lists that could not be read, so that an
+ * unreadable list is not mistaken for an empty list.
+ */
 export interface Observed extends Objects {
-  /** In manifests: the paths of the fields that the API does not have, by the UID of their StatefulSet. */
+  /**
+   * The paths of manifest fields that the Kubernetes API does not have, keyed by the UID of their StatefulSet. Present
+   * only when manifests are checked.
+   */
   readonly unknownFields?: Readonly<Record<string, readonly string[]>>;
-  /** Read from manifests, not from a cluster. The pods are the ones that a successful rollout would create. */
+  /**
+   * True if the objects were read from manifests instead of from a cluster. `pods` then holds the pods that a
+   * successful rollout would create.
+   */
   readonly written?: boolean;
   /** What the members report, for each StatefulSet that was queried. */
   readonly reports?: readonly SetDataFacts[];
@@ -157,7 +166,10 @@ export interface Observed extends Objects {
   readonly logs?: readonly ContainerLog[];
   /** What the kubelets report about mounted claims. */
   readonly volumeUsage?: readonly VolumeUsage[];
-  /** The values of the Secrets that those containers use. Only used to mask them. */
+  /**
+   * The values of the Secrets that the containers in `logs` use. The values are read only so that they can be masked in
+   * the output.
+   */
   readonly secretValues?: readonly string[];
   readonly referenced?: readonly Referenced[];
   readonly unseen: Readonly<

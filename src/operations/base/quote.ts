@@ -5,16 +5,19 @@ const MASK = '***';
 /** The kubelet's limit for a termination message. Events are shorter, so only log lines can exceed it. */
 const MAX_QUOTE_LENGTH = 4096;
 
-/** Shorter secrets are not masked, because that would hit every `1` and `on`. */
+/** Secrets shorter than this are not masked. Masking a value such as `1` or `on` would also hide ordinary text. */
 const MIN_SECRET_LENGTH = 4;
-/** Shorter values are masked only as whole words. */
+/** Secrets shorter than this are masked only where they appear as a whole word. */
 const MIN_SUBSTRING_LENGTH = 8;
 
 const SECRET_WORD =
   'password|passwd|passphrase|pwd|[_.-]pass|secret|token|credentials?|(?:api|access|private|secret)[_-]?key';
 const SECRET_VARIABLE = new RegExp(`(?:${SECRET_WORD})$`, 'i');
 const VALUE = String.raw`(?:\\"[^"\n]*\\"|"(?:[^"\\\n]|\\.)*"|'[^'\n]*'|[^\s"'][^\s"'&]*)`;
-/** Words that follow `password:` or `token:` in an error message. */
+/**
+ * A negative lookahead for ordinary words that follow `password:` or `token:` in error messages, as in `token:
+ * expired`. These words are not masked.
+ */
 const PROSE = String.raw`(?!(?:no|not|yes|is|was|must|cannot|can't|could|unable|failed|error|invalid|missing|empty|expired|required|permission|open|read|secrets?)[\s):,]|(?:expired|required|missing|invalid|empty)$)`;
 
 /** In each pattern, the first group is kept and the rest of the match is masked. */

@@ -1,4 +1,5 @@
-// The conditions that kstatus reads, and with it Flux and Helm 4. They summarize an object's other conditions.
+// Builds the status conditions that the kstatus library reads. Flux and Helm 4 use kstatus to tell whether an object is
+// ready. These conditions summarize the object's other conditions.
 import { rfc3339 } from '../../base/time.ts';
 import type { StatusCondition } from './data-policy.ts';
 

@@ -1,12 +1,18 @@
 import { render } from './render.ts';
 
-/** JSON, so that it can be stored in a status and printed with `-o json`. Durations are milliseconds, in names that end in `Ms`. */
+/**
+ * A parameter of a reason. It must be a JSON value, so that it can be stored in a status and printed with `-o json`. A
+ * duration is given in milliseconds, and its name ends in `Ms`.
+ */
 export type Param = string | number | boolean | null | undefined | readonly Param[] | Params;
 export interface Params {
   readonly [name: string]: Param;
 }
 
-/** Why something is the way it is. Code branches on `reason` and `params`; `message` is for people and may be reworded. */
+/**
+ * The explanation of a state or a decision. Code branches only on `reason` and `params`, because `message` is meant for
+ * people and may be reworded.
+ */
 export interface Reason<Code extends string = string, P extends Params = Params> {
   /** CamelCase, and stable across releases. */
   readonly reason: Code;

@@ -4,7 +4,7 @@ import { isStatus } from '../../schema/status.ts';
 interface ReconcileQueueOptions extends Omit<WorkQueueOptions, 'handle'> {
   /** Returns the delay until the next reconciliation, if one is due. */
   readonly reconcile: (key: string) => Promise<number | undefined>;
-  /** Not called for a conflict with another writer, which is routine. */
+  /** Called when a reconciliation fails. A conflict with another writer is routine, and is not reported. */
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }
 

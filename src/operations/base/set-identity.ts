@@ -3,8 +3,8 @@ import type { KubeObject } from '../../schema/object.ts';
 
 /**
  * An annotation on a StatefulSet that was recreated around its running pods. The value is `FIRST/OWN`: the UIDs of the
- * original object and of this object. `OWN` is empty until it is known. Once set, it keeps a copy of the manifest from
- * inheriting the identity.
+ * original object and of this object. `OWN` is empty until the new UID is known. After that, a StatefulSet created from
+ * a copy of the manifest cannot inherit `FIRST`, because its UID does not match `OWN`.
  */
 export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
 

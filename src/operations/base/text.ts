@@ -27,7 +27,10 @@ export const namesOf = (objects: readonly { readonly metadata: { readonly name?:
 /** A duration in a sentence. NaN is an unknown duration. */
 export const ageText = (ms: number): string => (Number.isNaN(ms) ? 'an unknown time' : humanDuration(Math.max(0, ms)));
 
-/** At most `limit` characters, on one line. Not for error messages, whose cause tends to come last: see `World.quote`. */
+/**
+ * Cuts a text down to one line of at most `limit` characters. Use `World.quote` for error messages instead, because
+ * their cause tends to come at the end.
+ */
 export function shortened(text: string, limit = 160): string {
   const line = text.replace(/\s+/g, ' ').trim();
   return line.length <= limit ? line : `${line.slice(0, limit - 1).trimEnd()}…`;

@@ -16,7 +16,7 @@ export const podsOf = (budget: PodDisruptionBudget, world: World): readonly Pod[
 
 export type Refusal =
   | { readonly kind: 'budget'; readonly budget: PodDisruptionBudget }
-  /** More than one budget: the eviction API returns an error. */
+  /** The pod matches more than one PodDisruptionBudget, which makes the eviction API return an error. */
   | { readonly kind: 'several'; readonly budgets: readonly PodDisruptionBudget[] };
 
 /** Why the eviction API would refuse a pod now; null if it would allow the eviction. */

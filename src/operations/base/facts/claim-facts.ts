@@ -27,7 +27,10 @@ function replicasWrittenAt(set: StatefulSet): number {
   return times.length === 0 ? Number.NaN : Math.max(...times);
 }
 
-/** A replaced pod is back immediately. Scaling down and up again takes longer. */
+/**
+ * The shortest gap between a pod's deletion and its recreation that suggests a scale-down followed by a scale-up. A pod
+ * that is merely replaced is recreated immediately.
+ */
 const SHORTEST_ABSENCE_MS = 3000;
 
 /**
@@ -90,7 +93,8 @@ function addedByScaleUp(facts: SetFacts, world: World): ReadonlySet<Member> {
   if (rolledSince(facts, scaledAt, world)) return new Set();
   const before = facts.members.findLastIndex(({ pod }) => pod === null || !(createdAt(pod) >= scaledAt - 1000));
   const added = facts.members.slice(before + 1);
-  // A pod that was created much later is a replacement.
+  // If the first pod was created long after `spec.replicas` changed, it replaced an earlier pod and was not added by
+  // the scale-up.
   return added[0] !== undefined && createdAt(added[0].pod!) <= scaledAt + TOGETHER_MS ? new Set(added) : new Set();
 }
 
@@ -135,7 +139,10 @@ function earlierVolume(claim: PersistentVolumeClaim, world: World): PersistentVo
   });
 }
 
-/** Whether events show that the StatefulSet created this claim more than once. That is intended with whenScaled: Delete. */
+/**
+ * Whether events show that the StatefulSet created this claim more than once. Always false with `whenScaled: Delete`,
+ * where recreating claims is intended.
+ */
 function createdBefore({ set, namespace, name }: SetFacts, claim: PersistentVolumeClaim, world: World): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete') return false;
   const times = world

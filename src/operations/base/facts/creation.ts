@@ -30,7 +30,7 @@ export function createFailure(facts: SetFacts, world: World): CreateFailure | nu
     facts.set.metadata.uid,
   )) {
     if (!about.test(message)) continue;
-    // A later success makes earlier failures irrelevant.
+    // If a pod was created successfully after the failures, those failures no longer matter.
     if (reason === 'SuccessfulCreate') return null;
     const error = FAILED.exec(message)?.[1];
     if (reason === 'FailedCreate' && error !== undefined) return { member, error, at, count };

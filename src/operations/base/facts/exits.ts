@@ -26,7 +26,7 @@ export const exitParams = ({ exitCode, reason, message = '' }: Exit, world: Worl
   message: world.quoteInline(runtimeMessage(message)),
 });
 
-/** `exit code 137, SIGKILL: "termination message"`. */
+/** Formats a container's exit, as in `exit code 137, SIGKILL: "termination message"`. */
 export function exitText({ exitCode, reason, message }: ReturnType<typeof exitParams>): string {
   const meaning = reason === 'OOMKilled' ? reason : MEANING[exitCode];
   return `exit code ${exitCode}${meaning === undefined ? '' : `, ${meaning}`}${message === '' ? '' : `: "${message}"`}`;

@@ -20,7 +20,10 @@ export function crashed({ pod }: Member): boolean {
   });
 }
 
-/** With Parallel: the crashing members above the lowest ordinal, if at least half of them crash. */
+/**
+ * Returns the crashing followers, meaning members other than the lowest ordinal. The result is empty unless the pod
+ * management policy is Parallel and at least half of the followers crash.
+ */
 export function crashingFollowers({ ordered, members, replicas }: SetFacts): readonly Member[] {
   if (ordered) return [];
   const followers = members.slice(1).filter(crashed);

@@ -4,7 +4,10 @@ import type { TimedEvent, World } from '../world.ts';
 import { lastExit } from './exits.ts';
 import { containersOf } from './pod-facts.ts';
 
-/** The kubelet's latest mount failure; undefined if a container has run since. */
+/**
+ * Returns the kubelet's latest event about a failed mount. Returns undefined if one of the pod's containers has run
+ * since that event.
+ */
 export function failedMount(pod: Pod, world: World): TimedEvent | undefined {
   const statuses = containersOf(pod).flatMap(({ status }) => status ?? []);
   if (statuses.some(({ state }) => state?.running !== undefined)) return undefined;

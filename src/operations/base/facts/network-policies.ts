@@ -7,7 +7,7 @@ import type { Container } from '../observed.ts';
 export interface Endpoint {
   readonly namespace: string;
   readonly labels: Labels | undefined;
-  /** Resolves named ports. */
+  /** The pod's containers, which are needed to resolve named ports. */
   readonly containers: readonly Pick<Container, 'ports'>[];
   /** If the IP is unknown, any ipBlock may match. */
   readonly ip?: string | undefined;
@@ -91,7 +91,7 @@ function mayMatchPeer({ ipBlock, namespaceSelector, podSelector }: Peer, home: s
   return inScope && labelSelectorMatcher(podSelector ?? {}).matches(pod.labels);
 }
 
-/** With no `wanted` port, any port counts. */
+/** Whether a port of a NetworkPolicy rule matches `wanted`. If `wanted` is undefined, every port matches. */
 function matchesPort({ protocol = 'TCP', port, endPort }: PolicyPort, wanted: Port | undefined, to: Endpoint): boolean {
   if (wanted === undefined) return true;
   if (protocol !== (wanted.protocol ?? 'TCP')) return false;

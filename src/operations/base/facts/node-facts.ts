@@ -56,7 +56,7 @@ export function topologyOf(volume: PersistentVolume | undefined): Topology | nul
 export const namesNode = ({ key, operator }: Topology[number]): boolean =>
   operator === 'In' && (key === HOSTNAME_LABEL || key === 'metadata.name');
 
-/** `in zone a`, `on node n1`, `on nodes with disk in (ssd)`. */
+/** Describes where a volume can be used, as in `in zone a`, `on node n1` or `on nodes with disk in (ssd)`. */
 export function topologyText(topology: Topology): string {
   const texts = topology.map((requirement) => {
     const { key, operator, values } = requirement;
@@ -81,6 +81,6 @@ export function topologyLabelOf(volume: PersistentVolume): string | null {
   return requirement?.operator === 'In' ? `${requirement.key}=${requirement.values?.[0]}` : null;
 }
 
-/** The nodes are run by Perdure, so the options of `perdure up` apply. */
+/** Whether the cluster's nodes are run by Perdure, in which case a fix can suggest options of `perdure up`. */
 export const isPerdure = (world: World): boolean =>
   world.observed.nodes.some(({ status }) => /^perdure-/.test(status.nodeInfo?.containerRuntimeVersion ?? ''));

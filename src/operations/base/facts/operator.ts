@@ -14,8 +14,8 @@ type StoppedOperator = { readonly namespace: string; readonly name: string; read
 const renewedAt = ({ spec }: Lease): number => parseTime(spec?.renewTime) || 0;
 
 /**
- * Set if the operator's Lease has expired. Without a Lease nothing is known: the user may not list Leases, or the
- * cluster is Perdure, whose built-in controller uses no Lease.
+ * Returns the operator's Lease if it has expired. A missing Lease does not show that the operator has stopped: the user
+ * may lack permission to list Leases, or this may be a Perdure cluster, whose built-in controller uses no Lease.
  */
 export function stoppedOperator({ observed, now }: World): StoppedOperator | undefined {
   const [lease] = (observed.operatorLeases ?? []).toSorted((a, b) => renewedAt(b) - renewedAt(a));

@@ -6,7 +6,10 @@ import type { ContainerView } from './pod-facts.ts';
 /** How many lines at the end of a log count as a container's last output. */
 export const LOG_TAIL_LINES = 20;
 
-/** A container's termination message and the end of each log that was read. Not masked: pass it to `World.quote` to show it. */
+/**
+ * A container's termination message and the end of each log that was read. Secrets in this text are not masked, so pass
+ * the text through `World.quote` before showing it.
+ */
 export function lastOutput({ metadata }: Pod, { spec, status }: ContainerView, world: World): readonly string[] {
   const logs = (world.observed.logs ?? []).filter(
     ({ namespace, pod, container }) =>

@@ -12,7 +12,10 @@ export function nodeLost(pod: Pod, world: World): boolean {
   return node === undefined || isUnreachable(node) || !isNodeReady(node);
 }
 
-/** The pod should be running on a healthy node. Only then do its containers explain why it is not Ready. */
+/**
+ * Whether the pod is expected to be running, and its node is healthy. Only then can the containers' statuses explain
+ * why the pod is not Ready.
+ */
 export function isLive(pod: Pod, world: World): boolean {
   return pod.spec.nodeName !== undefined && !isTerminating(pod) && !isDone(pod) && !nodeLost(pod, world);
 }
@@ -57,7 +60,7 @@ export function refusedBy(pod: Pod, pattern: RegExp): Refused | null {
   if (parsed == null) return null;
   const hits = parsed.reasons.filter(({ reason }) => pattern.test(reason));
   if (hits.length === 0) return null;
-  // A node may lack several resources at once and is then counted for each.
+  // Cap the sum at the number of nodes, because the scheduler counts a node once for each resource that the node lacks.
   const count = Math.min(
     parsed.nodes,
     hits.reduce((sum, { count: n }) => sum + n, 0),
@@ -65,7 +68,7 @@ export function refusedBy(pod: Pod, pattern: RegExp): Refused | null {
   return { count, nodes: parsed.nodes, reasons: hits.map(({ reason }) => reason) };
 }
 
-/** `the only node`, `all 3 nodes`, `2 of 3 nodes`. */
+/** Formats a node count, as in `the only node`, `all 3 nodes` or `2 of 3 nodes`. */
 export function nodesText({ count, nodes }: Pick<Refused, 'count' | 'nodes'>): string {
   if (nodes === 1) return 'the only node';
   return count === nodes ? `all ${nodes} nodes` : `${count} of ${nodes} nodes`;

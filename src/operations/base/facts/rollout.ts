@@ -18,7 +18,7 @@ export const revisionRef = (facts: SetFacts, name: string, world: World): Revisi
   number: revisionNamed(facts, name, world)?.revision,
 });
 
-/** `revision 3 (web-6d5f)`. */
+/** Formats a revision, as in `revision 3 (web-6d5f)`. */
 export const revisionText = ({ name, number }: RevisionRef): string =>
   number === undefined ? `revision ${name}` : `revision ${number} (${name})`;
 
@@ -26,7 +26,10 @@ export const revisionText = ({ name, number }: RevisionRef): string =>
 export const isRolling = (facts: SetFacts): boolean =>
   facts.currentRevision !== facts.updateRevision || facts.outdated.length > 0;
 
-/** With Parallel: the member that the rollout waits for, which is updated but not yet available. */
+/**
+ * Returns the member that a rollout waits for under `podManagementPolicy: Parallel`. That member has been updated but
+ * is not available yet.
+ */
 export function rolloutWaitsAt(facts: SetFacts, world: World): Member | null {
   if (facts.ordered || facts.onDelete || facts.outdated.length === 0) return null;
   const at = [...facts.members]

@@ -30,10 +30,13 @@ export interface SetFacts {
   readonly currentRevision: string;
   /** The members within the replica range, by ascending ordinal. */
   readonly members: readonly Member[];
-  /** Pods out of range, in deletion order. */
+  /** The pods whose ordinals are outside the replica range, in the order in which the controller deletes them. */
   readonly condemned: readonly Pod[];
   readonly ready: number;
-  /** With OrderedReady: the member that the controller waits for. Null if all are available, and with Parallel. */
+  /**
+   * The member that the controller waits for under `podManagementPolicy: OrderedReady`. Null if all members are
+   * available, or if the policy is Parallel.
+   */
   readonly blocker: Member | null;
   /** Members at or above the ordinal `boundary` that are not at the update revision, highest ordinal first. */
   readonly outdated: readonly Member[];
@@ -41,7 +44,7 @@ export interface SetFacts {
 
 const known = new WeakMap<World, Map<StatefulSet, SetFacts>>();
 
-/** Bounds the work for an absurd `spec.replicas`. */
+/** The maximum number of members to examine, in case `spec.replicas` is absurdly large. */
 const MAX_MEMBERS = 10_000;
 
 /** The ordinals of a set, ascending; reserved ones are skipped (docs/opt-ins.md). */
@@ -149,7 +152,10 @@ export function heldBack({ members, condemned, outdated, onDelete, blocker }: Se
   };
 }
 
-/** `; web-3 is waiting to be created`, or nothing. */
+/**
+ * Formats the held-back pods as a message suffix, such as `; web-3 is waiting to be created`. The suffix is empty if no
+ * pod is held back.
+ */
 export function heldBackText(held: ReturnType<typeof heldBack>): string {
   const texts = Object.entries(held).flatMap(([verb, names]) => {
     const pods = names.length <= 3 ? listed(names) : `${names[0]} … ${names.at(-1)}`;

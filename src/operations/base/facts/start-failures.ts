@@ -3,7 +3,10 @@ import type { ContainerStatus, Pod } from '../observed.ts';
 import type { TimedEvent, World } from '../world.ts';
 import { type Exit, lastExit } from './exits.ts';
 
-/** `ContainerCannotRun` is Docker's reason, `StartError` that of the CRI runtimes. */
+/**
+ * Whether the runtime failed to start the container. Docker reports that as `ContainerCannotRun`, and CRI runtimes
+ * report it as `StartError`.
+ */
 export const neverStarted = ({ reason }: Exit): boolean => reason === 'StartError' || reason === 'ContainerCannotRun';
 
 /** The newest event with this reason about one container of a pod. */
@@ -15,8 +18,8 @@ export function containerEvent(pod: Pod, container: string, reason: string, worl
 }
 
 /**
- * The event that says a postStart hook ended the container's last run. The status shows `PostStartHookError` only for a
- * moment, and after that an ordinary kill.
+ * Returns the FailedPostStartHook event if a postStart hook ended the container's last run. The event is needed because
+ * the container's status shows `PostStartHookError` only briefly, and then looks like an ordinary kill.
  */
 export function failedPostStart(pod: Pod, status: ContainerStatus, world: World): TimedEvent | undefined {
   const event = containerEvent(pod, status.name, 'FailedPostStartHook', world);

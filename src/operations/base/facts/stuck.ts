@@ -22,8 +22,8 @@ function hasFailed(pod: Pod): boolean {
 const unready = (pod: Pod): boolean => !isReady(pod) && !isTerminating(pod) && !isDone(pod);
 
 /**
- * kubernetes#67250: the blocking pod is at an outdated revision, but the controller reaches the update that would replace it
- * only once the pod is Ready (stateful_set_control.go, updateStatefulSet).
+ * Detects the deadlock of kubernetes#67250. The blocking pod is at an outdated revision and is not Ready, but the
+ * controller waits for that pod to become Ready before replacing it (stateful_set_control.go, updateStatefulSet).
  */
 export function isTrapped({ blocker, updateRevision, onDelete, ordered, boundary }: SetFacts): boolean {
   if (!ordered || onDelete || blocker?.pod == null || updateRevision === '') return false;

@@ -3,7 +3,7 @@ import type { Node, Pod } from '../observed.ts';
 export type Taint = NonNullable<Node['spec']['taints']>[number];
 type Toleration = NonNullable<Pod['spec']['tolerations']>[number];
 
-/** core/v1 Toleration against a taint. */
+/** Whether a toleration matches a taint, by the rules of core/v1 Toleration. */
 function covers({ key = '', operator = 'Equal', value = '', effect = '' }: Toleration, taint: Taint): boolean {
   if (effect !== '' && effect !== taint.effect) return false;
   if (key === '') return operator === 'Exists';

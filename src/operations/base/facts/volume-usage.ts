@@ -6,7 +6,10 @@ import { usersOf } from './claim-gates.ts';
 import { lastOutput } from './output.ts';
 import { claimOfVolume, containersOf } from './pod-facts.ts';
 
-/** Writes start to fail shortly before the last block is used. */
+/**
+ * The thresholds for treating a volume as full. They are above zero because writes start to fail shortly before the
+ * last block is used.
+ */
 const FULL_SHARE = 0.01;
 const FULL_BYTES = 64 * 1024 * 1024;
 const FULL_INODES = 16;
@@ -57,7 +60,10 @@ function measuredShortage(usage: VolumeUsage, claim: PersistentVolumeClaim): Sho
   return inodesFree < inodes * NEARLY_FULL_SHARE ? { kind: 'nearly-full', resource: 'inodes', usage, shared } : null;
 }
 
-/** A line that names an absolute path outside the mount is about another file system. */
+/**
+ * Whether a log line may be about this mount. If the line names only absolute paths outside the mount, it is about
+ * another file system.
+ */
 function mayConcern(line: string, mountPath: string): boolean {
   const paths = line.match(/(?<=^|[\s"'`(=])\/[\w.-]+\/[^\s"'`:)]*/g) ?? [];
   return paths.length === 0 || paths.some((path) => `${path}/`.startsWith(`${mountPath.replace(/\/$/, '')}/`));
