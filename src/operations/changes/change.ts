@@ -15,11 +15,13 @@ export interface ChangeOptions {
   readonly name: string;
   /** Returns the plan, and changes nothing. */
   readonly dryRun?: boolean | undefined;
-  /** Called before the plan is carried out. False cancels it. */
+  /** Called before the plan is carried out. If the callback returns false, the change is cancelled. */
   readonly confirm?: ((plan: ChangePlan) => Promise<boolean>) | undefined;
   /** The timeout of each wait for a gate, a volume or a member. Copying has no limit. Default: 15 minutes. */
   readonly timeoutMs?: number | undefined;
-  /** Stops a member even if the database is unavailable without it. It never allows a loss of data. */
+  /**
+   * If true, a member may be stopped even if that makes the database unavailable. This option never permits data loss.
+   */
   readonly allowDowntime?: boolean | undefined;
   /**
    * The user confirms that the members keep their roles across a restart, although the leader was chosen outside the
@@ -54,7 +56,7 @@ export interface ChangeResult extends ChangePlan {
   readonly done: boolean;
   /** The names under which replaced volumes are kept. */
   readonly keptVolumes: readonly string[];
-  /** From each eviction until the member was healthy again. */
+  /** For each restarted member, the time from its eviction until it was healthy again. */
   readonly restarts: readonly { readonly member: string; readonly seconds: number }[];
   /** The new leader, after a switchover. */
   readonly leader?: string;
@@ -66,7 +68,7 @@ export interface Disruption {
   readonly member: string;
   readonly uid: string;
   readonly wasHealthy: boolean;
-  /** A `beforeStop` that has to be undone. */
+  /** The state of the `beforeStop` action that prepared the member. That action has to be undone afterwards. */
   readonly action?: ActionStatus | undefined;
   /** The DataPolicy on which an override was set. */
   readonly overrides?: string | undefined;
@@ -81,7 +83,7 @@ export interface ChangeState extends JournalState {
   /** The facts about the data that a DataPolicy would keep in its status. */
   readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
   readonly disruption?: Disruption | undefined;
-  /** The held member's volumes are being exchanged. */
+  /** Present while the volumes of the stopped member are being swapped. */
   readonly swap?: { readonly outgoing: VolumeSet; readonly incoming: VolumeSet } | undefined;
   /** The leader that was asked to step down. */
   readonly formerLeader?: string;
@@ -92,7 +94,7 @@ export interface ChangeState extends JournalState {
   readonly focus?: string | undefined;
   /** The new password has been verified. */
   readonly isRotated?: boolean;
-  /** The StatefulSet is being deleted and created again. */
+  /** Present while the StatefulSet is being deleted and recreated. */
   readonly replacing?: { readonly uid: string; readonly before: KubeObject } | undefined;
   /** The managedFields to restore once the StatefulSet has been patched. */
   readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
@@ -105,13 +107,13 @@ export interface ChangeState extends JournalState {
   readonly cutOver?: { readonly id: string; readonly isCommitted?: boolean } | undefined;
 }
 
-/** Times are monotonic. */
+/** A member's restart during this change. `healthyAt` and `crashedAt` are readings of the monotonic clock. */
 type Restart = ChangeResult['restarts'][number] & {
   readonly healthyAt: number;
   /** The UID of the member's new pod. `crashes` counts that pod's crashes up to `healthyAt`. */
   readonly uid: string | undefined;
   readonly crashes: number;
-  /** When a later crash was first seen. */
+  /** The time at which a crash after `healthyAt` was first seen. */
   crashedAt?: number;
 };
 
@@ -149,7 +151,7 @@ export function refuse(reason: string): never {
   throw new OperationError(`nothing was changed: ${reason}`);
 }
 
-/** `wanted`: a pod name or an ordinal. */
+/** Finds a member by its pod name or ordinal, and refuses the change if there is no such member. */
 export const memberOf = ({ name, members }: SetFacts, wanted: string): Member =>
   members.find((each) => each.name === wanted || `${each.ordinal}` === wanted) ??
   refuse(`sts/${name} has no member ${wanted}; it has ${listed(members.map((each) => each.name)) || 'none'}`);

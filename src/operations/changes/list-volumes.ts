@@ -179,7 +179,8 @@ export async function listVolumes(
   });
   const left = (volumes?.items ?? []).filter(
     ({ metadata, spec, status }) =>
-      // An interrupted swap leaves volumes that are Available, and reserved for their next claim.
+      // Include Available volumes that an interrupted swap has left behind. Those volumes are still reserved for their
+      // next claim.
       (['Released', 'Failed'].includes(status?.phase) ||
         (status?.phase === 'Available' && metadata.annotations?.[POLICY_ANNOTATION] !== undefined)) &&
       spec.claimRef &&

@@ -108,7 +108,7 @@ async function resume(
   return hasBegun;
 }
 
-/** Tells the user where the passwords are if the step fails. */
+/** Wraps a step so that, if the step fails, a warning tells the user which Secret holds the old and new passwords. */
 const withAdvice = (step: Step, rotation: Rotation): Step => ({
   ...step,
   run: (run) =>

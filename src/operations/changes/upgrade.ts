@@ -36,7 +36,9 @@ export interface UpgradeResult extends ChangeResult {
 }
 
 interface Upgrade extends Work {
-  /** The former release, if it can still read the data afterwards. */
+  /**
+   * The release to which the user can roll back. Absent if the former release cannot read the data after the upgrade.
+   */
   readonly back?: Rollout['from'] | undefined;
 }
 
@@ -188,7 +190,8 @@ function wayBackFrom(
     const flags = { image: back.image, 'to-version': versionIn(back.image) !== back.version && back.version };
     return { command: commandLine(`upgrade sts/${name}`, result, flags), losesWrites: false };
   }
-  // A cluster with several StatefulSets cannot be restored in place.
+  // For a cluster with several StatefulSets, suggest a restore into a new namespace, because such a cluster cannot be
+  // restored in place.
   const [flag, place] = hasPartners
     ? ['', { ...result, namespace: `${result.namespace}-restored` }]
     : [' --in-place', result];

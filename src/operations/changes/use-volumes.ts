@@ -19,7 +19,7 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
-  // A Ready leader receives writes, even if it is unhealthy.
+  // Treat a Ready member that is not a follower as serving, because clients send writes to it even if it is unhealthy.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
   if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
     refuse(

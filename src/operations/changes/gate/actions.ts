@@ -1,4 +1,5 @@
-// Requests to the database that a DataPolicy's controller would otherwise make.
+// Sends switchover requests and action steps to the database during a change. Outside a change, the DataPolicy
+// controller does this work.
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
 import { afterStep } from '../../policy/actions.ts';

@@ -27,7 +27,10 @@ const PASSING = ['PreparingToStop', 'SwitchoverPending', 'PermitInUse', 'ActionI
 export interface Gate {
   /** Default: `judgeRestart`. */
   readonly judge?: Judge;
-  /** DataPolicy refusals to override, because `judge` has already ruled them out with its own evidence. */
+  /**
+   * The reason codes of DataPolicy refusals that may be overridden, because `judge` has already checked the same risks
+   * with its own evidence.
+   */
   readonly answers?: readonly string[];
   /** The member is not expected to become healthy. */
   readonly staysBroken?: boolean;
@@ -147,7 +150,8 @@ export async function evictMember(
   const { journal } = run;
   let switchovers = 0;
   await waitUntil(run, `${name} may stop`, async () => {
-    // Release any earlier hold first, because the last attempt may have ended with a lost response.
+    // Remove our finalizer from the pod first. The previous attempt may have left the finalizer there if a response was
+    // lost.
     await release(run);
     const view = await look(run, { member: name });
     const { spec, facts } = view.snapshot;

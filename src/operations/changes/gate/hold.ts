@@ -1,5 +1,6 @@
-// A finalizer keeps a stopped member from being replaced. Unlike scaling, that works for any ordinal, deletes no claim under a
-// retention policy, and gives autoscalers and GitOps controllers nothing to undo.
+// Keeps a stopped member's pod from being replaced, by putting a finalizer on the pod. A finalizer is used instead of a
+// scale-down because it works for any ordinal, triggers no claim retention policy, and is not reverted by autoscalers
+// or GitOps controllers.
 import { PODS } from '../../../client/resources.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
@@ -42,7 +43,10 @@ const hasStopped = (pod: Pod): boolean =>
   pod.metadata.deletionGracePeriodSeconds === 0 &&
   containersOf(pod).every(({ status }) => status?.state?.running === undefined);
 
-/** @throws OperationError if the pod is no longer held, since its successor may have written to its volumes */
+/**
+ * Waits until the member's containers have exited. @throws OperationError if our finalizer is gone, because a
+ * replacement pod may then have written to the member's volumes
+ */
 export const untilStopped = (run: Run, member: string): Promise<void> =>
   waitUntil(run, `${member} has stopped`, async () => {
     const pod = await heldPod(run);

@@ -126,7 +126,10 @@ function whyNotRebuild(
   return whyNeededNow(member, snapshot, data);
 }
 
-/** A healthy member must also pass the normal restart gate. A broken member does not wait for other broken members. */
+/**
+ * Decides whether a member may be stopped for a rebuild. A healthy member must also pass the normal restart gate. A
+ * broken member skips that gate, so that it does not have to wait for other broken members.
+ */
 export const judgeRebuild =
   (evidence: RebuildEvidence): Judge =>
   (member, snapshot) => {

@@ -1,4 +1,5 @@
-// A crash-looping member is healthy between its crashes, so one healthy answer does not show that it is back.
+// Watches restarted members for a while. A single health check is not enough, because a crash-looping member looks
+// healthy between its crashes.
 import { parseTime } from '../../../base/time.ts';
 import { OperationError, pause } from '../../base/context.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
@@ -13,7 +14,9 @@ const AFTER_CRASH_MS = 60_000;
 const CRASH_LOOP = 2;
 const POLL_MS = 2000;
 
-/** The crashes of the pod's worst container, including one whose restart is still pending. */
+/**
+ * The highest crash count among the pod's containers. A crash counts even if the container has not been restarted yet.
+ */
 export function crashesOf(pod: Pod | null): number {
   const counts = (pod?.status.containerStatuses ?? []).map(({ restartCount = 0, state, lastState }) =>
     state?.terminated || (state?.waiting && lastState?.terminated) ? restartCount + 1 : restartCount,

@@ -69,12 +69,13 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     spec,
     status: { history, formats, members },
   } = answered;
-  // This state is stored with the journal's next write.
+  // Update the journal's state in memory only. The next write of the journal persists it.
   journal.state = {
     ...journal.state,
     memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
   };
-  // Followers without a leader make the reader search the namespace for the leader's StatefulSet.
+  // If the first query finds followers but no leader, read again. Now that those roles are recorded, the reader
+  // searches the namespace for the StatefulSet that has the leader.
   const isLeaderless =
     members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
   if (isLeaderless && status.members === undefined) return look(run, { member, query });

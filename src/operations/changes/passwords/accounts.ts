@@ -35,7 +35,8 @@ export function accountsOf(set: StatefulSet, profile: DataProfile, sources: Sour
     ];
     const user = userVariable === undefined ? defaultUser : settingOf(values, userVariable)?.text?.trim();
     if (variable === undefined || user === undefined) continue;
-    // A replica may be given an application's password without the name of its account.
+    // A replica may be given an application's password without the account's name. Skip that password instead of
+    // attributing it to the default user.
     if (users.length > 0 && userVariable === undefined && found.length > 0) continue;
     const isAdmin = mayAdminister && found.length === 0;
     found.push({ user, variable, secret: settingOf(values, variable)?.secret, isAdmin });

@@ -4,7 +4,7 @@ as_admin
 quoted() { printf "'%s'" "$(printf '%s\n' "$1" | LC_ALL=C sed "s/[\\\\']/&&/g")"; }
 user=$(quoted "$account")
 
-# Keeps statements out of the query logs, and out of the client's error output.
+# Runs SQL statements without letting them appear in the query logs or in the client's error output.
 execute() {
   printed=$(printf '%s\n' "SET sql_mode = '', sql_log_off = 1, long_query_time = 3600, group_concat_max_len = 65536;" "$1" | sql --raw 2>&1) ||
     fail "$(printf '%s\n' "$printed" | sed -n 's/ near .*//; /^ERROR/p')"

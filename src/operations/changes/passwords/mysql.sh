@@ -3,7 +3,8 @@
 case $version in 5.* | 8.0.1[0-9]* | 8.0.2[0-2]*) fail 'MySQL 8.0.23 or later is required' ;; esac
 rows="FROM mysql.user WHERE user = $user AND authentication_string <> ''"
 
-# Hashes are salted, so only a login shows that the account has the same password for each of its hosts.
+# Checks that every user@host entry of the account has the same password. That takes a login to each entry, because the
+# stored hashes are salted and cannot be compared.
 inspect() {
   inspect_server 'SHOW REPLICA STATUS'
   reached=''

@@ -10,7 +10,7 @@ import { decoded, type SecretKey } from './sources.ts';
 /** This record is stored in users' clusters, so later releases must be able to read it. */
 export interface Rotation extends Account {
   readonly profile: string;
-  /** The StatefulSets of the database. The first was named in the command. */
+  /** The names of the database's StatefulSets, starting with the StatefulSet that the user named in the command. */
   readonly sets: readonly string[];
   /** The Secret's other keys that have the password in a URL. */
   readonly urls: readonly string[];

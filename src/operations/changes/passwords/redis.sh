@@ -22,7 +22,7 @@ inspect() {
   esac
 }
 
-# The command's last argument is on standard input.
+# Runs a Redis command whose last argument is read from standard input.
 send() { reply=$(cli -x "$@" 2>&1); [ "$reply" = OK ] || fail "$reply"; }
 add() { printf '>%s' "$new" | send ACL SETUSER "$account"; }
 follow() { printf %s "$new" | send CONFIG SET masterauth; }

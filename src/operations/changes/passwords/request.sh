@@ -1,11 +1,13 @@
 # shellcheck shell=sh disable=SC2034
-# The start of every script here. Its arguments are a function to call, the account, the pod's address, and whether the account
-# is the administrator. Passwords come on standard input, and reach programs through pipes or the environment only.
+# This file is prepended to every script in this folder. The arguments are a function to call, the account, the pod's
+# address, and whether the account is the administrator. Passwords come on standard input, and reach programs through
+# pipes or the environment only.
 verb=$1 account=$2 pod_address=$3 is_admin=$4
 IFS= read -r old && IFS= read -r new && IFS= read -r hashes || exit 1
 fail() { printf '%s\n' "$1" >&2; exit 1; }
 
-# The administrator may have the old or the new password, regardless of the container's environment.
+# Logs in as the administrator. If the administrator's own password is being rotated, the container's environment may be
+# outdated, so the new password is tried first and then the old password.
 as_admin() {
   if [ "$is_admin" = true ]; then
     unset PERDURE_PASSWORD_VARIABLE

@@ -18,8 +18,8 @@ import { readSources } from './sources.ts';
 import { expectInSecret } from './steps.ts';
 
 /**
- * A DataPolicy's refusals while it cannot log in to a member. They can be overridden, because the command applies the
- * same rules with the new password.
+ * A DataPolicy refuses evictions with these reason codes while it cannot log in to a member. The rotation may override
+ * them, because it runs the same safety checks itself with the new password.
  */
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
@@ -54,8 +54,8 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
       },
     }),
   );
-  // Once the rotation has begun, a member that may not restart must not block it. The Secret still has to get the
-  // password that the database already has.
+  // If the rotation has already begun, do not check during planning whether the members may restart. A refusal at this
+  // point would keep the Secret from getting the password that the database already has.
   const stops = hasBegun
     ? {
         steps: [],

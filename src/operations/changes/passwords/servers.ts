@@ -12,7 +12,10 @@ import { parseReport, type Report } from './reports.ts';
 import REQUEST from './request.sh?raw' with { type: 'text' };
 
 const TIMEOUT_MS = 90_000;
-/** A shell may drop variables whose names are not identifiers. */
+/**
+ * This script prints the variables and files that do not hold the new password. It skips variables whose names are not
+ * shell identifiers, because a shell may drop those from its environment.
+ */
 const OUTDATED = `shift 4
 for holder; do
   case $holder in /*) held=$(cat "$holder") ;; [0-9]* | *[!A-Za-z0-9_]*) continue ;; *) held=$(printenv "$holder") ;; esac

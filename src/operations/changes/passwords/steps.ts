@@ -1,4 +1,4 @@
-// The steps of a rotation. Each reads what is left to do, so all can be repeated.
+// The steps of a password rotation. Each step first checks what is left to do, so every step can safely be repeated.
 import { rfc3339 } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
@@ -78,13 +78,15 @@ export function patchSecret(run: Run, rotation: Rotation, object: KubeObject, dr
 }
 
 export async function publish(run: Run, rotation: Rotation): Promise<void> {
-  // If the Secret was reverted, any pod may have started with the old password since.
+  // Discard the record of an earlier update of the Secret. If the Secret was reverted after that update, any pod may
+  // have started with the old password.
   if (rotation.published !== undefined) await updateRecord(run, { ...rotation, published: undefined });
   await waitUntil(run, 'the Secret is updated', async () => {
     await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));
     return null;
   });
-  // A server that restarted just before the Secret was updated has forgotten the new password.
+  // If the database does not persist passwords, add the new password again. A server that restarted just before the
+  // Secret was updated has forgotten it.
   if (ENGINES.get(rotation.profile)?.overlap === 'until-restart') await addPassword(run, rotation);
   else await untilAll(run, rotation, 'accepts the new password', acceptsNew);
   const members = (await viewsOf(run, rotation.sets)).flatMap(({ snapshot }) => snapshot.facts.members);
@@ -93,8 +95,8 @@ export async function publish(run: Run, rotation: Rotation): Promise<void> {
 }
 
 /**
- * Changes the password in a database where the old password stops working at once. Neither a follower nor a
- * cancellation may then delay the update of the Secret.
+ * Changes the password in a database where the old password stops working at once. The Secret must then be updated
+ * immediately, without waiting for followers and even if the command is cancelled.
  */
 export async function replacePassword(run: Run, rotation: Rotation): Promise<void> {
   if (!(await leaderHasChanged(run, rotation)))

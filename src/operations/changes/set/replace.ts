@@ -130,7 +130,8 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
     options: { namespace, name },
     journal,
   } = run;
-  // A new StatefulSet knows only one revision, so it would recreate any outdated pod with the new template.
+  // Wait for any rollout to finish first. The recreated StatefulSet knows only one revision, so it would recreate any
+  // outdated pod with the new template.
   await waitUntil(
     run,
     `sts/${name} is idle`,

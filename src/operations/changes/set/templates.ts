@@ -26,7 +26,8 @@ export async function planTemplates(
   if (deepEqual(change(set).spec, set.spec)) return NO_WORK;
   const value = storage.size ?? `class ${storage.storageClass}`;
   const busy = whyBusy(snapshot);
-  // A full volume has to grow even while a rollout is stuck because of that volume.
+  // If the StatefulSet cannot be recreated now, skip the template update instead of failing. A full volume must still
+  // be expanded, even if it has caused a rollout to get stuck.
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) {
     run.context.warn(`the volumeClaimTemplate does not get ${value}, because ${obstacle}`);

@@ -64,8 +64,8 @@ export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<voi
 }
 
 /**
- * The steps run under `OnDelete`, which keeps the StatefulSet controller from restarting pods without the safety
- * checks.
+ * Plans the restarts and label changes that bring the pods up to date. The steps run under the `OnDelete` update
+ * strategy, so that the StatefulSet controller cannot restart pods without the safety checks.
  */
 export async function planPods(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const { set, snapshot } = view;
@@ -78,8 +78,8 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
   const relabelled = members.filter(
     (each) => each.pod && !stale.includes(each) && (isNewTemplate || revisionLabel(each.pod) !== updateRevision),
   );
-  // The order matters: the StatefulSet controller fails on the first pod that lacks a claim, and creates no pod with a
-  // higher ordinal.
+  // If pods need new claims, restart them in ordinal order. The StatefulSet controller fails on the first pod that
+  // lacks a claim, and creates no pod with a higher ordinal.
   const ordered = stale.some(({ pod }) => lacksClaims(pod!, wanted)) ? stale : restartOrder(stale, snapshot);
   const steps = ordered.map(
     (member): Step => ({

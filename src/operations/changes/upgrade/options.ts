@@ -7,15 +7,18 @@ export interface UpgradeOptions extends ChangeOptions, CopyOptions {
   readonly image: string;
   /** The database's version in that image. Default: the version in the image's tag. */
   readonly toVersion?: string | undefined;
-  /** Where the backup goes. False: no backup, and so no rehearsal. */
+  /**
+   * The store for the backup that is taken before the upgrade. `false` skips the backup, and also the rehearsal, which
+   * needs that backup.
+   */
   readonly store: string | BackupStore | false;
   /** Encrypts the backup for the age keys in this file. The rehearsal needs a private key. */
   readonly keyFile?: string | undefined;
   /** False: does not try the upgrade on a restored copy first. */
   readonly rehearsal?: boolean | undefined;
   /**
-   * If false, skips the finalization step, which makes the data unreadable for the former version. A later call runs
-   * that step.
+   * If false, the finalization step is left for a later call. Finalizing makes the data unreadable for the former
+   * version.
    */
   readonly finalize?: boolean | undefined;
   /** Where a new major version of PostgreSQL keeps its data. */

@@ -1,5 +1,5 @@
-// Upgrades one member at a time, under `OnDelete`. That strategy stays after a failure, so that no further member is
-// upgraded.
+// Upgrades one member at a time, under the `OnDelete` update strategy. After a failure the StatefulSet keeps that
+// strategy, so that its controller upgrades no further member.
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
@@ -153,7 +153,10 @@ function afterRollout(run: Run): Promise<void> {
   });
 }
 
-/** `isBegun`: the StatefulSet already records the rollout. `finalizing` runs once all members are upgraded. */
+/**
+ * Plans a rolling upgrade. `isBegun` is true if the StatefulSet's annotation already records this rollout. The steps in
+ * `finalizing` run once all members are upgraded.
+ */
 export async function planRollout(
   run: Run,
   view: View,

@@ -3,7 +3,10 @@ import type { MemberFacts } from '../../base/member-facts.ts';
 import { imageName } from '../../databases/image-name.ts';
 
 export interface ReleaseRules {
-  /** How many numbers of a version name its release series. */
+  /**
+   * How many leading components of a version number identify the release series. For example, 2 makes 8.4.1 part of
+   * series 8.4.
+   */
   readonly parts: 1 | 2;
   /** The series that an upgrade may not skip. */
   readonly stops?: readonly string[];
@@ -78,7 +81,9 @@ export function versionIn(image: string): string {
   return numbersIn(/(?:^|-)pg(\d.*)/.exec(tag)?.[1] ?? tag).join('.');
 }
 
-/** Kafka's format ends in `-IV1` or the like. */
+/**
+ * Whether a data format belongs to a release series. A suffix such as `-IV1`, which Kafka's formats have, is ignored.
+ */
 export const isFormatOf = (series: string | undefined, format: string | null): boolean =>
   format !== null && format.replace(/-IV\d+$/, '') === series;
 

@@ -11,8 +11,8 @@ with_xattrs() { tar --numeric-owner --blocking-factor=128 --xattrs --xattrs-incl
 entries() { find . -path ./lost+found -type d \( ! -readable -o -empty \) -prune -o ! -type s "$@"; }
 fields() { cut -z -d ' ' -f "$@"; }
 
-# Runs a command, and fails on any message. While the member runs, files may change or disappear. That is tolerated,
-# because the next pass picks it up.
+# Runs a command, and fails if the command prints any error message. While the member is running, messages about files
+# that changed or disappeared are tolerated, because the next pass picks up those changes.
 strictly() {
   tolerated=$1 status=0
   shift
@@ -71,7 +71,8 @@ remove() {
   xargs -0 -r rm -rf --
 }
 
-# A hash of all names, types, sizes, times and links. Root compares modes and owners too.
+# Prints a hash of all file names, types, sizes, times and links. When run as root, the hash also covers modes and
+# owners.
 digest() {
   [ "$(id -u)" = 0 ] && owner='%m %U %G' || owner=
   entries ! -name . -printf "%p %y %l $owner" \( -type f -printf ' %s %Ts\0' -o -printf '\0' \) >"$work.digest"
@@ -98,7 +99,7 @@ case $1 in
   listen)
     { link listen "$3" "$4" "$5" && touch "$work.sent"; } | { strictly exact unpack && cat >/dev/null; }
     print_sum ;;
-  # Both volumes are in this pod.
+  # This action is used when this pod mounts both the source volume and the target volume.
   copy)
     (cd "$4" && remove <"$work.removed")
     strictly "$3" patch_files "$4"

@@ -20,7 +20,9 @@ const BUFFER_BYTES = 4 * 1024 * 1024;
 const LINK_PORT = '7392';
 const KEY_LENGTH = 28;
 
-/** `live`: the member may still write. */
+/**
+ * A `live` pass runs while the member may still write to the volume. An `exact` pass runs after the member has stopped.
+ */
 type Mode = 'live' | 'exact';
 
 interface Side {

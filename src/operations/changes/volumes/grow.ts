@@ -31,7 +31,8 @@ function growthOf(
     conditions.find(({ type }: { type: string }) => pattern.test(type));
   if (compareQuantity(capacityOf(claim), size) >= 0) return { state: 'done' };
   const error = condition(/ResizeError$/)?.message;
-  // The status may still be that of an earlier, larger request.
+  // Report the expansion as infeasible only if the status refers to this size or less. The status may be left over from
+  // an earlier, larger request.
   if (
     /^Controller.*Infeasible$/.test(allocatedResourceStatuses?.storage) &&
     compareQuantity(allocatedResources?.storage ?? size, size) <= 0

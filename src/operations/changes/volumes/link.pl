@@ -44,7 +44,7 @@ sub write_all {
 my ($from, $to) = $role eq 'listen' ? (accepted(), \*STDOUT) : (\*STDIN, connected());
 # Use a CRC, because computing SHA-256 would take longer than the copy.
 open my $sum, '|-', 'sh', '-c', 'exec cksum >"$0"', $sum_file or die "cannot run cksum: $!\n";
-# Larger pipes save context switches. The call has no effect on the socket.
+# Enlarge the pipe buffers to save context switches. One of these handles is a socket, on which the call has no effect.
 fcntl $_, $F_SETPIPE_SZ, $BUFFER for $from, $to, $sum;
 while (sysread($from, my $data, $BUFFER) // die "the transfer between the movers failed: $!\n") {
   write_all($to, \$data);

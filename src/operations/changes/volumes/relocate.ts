@@ -95,7 +95,7 @@ export async function withCopies(
   if (pod === null) throw new OperationError(`${member} has no pod`);
   const node = pod.spec.nodeName;
   const isBeside = node !== undefined && (await staysPut(run, relocation));
-  // One mover that mounts both volumes copies fastest.
+  // Where possible, use a single mover that mounts both the old and the new volume, because that copies fastest.
   const isShared = isBeside && !isExclusive(relocation);
   const staying = await volumesOf(
     run,

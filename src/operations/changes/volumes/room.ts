@@ -7,7 +7,10 @@ import { memberTransport } from '../../members/index.ts';
 import { bytesText } from '../../why/messages.ts';
 import { type Run, refuse } from '../change.ts';
 
-/** A database does not start on a volume that is nearly full. */
+/**
+ * The data may fill at most this percentage of the new volume, because a database does not start on a nearly full
+ * volume.
+ */
 const MAX_PERCENT = 95;
 const MEASURE_MS = 30_000;
 

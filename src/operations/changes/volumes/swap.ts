@@ -95,8 +95,8 @@ export async function swapMember(
 }
 
 /**
- * Lets the deleted claims disappear. The stopped pod blocks their deletion, but the pod must stay until the replacement
- * claims exist.
+ * Removes the pvc-protection finalizer from the deleted claims. Kubernetes would keep those claims for as long as the
+ * stopped pod exists, but that pod must stay until the replacement claims have been created.
  */
 async function freeClaims({ context }: Run, { namespace, member, bindings }: VolumeSet): Promise<void> {
   const others = (await podsIn(context, namespace)).filter(({ metadata }) => metadata.name !== member);
@@ -139,7 +139,7 @@ export async function settleSwap(run: Run): Promise<boolean> {
     await createSet(context, outgoing).catch((error: unknown) =>
       isStatus(error, 'AlreadyExists') ? undefined : Promise.reject(error),
     );
-  // Rebind the old volumes first. From that write on, no pod can start on them.
+  // Rebind the old volumes before the new volumes. Once the old volumes are rebound, no pod can start on them.
   await rebind(context, namespace, [...kept, ...incoming.bindings], () => freeClaims(run, outgoing));
   await forgetSet(context, incoming);
   const names = [

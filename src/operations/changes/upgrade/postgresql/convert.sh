@@ -9,7 +9,8 @@ cd "$work" || exit 1
 umask 022
 as_owner "$data"
 
-# initdb and pg_upgrade need a name for their user ID. Images that run under any ID have nss_wrapper for that.
+# initdb and pg_upgrade fail if the current user ID has no passwd entry. Images that support arbitrary user IDs include
+# nss_wrapper, which can supply such an entry.
 if ! $as id -un >/dev/null 2>&1; then
   for library in "${NSS_WRAPPER_LIB:-}" /usr/lib*/libnss_wrapper.so /usr/lib*/*/libnss_wrapper.so /opt/bitnami/common/lib/libnss_wrapper.so; do
     [ -e "$library" ] || continue
@@ -73,7 +74,7 @@ done
 [ ! -L "$old/pg_wal" ] || ln -sfn "$wal" "$old/pg_wal"
 configure "$old"
 
-# This start also completes a recovery, if the member was killed.
+# Start the old server. If the member was killed, this also completes its crash recovery.
 start "$work/bin/pg_ctl" "$old"
 everywhere "$TABLES_SQL" >tables.old
 printf '%s\n' "$INITDB_SQL" | sql -d template1 -v major="$major" >options

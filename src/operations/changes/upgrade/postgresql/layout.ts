@@ -1,4 +1,5 @@
-// Where a new major version keeps its data. Since 18, the official image has the version in that path, and its volume one level up.
+// Decides where a new major version of PostgreSQL keeps its data. Since PostgreSQL 18, the official image includes the
+// major version in the data path, and declares its volume one directory higher than before.
 import { posix } from 'node:path';
 import { isWithin, type Survey } from '../../../backup/proof/survey.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
@@ -22,7 +23,7 @@ interface Choice {
   readonly from: string;
   readonly to: string;
   readonly pgdata: string | undefined;
-  /** A chart may derive the paths from the image's tag. */
+  /** True if the StatefulSet comes from a Helm chart. A chart may derive the data paths from the image's tag. */
   readonly isFromChart: boolean;
 }
 
