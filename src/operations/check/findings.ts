@@ -13,7 +13,7 @@ import { CHECKS } from './rules/index.ts';
 /** Lists the IDs of checks to skip for a StatefulSet, such as `no-budget,class-unnamed`. */
 const IGNORE = 'perdure.dev/ignore-checks';
 
-/** Pod causes that follow from the template alone, so that one pod represents all. */
+/** The causes that depend only on the pod template, so that checking one pod is enough. */
 export const TEMPLATE_CAUSES: ReadonlySet<string> = new Set(['prestop-overruns']);
 
 /** Claim and node causes that do not affect a running pod until it restarts. */
@@ -93,8 +93,8 @@ export function findingsFor(set: StatefulSet, world: World): readonly Rated[] {
 }
 
 /**
- * The warnings that `check` adds to `why`'s causes. An exhausted budget is omitted for a stuck set, where it is
- * expected.
+ * The warnings that `check` adds to `why`'s causes. If the StatefulSet is stuck, an exhausted PodDisruptionBudget is to
+ * be expected, and is not reported.
  */
 const warningsOf = (set: StatefulSet, world: World, isStuck: boolean): readonly Finding[] =>
   rated([...checksOf(set, world), ...aroundSet(set, world)], set, world).filter(

@@ -31,7 +31,7 @@ export const recreateWith = ({ set, name, world }: Target, does: string, patch: 
   patch: { kind: 'StatefulSet', name, patch },
 });
 
-/** For a change that cannot be written as a patch. */
+/** Builds a fix that tells the user to edit the StatefulSet. Use it for a change that cannot be written as a patch. */
 export const editSet = ({ name, namespace }: Target, does: string): Fix =>
   fix(does, kubectl(namespace, 'edit', 'sts', name));
 

@@ -23,7 +23,7 @@ const LISTS: ReadonlyMap<string, ObjectList | 'beside'> = new Map<string, Object
 const KINDS = new Set([...LISTS.keys()].map((key) => key.slice(key.lastIndexOf('/') + 1)));
 
 const LONG_AGO = '1970-01-01T00:00:00Z';
-/** Bounds the work for a huge replica count. */
+/** The maximum number of pods to generate for a StatefulSet, in case its replica count is huge. */
 const MAX_PODS = 100;
 
 /** An object as the API server would store it. */

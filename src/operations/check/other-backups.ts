@@ -1,5 +1,5 @@
-// Signs that a tool other than Perdure backs a StatefulSet up. They show that the tool is configured, not that its
-// backups work.
+// Detects whether a tool other than Perdure backs up a StatefulSet. A match shows only that the tool is configured, not
+// that its backups work.
 import type { KubeObject } from '../../schema/object.ts';
 import { selects } from '../base/facts/selects.ts';
 import { commandLine, mountedFiles, variablesOf } from '../base/facts/settings.ts';

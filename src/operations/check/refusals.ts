@@ -7,7 +7,9 @@ import type { Draft, StrategyContext } from '../../schema/kind.ts';
 import { validateMetadata } from '../../schema/metadata.ts';
 import { groupVersion, type KubeObject } from '../../schema/object.ts';
 
-/** A CRD cannot use these groups, so an unknown kind in them is a typo. */
+/**
+ * Matches the apiVersions of built-in API groups that no CRD can use. An unknown kind in such a group must be a typo.
+ */
 const BUILT_IN_GROUP = /^((apps|batch|policy|autoscaling)\/)?[^/]*$/;
 
 /** The error for an object whose kind or apiVersion is a misspelling of a built-in one, or null. */
@@ -16,7 +18,8 @@ export function misspelling({ object }: Manifest): string | null {
   const intended = KINDS.find(({ kind }) => kind.toLowerCase() === object.kind.toLowerCase());
   const unknown = `there is no kind ${object.kind} in ${object.apiVersion}`;
   if (intended === undefined) return object.apiVersion === 'apps/v1' ? unknown : null;
-  // An older cluster may serve another version of the right group.
+  // If only the version in the apiVersion differs, it need not be a typo, because an older cluster may serve that
+  // version.
   const isOtherVersion =
     intended.kind === object.kind && intended.group !== '' && object.apiVersion.startsWith(`${intended.group}/`);
   if (isOtherVersion && intended !== statefulSet) return null;

@@ -15,7 +15,7 @@ interface Result {
   readonly says: Reason;
   /** Overrides the check's default. */
   readonly severity?: CheckSeverity;
-  /** Why the result may be wrong. It lowers the severity by one level. */
+  /** The reason why the result may be wrong. A caveat lowers the finding's severity by one level. */
   readonly caveat?: Caveat | undefined;
   readonly ways?: readonly Fix[];
 }

@@ -20,7 +20,10 @@ export interface CheckFinding {
   readonly subject: Subject;
   /** CamelCase, and stable across releases. One check may have several. */
   readonly reason: string;
-  /** The facts in `says`. If `caveat` is among them, the finding is not confirmed and its severity was lowered. */
+  /**
+   * The values that appear in the message `says`. If they include the key `caveat`, the finding is unconfirmed and its
+   * severity has been lowered.
+   */
   readonly params: Params;
   /** The message. Its wording may change. */
   readonly says: string;

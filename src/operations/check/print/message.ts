@@ -2,7 +2,7 @@ import { dataText, type Fix } from '../../base/finding.ts';
 import { shortName } from '../../base/subject.ts';
 import type { CheckFinding } from '../survey.ts';
 
-/** A fix's description, with its effect on the data unless it has none. */
+/** Returns a fix's description. If the fix affects stored data, that effect is appended. */
 export const fixLabel = ({ does, data }: Fix): string => (data.kind === 'keeps' ? does : `${does} [${dataText(data)}]`);
 
 /** A finding and its fixes as plain text. */

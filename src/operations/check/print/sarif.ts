@@ -59,7 +59,7 @@ function locationOf({ subject, set }: CheckFinding, { placeOf }: Report): object
     .split('/')
     .map(encodeURIComponent)
     .join('/')
-    // An absolute path on Windows.
+    // Turn the drive letter of an absolute Windows path into its file URI form, such as `/C:/`.
     .replace(/^([a-z])%3A\//i, '/$1:/');
   return {
     physicalLocation: {

@@ -44,7 +44,10 @@ const scriptsOf = (job: KubeObject): readonly string[] => containersOf(job).map(
 const editJob = ({ namespace }: Target, job: KubeObject, does: string) =>
   fix(does, kubectl(namespace, 'edit', 'cronjob', job.metadata.name ?? ''));
 
-/** A backup of the log alone cannot be restored. */
+/**
+ * Whether a job takes a full backup. A job that runs only `perdure backup --log` does not, and an archived log alone
+ * cannot be restored.
+ */
 const isFullBackup = (job: KubeObject): boolean =>
   !scriptsOf(job).every((text) => /perdure\W+backup.* --log(\s|$)/.test(text));
 
@@ -103,7 +106,10 @@ export const backupHidesFailure = check({
   },
 });
 
-/** Another container or a called script may upload what the job writes. */
+/**
+ * Returns a caveat if the job has another container or calls a script, because either could upload the backup without
+ * the manifest showing it.
+ */
 function uploadCaveat(job: KubeObject): Caveat | undefined {
   const container = containersOf(job).find(
     (each) => !BACKS_UP.test(commandLine(each)) || /\.(sh|py)\b/.test(commandLine(each)),

@@ -70,7 +70,8 @@ export const budgetShared = check({
   find({ set, world, namespace, name }) {
     const budget = budgetOf(set, world);
     if (budget === undefined) return null;
-    // The StatefulSets of one database cluster should share a budget.
+    // Do not report StatefulSets of the same database cluster, because they are supposed to share a
+    // PodDisruptionBudget.
     const partners = partnersOf(set, world);
     const others = world.observed.statefulSets
       .filter((other) => other !== set && !partners.includes(other) && other.metadata.namespace === namespace)
@@ -103,7 +104,7 @@ export const budgetsApart = check({
   },
   find({ set, world, database, namespace }) {
     const sets = votingSets(set, world);
-    // Report it once, for the first StatefulSet by name.
+    // The finding concerns all voting StatefulSets, so report it only for the StatefulSet whose name sorts first.
     if (sets.map(({ metadata }) => metadata.name).sort()[0] !== set.metadata.name) return null;
     const budgets = [...new Set(sets.flatMap((each) => budgetOf(each, world) ?? []))];
     const evictions = budgets.reduce((sum, budget) => sum + evictionsAllowed(budget), 0);

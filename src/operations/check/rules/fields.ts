@@ -3,7 +3,7 @@ import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { check } from '../rule.ts';
 
-/** Ignores case and a plural, the usual ways to misspell a field. */
+/** Normalizes a field name by ignoring case and a plural ending, which are the usual ways to misspell a field. */
 const stem = (name: string): string => name.toLowerCase().replace(/s$/, '');
 
 /** Whether the API has a field of this name anywhere. If not, the field may belong to a newer version of Kubernetes. */

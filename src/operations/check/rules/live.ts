@@ -38,7 +38,8 @@ export const imagesDiffer = check({
         { pods: minorities.flat(), image: main.image },
         (p) => `${p.image} has a different digest in ${listed(p.pods)} than in the other pods`,
       ),
-      // A plain restart would get whatever the node or registry has, which may be the older image.
+      // Suggest pinning the digest instead of a restart. A restarted pod would get whichever image the node or registry
+      // has, which may be the older image.
       ways: [fix('pin the newer image by its digest', kubectl(namespace, 'set', 'image', `sts/${name}`, pinned))],
     };
   },

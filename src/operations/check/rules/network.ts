@@ -69,7 +69,8 @@ export const networkPolicyBlocks = check({
     if (peers === undefined) {
       if (dns === undefined) return null;
       return {
-        // DNS is often allowed by a namespace-wide policy that is installed separately.
+        // This is only a risk, because DNS is often allowed by a namespace-wide NetworkPolicy that is installed
+        // separately.
         severity: 'risk',
         says: reason(
           'NetworkPolicyBlocksDns',
@@ -82,8 +83,8 @@ export const networkPolicyBlocks = check({
     const { policies, port } = peers;
     const needsPeers = database !== null && (database.votes || database.hasLeader || database.peerPorts !== undefined);
     const usesPort = port === undefined || main.ports?.some(({ containerPort }) => containerPort === port);
-    // If the pods are Ready, the network plugin may not enforce the policy, or a plugin-specific policy may allow the
-    // traffic.
+    // Lower the severity if all pods are Ready. The network plugin may not enforce the NetworkPolicy, or a
+    // plugin-specific policy may allow the traffic.
     const seemsToWork = !world.observed.written && setFacts(set, world).ready === replicas;
     return {
       severity: needsPeers && usesPort && !seemsToWork ? 'warning' : 'risk',

@@ -19,7 +19,8 @@ const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 const actionOf = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ').trim();
 
 function needsQuorum({ database }: Target, probe: Probe): boolean {
-  // A probe's command identifies the database, whatever the image is. A generic HTTP path such as /health does not.
+  // If the image is unknown, try the patterns of all databases, because a probe's command identifies its database. A
+  // generic HTTP path such as /health identifies nothing, and is skipped.
   const candidates = database !== null ? [database] : /^\/\w+$/.test(actionOf(probe)) ? [] : DATABASES;
   return candidates.some(({ quorumProbes }) => quorumProbes?.test(actionOf(probe)));
 }
@@ -104,7 +105,8 @@ export const readinessNeedsPeers = check({
         (p) =>
           `the readiness probe (${shortened(p.probe)}) needs a quorum, but OrderedReady starts one pod at a time; a new ${p.database} cluster never becomes Ready`,
       ),
-      // A script may bootstrap the first member alone and add the others.
+      // The finding is uncertain if the container runs a script, which may bootstrap the first member alone and add the
+      // other members later.
       caveat: scriptCaveat(database, main) ?? roleCaveat(set, world),
       ways: [recreateWith(target, 'start all pods at once', { spec: { podManagementPolicy: 'Parallel' } })],
     };
@@ -175,7 +177,7 @@ export const livenessHasty = check({
       main.startupProbe !== undefined
     )
       return null;
-    // Process checks and Patroni's HTTP probes also succeed during recovery.
+    // Skip process checks and Patroni's HTTP probes, because they succeed even while the database is recovering.
     if (/\b(pgrep|pidof)\b/.test(actionOf(probe)) || (runsPatroni(set) && probe.httpGet !== undefined)) return null;
     const { initialDelaySeconds = 0, periodSeconds = 10, failureThreshold = 3 } = probe;
     const seconds = initialDelaySeconds + periodSeconds * failureThreshold;

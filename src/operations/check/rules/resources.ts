@@ -34,7 +34,7 @@ export const noMemoryRequest = check({
           `container ${p.container} has no memory request; under memory pressure, ${p.database} is among the first to be evicted`,
       ),
       caveat: resizedCaveat(target),
-      // No limit is suggested, because a guessed one could get the database killed.
+      // The fix suggests no resource limit, because a guessed limit could get the database killed.
       ways: [
         patchContainer(target, main, 'request the memory that it uses (1Gi is an example)', {
           resources: { requests: { memory: '1Gi' } },
@@ -63,7 +63,7 @@ export const heapTooLarge = check({
       // Use the smallest heap setting. The start script decides which setting applies, so only the smallest is a
       // certain lower bound.
       const [heap] = [...[commandLine(container), ...variables].join(' ').matchAll(HEAP)]
-        // Start scripts count in megabytes, the JVM in bytes.
+        // A size without a unit means megabytes in a start script's setting, but bytes in a JVM option.
         .map(([, setting, size, unit = setting === '-Xmx' ? '' : 'm']) => ({
           text: size + unit,
           bytes: Number(size) * (UNIT_BYTES[unit.toLowerCase()] ?? 1),

@@ -118,7 +118,8 @@ export const openToAll = check({
     source: 'spec.template.spec.containers[].env, NetworkPolicy',
   },
   find(target) {
-    // The variable names are specific enough to identify the database in any image.
+    // Check the variables of all databases regardless of the image, because each variable name is specific to its
+    // database.
     const patterns = [ALLOW_ANONYMOUS, ...DATABASES.flatMap(({ noAuthentication }) => noAuthentication ?? [])];
     const setting = target.main.env
       ?.map(({ name, value }) => `${name}=${value}`)
@@ -178,7 +179,8 @@ export const configFixed = check({
     source: 'kubernetes.io/docs/concepts/configuration/configmap, mounted ConfigMaps',
   },
   find({ main, spec, set, world }) {
-    // Charts put a checksum in the template, so that a changed file rolls the pods.
+    // Skip the check if the pod template has a checksum annotation. Charts add such an annotation so that a changed
+    // configuration file restarts the pods.
     const rolls = Object.keys(set.spec.template.metadata?.annotations ?? {}).some((key) => /checksum|hash/i.test(key));
     if (rolls || configUnread.applies(set, world) !== null) return null;
     const configMaps = new Set(

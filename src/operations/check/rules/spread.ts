@@ -93,7 +93,7 @@ export const spreadOfOthers = check({
             ),
           }
         : {
-            // Anti-affinity to another workload may be deliberate.
+            // This is only a risk, because the anti-affinity to another workload may be deliberate.
             severity: 'risk',
             says: reason(
               'AntiAffinitySelectsOtherPods',

@@ -213,7 +213,8 @@ export const passwordMissing = check({
     const values = variablesOf(main, set, world);
     if (variableNames(main, set, world).some((name) => password.anyOf.test(name) && values.get(name) !== ''))
       return null;
-    // An init container, a data source or an existing claim may provide a database.
+    // The password is needed only to initialize a new database. An init container, a data source or an existing volume
+    // may supply a database that is already initialized.
     const templates = set.spec.volumeClaimTemplates ?? [];
     const mayHaveData =
       (spec.initContainers ?? []).length > 0 ||
@@ -226,7 +227,7 @@ export const passwordMissing = check({
       { name: password.variable, value: null, valueFrom: { secretKeyRef: { name: target.name, key: 'password' } } },
     ];
     return {
-      // In a cluster, the claims may already hold a database.
+      // In a live cluster this is only a risk, because the claims may already hold an initialized database.
       severity: world.observed.written ? 'warning' : 'risk',
       says: reason(
         'SuperuserPasswordMissing',
@@ -269,7 +270,10 @@ export const configKeyMissing = check({
   },
 });
 
-/** A label value has at most 63 characters, and the revision label is the name, a hyphen and a hash of up to 10. */
+/**
+ * The longest StatefulSet name that always works. A label value has at most 63 characters, and the revision label
+ * consists of the StatefulSet's name, a hyphen, and a hash of up to 10 characters.
+ */
 const MAX_NAME_LENGTH = 52;
 /**
  * Names of this length or more almost always fail, because the revision hash is shorter than 8 characters for only

@@ -175,7 +175,8 @@ export const sharedClaim = check({
       claim !== undefined && !claim.readOnly && written.some((mount) => mount.name === name) ? claim.claimName : [],
     );
     const directories = directoriesOf(database, main, set, world);
-    // A path that contains a variable, such as the pod's name, may differ between replicas.
+    // Report nothing if a data path contains a variable, such as the pod's name. Each replica may then have its own
+    // directory on the shared claim.
     if (claims.length === 0 || directories.some(({ path }) => path?.includes('$'))) return null;
     return {
       says: reason(

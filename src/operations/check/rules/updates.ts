@@ -76,7 +76,8 @@ export const shellRemoved = check({
     const { name: client, replacement } = database.removedClient;
     const runsClient = [main.livenessProbe, main.readinessProbe, main.startupProbe].some((probe) => {
       const words = (probe?.exec?.command ?? []).join(' ').split(/\s+/);
-      // A script that mentions both the old client and its replacement picks whichever exists.
+      // Skip a probe that mentions both the old client and its replacement, because such a script picks whichever
+      // client exists.
       return words.includes(client) && !words.includes(replacement);
     });
     if (!runsClient) return null;
