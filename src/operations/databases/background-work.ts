@@ -24,7 +24,8 @@ const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
  */
 const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
 const postgresql: Quiet = {
-  // The command line takes precedence over postgresql.auto.conf.
+  // Rewrite the parameters on the command line too, because they would override the values written to
+  // postgresql.auto.conf.
   rewrite: [{ match: `(?<=(?:${WORKERS.join('|')})=["']?)${VALUE}`, to: '0' }],
   command: onFiles(
     postgresqlTarget,
@@ -40,8 +41,9 @@ const mariadb: Quiet = {
 };
 
 /**
- * MySQL runs scheduled events by default. Persisted static options can turn them off, because MySQL reads those as if
- * they came last on its command line. It rejects an entry whose timestamp is too small.
+ * A persisted option that turns off MySQL's event scheduler, which is on by default. MySQL reads persisted static
+ * options as if they came last on its command line, so they override other settings. The timestamp is large because
+ * MySQL rejects an entry whose timestamp is too small.
  */
 const NO_EVENTS = {
   event_scheduler: { Value: 'OFF', Metadata: { Timestamp: 1e15, User: 'perdure', Host: 'localhost' } },
@@ -60,7 +62,10 @@ const redis: Quiet = {
   },
 };
 
-/** Keyed by profile name. MongoDB and etcd are restored as new clusters, and schedule nothing. */
+/**
+ * Keyed by profile name. MongoDB and etcd need no entry, because they are restored as new clusters and run no scheduled
+ * jobs.
+ */
 export const QUIET: ReadonlyMap<string | undefined, Quiet> = new Map(
   Object.entries({
     postgresql,

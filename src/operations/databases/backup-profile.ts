@@ -1,7 +1,10 @@
 import type { Session } from './driver.ts';
 import type { LogDriver } from './log-driver.ts';
 
-/** Runs in the database's container. An argument that is a name in braces is replaced by its value, which may be empty. */
+/**
+ * A command that runs in the database's container. A placeholder argument such as `{state}` is replaced by its value,
+ * which may be empty.
+ */
 export type Command = readonly string[];
 
 /** A backup whose files restic copies straight from the volumes. */
@@ -45,7 +48,10 @@ export interface BackupProfile {
   readonly save: Command;
   /** Replaces `save` if a data mover can reach the backup store. */
   readonly files?: FileBackup;
-  /** True if `save` prints values as they are stored, and `load` converts none. The backup's checksums then prove the values. */
+  /**
+   * True if `save` prints the values exactly as the database stores them, and `load` does not convert them. Matching
+   * backup checksums then prove that the restored values equal the source's.
+   */
   readonly verbatim?: boolean;
   /**
    * Prints how much data the database holds. It runs after `save`, with the `{state}` that `survey` printed, and again

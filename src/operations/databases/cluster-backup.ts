@@ -4,7 +4,7 @@ import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile, Command } from './backup-profile.ts';
 import type { Session } from './driver.ts';
 
-/** Replaces arguments such as `{name}`. */
+/** The values that replace placeholder arguments such as `{name}` in a command. */
 type Values = Readonly<Record<string, string | number>>;
 
 /** What `count` prints for one object, as in docs/backup-profiles.md: `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. */
@@ -15,7 +15,9 @@ export interface ClusterAccess {
   readonly set: StatefulSet;
   /** The cluster's other StatefulSets, if the backup has `spansSets`. Their members follow those of `set` in every list. */
   readonly partners: readonly StatefulSet[];
-  /** A session with the pods that are running now, for the profile's own client. */
+  /**
+   * Opens a `Session` with the pods that are running now, so that a backup driver can reuse the profile's query code.
+   */
   session(): Promise<Session>;
   /** Queries the members now. */
   facts(): Promise<SetDataFacts>;
@@ -49,7 +51,7 @@ export interface SaveAccess extends ClusterAccess {
 export interface Saved<Index> {
   /** What a restore needs besides the files. It is stored as JSON, so every later release must be able to read it. */
   readonly index: Index;
-  /** A member that answered. The survey runs there. */
+  /** The name of a member that responded. The profile's `survey` command runs in this member. */
   readonly member: string;
   /** One sentence for the report, which says which parts of the data are consistent with each other. */
   readonly guarantee: string;
@@ -73,7 +75,7 @@ interface Restoring<Index> {
 /** One member's new volumes, in a pod that has the database's image and runs no server. */
 export interface LoadAccess<Index> extends Restoring<Index> {
   readonly member: string;
-  /** These commands also get `{locations}` and `{host}`. */
+  /** Runs a command in this pod. The placeholders `{locations}` and `{host}` are filled in too. */
   text(command: Command, values?: Values): Promise<string>;
   /** Sends a stored file to a command. */
   feed(file: string, command: Command, values?: Values): Promise<void>;

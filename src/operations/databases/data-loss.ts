@@ -24,7 +24,7 @@ export interface DataLoss extends Directory {
   readonly misplaced?: Mount | undefined;
 }
 
-/** Bitnami's images keep the data of every database here. */
+/** The directory under which all of Bitnami's database images keep their data. */
 const BITNAMI = '/bitnami';
 
 /** If the members were queried, the directory that they report overrides the directory that the manifest implies. */
@@ -55,7 +55,10 @@ export function dataMountsOf(set: StatefulSet, world: World): readonly Mount[] {
 const persistentMounts = ({ volumeMounts = [] }: Container, set: StatefulSet): readonly Mount[] =>
   volumeMounts.filter(({ name }) => outlivesPod(name, set));
 
-/** The first of these mounts whose path appears in a setting. That setting may be one that moves the data there. */
+/**
+ * Returns the first mount whose path appears in the container's settings. Such a setting may point the database's data
+ * directory at that mount.
+ */
 function namedMount(mounts: readonly Mount[], settings: string): Mount | undefined {
   const paths = settings.match(/(?<![\w./])\/[\w./-]+/g) ?? [];
   return mounts.find(({ mountPath }) => paths.some((path) => isWithin(path, mountPath)));
@@ -132,7 +135,8 @@ export function dataLossOf(set: StatefulSet, world: World): DataLoss | null {
   if (loss === undefined) return null;
   if (persistentMounts(container, set).length > 0) return loss;
 
-  // Without any persistent volume the path does not matter, only whether the container stores data at all.
+  // The container has no persistent volume, so any data that it stores is lost, whatever the path. The only remaining
+  // doubt is whether the container stores data at all.
   const scripts = [inlineScript(container) ?? '', ...filesOf(set, world).map(([, text]) => text)].join('\n');
   const caveat = serverCommands(database, scripts).length > 0 ? undefined : scriptCaveat(database, container);
   return {

@@ -18,12 +18,15 @@ export interface Database {
    * and for each line of a configuration file.
    */
   readonly role?: (container: Container, settings: string, setName: string) => Partial<Role>;
-  /** The other database that a container runs, for images that ship two. */
+  /** For an image that ships two databases, returns the other database if the container runs that database instead. */
   readonly runsInstead?: (container: Container) => Database | undefined;
-  /** The program can also run stateless, so it counts as a database only in a StatefulSet with volumeClaimTemplates. */
+  /**
+   * True if the program can also run without state. It then counts as a database only in a StatefulSet that has
+   * volumeClaimTemplates.
+   */
   readonly needsClaims?: true;
   readonly storage: Storage;
-  /** What a particular image does, where that is known. */
+  /** Returns the defaults of a particular image, such as its data directory, or undefined if the image is not known. */
   readonly knownImage?: (image: ImageName, settings: string) => KnownImage | undefined;
   /** The default ports on which members connect to each other. */
   readonly peerPorts?: readonly number[];
@@ -75,7 +78,10 @@ interface Storage {
   readonly rejectsLostAndFound?: true;
   /** The database is often deployed as a cache, with no volume on purpose. */
   readonly oftenEphemeral?: true;
-  /** A variable or file can give a member a role without data. */
+  /**
+   * True if a member may store no data at all, because an environment variable or configuration file can give it a role
+   * that needs none.
+   */
   readonly optional?: true;
 }
 

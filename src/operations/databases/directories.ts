@@ -61,7 +61,8 @@ function settingsFor(
     caveat: scriptCaveat(database, container),
   };
   if (how.precedence === undefined) return [line, ...variables, ...files];
-  // The empty value ends the search, so that the image's default does not apply either.
+  // The final empty value ends the search for a setting, so that the image's default directory is not used when a
+  // configuration file is mounted.
   if (how.precedence === 'file-only' && text !== '') return [line, ...files, { value: '' }];
   return [line, ...files, ...variables];
 }

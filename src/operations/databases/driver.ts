@@ -63,7 +63,10 @@ export interface Report extends Partial<Omit<MemberFacts, 'name' | 'at' | Safety
   readonly unit?: string;
 }
 
-/** The safety facts of a running server that is not in the cluster. It may restart, but its volume could hold anything. */
+/**
+ * The safety facts for a running server that is not a member of its database cluster. Such a server may be restarted,
+ * but it is unknown whether its volume holds the only copy of some data.
+ */
 export const outside = (why: string): Report => ({ identity: null, writes: null, soleCopies: unknown(why) });
 
 /** The subject of an action. Everything here is stored in the policy's status, so it survives a restart of the operator. */
@@ -93,8 +96,8 @@ export interface Step {
   /** How many partitions, shards or slots are left. */
   readonly remaining?: number;
   /**
-   * State that is stored before the next step. It may have at most 4 KiB, and must never contain a credential. Return
-   * the values that an undo needs in one step, and change them only in a later step.
+   * State that is stored before the next step. It may have at most 4 KiB, and must never contain a credential. To make
+   * a change undoable, return the database's original values here first, and change the database only in a later step.
    */
   readonly state?: string;
 }

@@ -50,7 +50,10 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
   },
 };
 
-/** Databases whose members store the addresses of their peers, in addition to all quorum-based databases. */
+/**
+ * The databases whose members store their peers' addresses in their data. Quorum-based databases all do so too, and
+ * need not be listed.
+ */
 const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
 
 function namesOf(set: StatefulSet, profile: DataProfile | undefined): readonly string[] {

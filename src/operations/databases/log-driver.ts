@@ -10,7 +10,7 @@ export type Cursor = string;
 /** The leader's container. */
 export interface LogSource {
   text(command: Command): Promise<string>;
-  /** Fails at the end unless the command succeeded and all its output arrived. */
+  /** Streams a command's output. The stream ends with an error if the command failed or some of its output was lost. */
   stream(command: Command): AsyncIterable<Buffer>;
 }
 
@@ -45,7 +45,9 @@ export interface ReplayAccess {
 }
 
 export interface Replayed {
-  /** Replaces `at` if the log's timestamps are too coarse for it. */
+  /**
+   * The time to use instead of the requested time `at`, if the log's timestamps are too coarse to stop exactly at `at`.
+   */
   readonly until?: string | undefined;
   readonly notes?: readonly string[];
   /** Reasons why the replayed data may differ from the source's. With any of them, the restore is not verified. */
@@ -64,7 +66,10 @@ export interface LogDriver {
     earlier: readonly Cursor[],
     purpose: 'backup' | 'archive',
   ): Promise<LogEnd | { readonly unavailable: string }>;
-  /** Why the log cannot be replayed onto a backup whose `save` wrote this to stderr. */
+  /**
+   * Returns a reason if the log cannot be replayed onto a backup. `messages` is the stderr of that backup's `save`
+   * command.
+   */
   whyNoBase?(messages: string): string | null;
   /** Replays the log up to `at` if that is set, and otherwise up to `to`. Rejects if the replay ends early. */
   replay(access: ReplayAccess): Promise<Replayed>;

@@ -39,7 +39,7 @@ export interface Extraction {
   readonly count?: string;
   /** With `count`: a path within each item. Items where its value is true are not counted. */
   readonly except?: string;
-  /** A path: where its value is true, the fact is unknown. */
+  /** A path in a JSON response. If the value at this path is true, the fact counts as unknown. */
   readonly unless?: string;
   /** Maps the database's values to Perdure's. Any other value is unknown. */
   readonly map?: Readonly<Record<string, string>>;
@@ -146,7 +146,9 @@ export interface DataProfile {
   readonly clusterBackup?: ClusterBackup;
   /** Run in the database's container before and after a member's claims are copied. */
   readonly hooks?: { readonly pre?: readonly string[]; readonly post?: readonly string[] };
-  /** Not part of a DataProfile: the overrides of the DataPolicy for which the profile was chosen. */
+  /**
+   * The connection overrides from the DataPolicy that uses this profile. This field is not part of the DataProfile CRD.
+   */
   readonly connection?: Connection | undefined;
 }
 

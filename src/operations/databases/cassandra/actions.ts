@@ -30,8 +30,8 @@ export const drain: Action = async (session, task) => {
   const progress: Step = { done: false, why: WHY.CassandraDecommissioning({ unsent: member.unsent ?? null }) };
   if (member.unsent != null || entryOf(member, member) === undefined) return progress;
 
-  // Running `decommission` again resumes failed streams. Capacity is checked only before the first attempt, because
-  // data that was already streamed takes up space on the other nodes.
+  // Check the other nodes' capacity only before the first attempt. A repeated `decommission` resumes failed streams,
+  // and by then the data already streamed takes up space on those nodes.
   const why = whyOthersNeed(member, cluster) ?? (mode === 'NORMAL' ? whyIrreplaceable(member, cluster) : null);
   if (why !== null) return blocked(why);
   if (task.state !== REQUESTED) return { ...progress, state: REQUESTED };
@@ -41,7 +41,10 @@ export const drain: Action = async (session, task) => {
   return progress;
 };
 
-/** Only a restart aborts a decommission. The node keeps its tokens and its data until it announces that it has left. */
+/**
+ * Cancels a decommission by restarting the node, which is the only way to abort it. The node keeps its tokens and data
+ * until it announces that it has left the ring.
+ */
 export const cancelDrain: Action = async (session, task) => {
   if (task.state !== REQUESTED) return DONE;
   const { cluster, member, peer } = await subjectOf(session, task);
@@ -70,7 +73,8 @@ export const afterRollout: Action = async (session, { state = '' }) => {
   const pending = session.members.filter(({ name }) => name > state).toSorted((a, b) => (a.name < b.name ? -1 : 1));
   for (const [index, peer] of pending.entries()) {
     if ((await sstableVersions(session, peer)).length <= 1) continue;
-    // Starting an SSTable upgrade interrupts running compactions, including an earlier upgrade.
+    // Do not start an SSTable upgrade while an earlier upgrade is running, because the new request would interrupt all
+    // running compactions, including that upgrade.
     const isRunning = /upgrade sstables/i.test(await nodetool(session, peer, 'compactionstats'));
     const isComplete = !isRunning && (await begin(session, peer, 'upgradesstables'));
     const why = WHY.CassandraUpgradingSSTables({ member: peer.name });

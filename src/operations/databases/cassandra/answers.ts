@@ -11,7 +11,7 @@ export interface Node {
   readonly free: number | null;
 }
 
-/** Java prints IPv6 addresses in full, and Kubernetes does not. */
+/** Normalizes an IP address for comparison. Java prints IPv6 addresses in full, whereas Kubernetes abbreviates them. */
 const canonical = (address: string): string =>
   address.includes(':') ? new URL(`http://[${address.replace(/%.*/, '')}]`).hostname.slice(1, -1) : address;
 

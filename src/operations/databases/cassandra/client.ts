@@ -12,7 +12,7 @@ const run = (session: Session, peer: Peer, seconds: number, args: readonly strin
     timeoutMs: (seconds + 30) * 1000,
   });
 
-/** A JVM starts slowly on a busy node. */
+/** The query timeout allows for nodetool's JVM, which starts slowly on a busy node. */
 const QUERY_SECONDS = 30;
 
 export async function nodetool(session: Session, peer: Peer, command: string): Promise<string> {
@@ -48,7 +48,8 @@ async function memberOf(session: Session, peer: Peer): Promise<Member> {
   if (ring.some(({ address, state }) => address === own.address && state === 'UN'))
     return { ...own, ring, mode: 'NORMAL' };
   if (!(status instanceof Error)) return { ...own, ring, ...parseActivity(await nodetool(session, peer, 'netstats')) };
-  // JMX accepts connections early, but has nothing to report until the commit log has been replayed.
+  // These errors mean that the node is still starting. JMX accepts connections early, but has nothing to report until
+  // the commit log has been replayed.
   if (/not (yet )?initialized|finished starting|InstanceNotFound/i.test(status.message))
     return { ...own, ring, mode: 'STARTING' };
   throw status;

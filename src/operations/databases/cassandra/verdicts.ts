@@ -43,8 +43,9 @@ function hasOddSchema(member: Member, cluster: Cluster): boolean {
 }
 
 /**
- * A partitioned node sees all other nodes as down. So a member counts as down only if it reports that itself, or if at
- * least half of the members do.
+ * Returns the reason why a member is unhealthy. One peer's view is not enough, because a partitioned node sees all
+ * other nodes as down. A member counts as down only if it reports itself as down, or if at least half of the members
+ * see it as down.
  */
 function whyUnhealthy(member: Member, cluster: Cluster): Reason | null {
   const { name, address } = member;

@@ -14,11 +14,11 @@ const VOTING = '_cluster/voting_config_exclusions';
 
 /** The task's state. */
 interface Changes {
-  /** The user's value of ENABLE. */
+  /** The value that the allocation setting `ENABLE` had before the action changed it. */
   readonly enable?: { readonly level: Level; readonly value: string | null };
-  /** The IDs that we added to EXCLUDE. */
+  /** The node IDs that the action added to the setting `EXCLUDE`. */
   readonly excluded?: readonly string[];
-  /** The IDs that we excluded from voting. */
+  /** The node IDs that the action excluded from voting. */
   readonly votes?: readonly string[];
 }
 
@@ -59,7 +59,10 @@ async function takeVotes(context: Context, ids: readonly string[]): Promise<Step
   return { done: false, why: why.InVotingConfiguration({}) };
 }
 
-/** The API can only clear all voting exclusions, so the user's are added again. */
+/**
+ * Undoes the recorded changes, one per step. The API cannot remove a single voting exclusion, so all exclusions are
+ * cleared and the user's own exclusions are then added again.
+ */
 async function undo(context: Context): Promise<Step> {
   const { state, changes, request } = context;
   const { enable, excluded, votes } = changes;
@@ -128,7 +131,8 @@ async function moveShards({ state, request }: Context, id: string): Promise<Step
 async function drain(context: Context): Promise<Step> {
   const { state, changes, task } = context;
   const [id = task.id] = await context.ids(({ name }) => name === task.member);
-  // Shards must not move to a member that leaves next.
+  // Exclude all members that the scale-down removes, not only this member, so that no shard moves to a member that
+  // leaves next.
   const leaving = await context.ids((member) => member.leaving);
   const wanted = state.nodes.filter((node) => node.holdsData && leaving.includes(node.id)).map((node) => node.id);
   const current = excludedIn(state);

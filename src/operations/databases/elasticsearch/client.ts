@@ -1,4 +1,5 @@
-// The REST API, through curl in the node's container. pods/proxy cannot carry credentials.
+// Calls the REST API by running curl in the node's container. `pods/proxy` is not used, because it cannot carry
+// credentials.
 import { isRecord } from '../../../base/json.ts';
 import type { Container } from '../../base/observed.ts';
 import { shortened } from '../../base/text.ts';
@@ -6,10 +7,15 @@ import type { Peer, Session } from '../driver.ts';
 import { CREDENTIALS, shell } from '../shell/script.ts';
 import REQUEST from './request.sh?raw' with { type: 'text' };
 
-/** The routing table takes about 100 bytes for each copy of a shard. */
+/**
+ * The maximum size of a response. It must fit the routing table, which takes about 100 bytes for each copy of a shard.
+ */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** Settings with dots in their names are read here, because a shell drops such variables. */
+/**
+ * Reads an environment variable from the container's spec. request.sh cannot read a variable such as `http.port`
+ * itself, because a shell drops variables with dots in their names.
+ */
 const variable = ({ env = [] }: Container, name: RegExp): string | undefined =>
   env.find((each) => name.test(each.name))?.value;
 

@@ -61,7 +61,8 @@ export const LOCAL_PATH = '_nodes/_local/process?filter_path=nodes.*.version';
 
 export const STATE_PATHS: readonly string[] = [
   `_cluster/state/master_node,nodes,routing_table,blocks?${WAIT}&expand_wildcards=all&filter_path=master_node,cluster_uuid,blocks,${COPY_FIELDS.map((field) => `routing_table.indices.*.shards.*.${field}`)},nodes.*.name,nodes.*.transport_address`,
-  // No index has this name, so no mappings are sent.
+  // Request the metadata of an index that does not exist, so that the response has the cluster's metadata without any
+  // index mappings.
   `_cluster/state/metadata/.perdure-none?${WAIT}&ignore_unavailable=true&filter_path=metadata.cluster_coordination`,
   `_cluster/settings?${WAIT}&flat_settings=true`,
   '_nodes/_all/process?timeout=3s&filter_path=nodes.*.roles',

@@ -13,11 +13,14 @@ export const identify = ({ members }: Session, send: Send): Promise<Record<strin
 export const readState = (members: readonly Peer[], send: Send): Promise<{ state: ClusterState; via: Peer }> =>
   askAny(members, async (via) => ({ state: stateOf(await send(via, 'GET', STATE_PATHS)), via }));
 
-/** A member that does not respond may still be in the cluster. */
+/**
+ * Returns a member's node ID. A member that did not respond may still be in the cluster, so it is then looked up in the
+ * cluster state by name or IP address.
+ */
 export const idOf = ({ name, pod }: Peer, report: Report | undefined, { nodes }: ClusterState): string | undefined =>
   report?.id ?? nodes.find((node) => node.name === name || node.address === pod.status?.podIP)?.id;
 
-/** `speaks` is true for the member that reports cluster-wide facts. */
+/** Builds one node's report. `speaks` is true for the one member whose report also includes the cluster-wide facts. */
 function reportOf(id: string, state: ClusterState, speaks: boolean): Report {
   const recovering = whyRecovering(id, state);
   const canVote = state.nodes.some((node) => node.id === id && node.canVote);

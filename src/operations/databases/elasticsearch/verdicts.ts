@@ -10,8 +10,8 @@ export const hasJoined = (id: string | undefined, { nodes }: ClusterState): bool
   nodes.some((node) => node.id === id);
 
 /**
- * Whether a shard copy is being restored, or will be shortly. A replica that no node may take stays unassigned, and
- * waiting for it would not end.
+ * Whether a shard copy is recovering, or is about to start recovering. A replica that no node may accept does not
+ * count, because it stays unassigned and a wait for it would never end.
  */
 const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
   state === 'INITIALIZING' ||
@@ -46,7 +46,7 @@ function whyRed({ shards }: ClusterState): Reason | undefined {
 
 export function mayStop(id: string, state: ClusterState): DatabaseVerdict {
   const held = state.shards.filter(({ copies }) => copies.some((copy) => copy.node === id && isActive(copy)));
-  // With one data node, no replica is ever assigned.
+  // If this is the only data node, do not wait for replicas of its shards, because they can never be assigned.
   const isAlone =
     !state.nodes.some((node) => node.holdsData && node.id !== id) &&
     state.shards.every(({ copies }) => !copies.some(hasLeft));
@@ -58,7 +58,8 @@ export function mayStop(id: string, state: ClusterState): DatabaseVerdict {
     whyRed(state);
   if (objection !== undefined) return unless(objection);
   const quorum = quorumWithout(id, state);
-  // In a cluster with two master-eligible nodes, only one votes, and `beforeStop` moves that vote.
+  // Check whether another node can take over this node's vote. In a cluster with two master-eligible nodes only one of
+  // them votes, and `beforeStop` moves that vote to the other node.
   const hasSubstitute = state.nodes.some(
     (node) => node.canVote && ![...state.voters, ...state.exclusions].includes(node.id),
   );
@@ -90,7 +91,8 @@ export const votesOf = (id: string | undefined, state: ClusterState): readonly s
 export function whyNotLeave(id: string | undefined, state: ClusterState): Reason | undefined {
   const shards = id === undefined ? 0 : shardsOn(id, state).length;
   if (shards > 0) return why.HoldsShards({ shards });
-  // While the cluster is red, this member's volume may hold the last copy of a shard.
+  // No member may leave while the cluster's health is red, because the member's volume may hold the last copy of a
+  // shard.
   const red = whyRed(state);
   if (red !== undefined) return red;
   const degraded = hasJoined(id, state) ? undefined : state.shards.find(({ copies }) => !copies.every(isActive));
@@ -116,7 +118,8 @@ export function whyStuck(shard: Shard, answer: unknown): Reason | undefined {
   const objections = node_allocation_decisions
     .flatMap(({ deciders = [] }) => deciders)
     .filter(({ decision }) => decision === 'NO');
-  // Prefer any decider other than same_shard, which every node that already has a copy reports.
+  // Prefer any allocation decider other than `same_shard`. That decider explains little, because it rejects every node
+  // that already has a copy of the shard.
   const { decider = 'none', explanation = 'there is no other data node' } =
     objections.find((each) => !['same_shard', 'filter'].includes(each.decider)) ?? objections[0] ?? {};
   return why.ShardCannotMove({ ...named(shard), decider, explanation: explanation.slice(0, 200) });

@@ -42,7 +42,7 @@ export const etcdBackup: BackupProfile = {
   keepsPosition: false,
   verbatim: true,
   loadsEveryMember: true,
-  // The etcdctl of 3.4 resolves the peer URL.
+  // In etcd 3.4, etcdctl resolves the host name in the member's peer URL during the restore.
   resolvesOwnName: true,
   survey: inServer(survey),
   save: inServer(save),

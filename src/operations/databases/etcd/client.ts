@@ -34,7 +34,10 @@ export async function etcdctl(session: Session, member: Peer, ...args: readonly 
     .catch((error: Error) => (NEEDS_LOGIN.test(error.message) ? withLogin() : rethrow(error)));
 }
 
-/** IDs have 64 bits, so they are read as text. */
+/**
+ * Parses etcdctl's JSON output. IDs are read as strings, because they have 64 bits and would lose precision as
+ * JavaScript numbers.
+ */
 const parse = (text: string) => JSON.parse(text.replace(/("(?:ID|cluster_id|member_id|leader)":)(\d+)/g, '$1"$2"'));
 
 /** From `etcdctl endpoint status`. */
@@ -89,5 +92,5 @@ export const statusOf = async (session: Session, member: Peer): Promise<Status> 
 export const membersAt = async (session: Session, member: Peer): Promise<readonly Entry[]> =>
   parseMembers(await etcdctl(session, member, 'member', 'list', '--write-out=json'));
 
-/** etcdctl prints IDs in decimal and takes them in hexadecimal. */
+/** Converts a member ID to hexadecimal. etcdctl prints IDs in decimal, but expects hexadecimal IDs as arguments. */
 export const hex = (id: string): string => BigInt(id).toString(16);

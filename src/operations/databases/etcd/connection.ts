@@ -1,4 +1,5 @@
-// How etcdctl reaches a member from inside its container. The official image has no shell, so this is read from the pod.
+// Works out how etcdctl can reach a member from inside the member's container. The settings come from the pod spec
+// instead of from a script in the container, because the official image has no shell.
 import type { Connection } from '../../base/data-policy.ts';
 import { commandLine } from '../../base/facts/settings.ts';
 import type { Container } from '../../base/observed.ts';
@@ -15,7 +16,10 @@ function settingOf(container: Container, flag: string): string | undefined {
 
 const urlsOf = (container: Container, flag: string): readonly string[] => settingOf(container, flag)?.split(',') ?? [];
 
-/** Whether the container shows that clients must use TLS. One plain listener is enough for the `etcd` profile. */
+/**
+ * Whether the container's settings require clients to use TLS. False if etcd also serves plain HTTP on a non-loopback
+ * address, because the `etcd` profile can use that listener.
+ */
 export function needsTls(container: Container): boolean {
   const listening = urlsOf(container, 'listen-client-urls');
   const urls = listening.length > 0 ? listening : urlsOf(container, 'advertise-client-urls');
@@ -64,7 +68,8 @@ export function flagsFor(member: Peer, { port, tls }: Connection): readonly stri
   const flags = {
     endpoints: `${isSecure ? 'https' : 'http'}://${verifies ? (ownName ?? local) : local}:${port ?? found}`,
     ...(isSecure && { cert, key, ...(verifies ? { cacert: tls.caFile } : { 'insecure-skip-tls-verify': 'true' }) }),
-    // The default of 2 s includes the login, for which a busy server must compute a bcrypt hash.
+    // The default dial timeout of 2 s is too short. It includes the login, for which a busy server must compute a
+    // bcrypt hash.
     'dial-timeout': '8s',
     'command-timeout': '8s',
   };

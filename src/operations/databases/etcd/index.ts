@@ -13,7 +13,7 @@ export const ETCD: Database = {
     log: { option: option('--?wal-dir'), variables: ['ETCD_WAL_DIR'], file: fileKey('wal-dir') },
     usualPaths: [],
   },
-  // The default directory is NAME.etcd.
+  // etcd's default data directory is NAME.etcd, and the default NAME is "default".
   knownImage: ({ repository }) =>
     /^(coreos|etcd-development)\//.test(repository) ? { repository, data: 'default.etcd', workingDir: '/' } : undefined,
   peerPorts: [2380],

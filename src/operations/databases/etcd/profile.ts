@@ -56,7 +56,7 @@ export const etcd: DataProfile = {
     {
       http: { port: 2379, path: 'v3/maintenance/status', post: {} },
       facts: {
-        // A learner has no vote yet.
+        // A learner gets no role, because it has no vote yet.
         role: {
           same: ['.leader', '.header.member_id'],
           unless: '.isLearner',

@@ -1,4 +1,5 @@
-// etcd with TLS or authentication, which `pods/proxy` cannot pass: every request runs etcdctl in the member's container.
+// The driver for etcd with TLS or authentication. Such a server cannot be queried through `pods/proxy`, so every
+// request runs etcdctl in the member's container.
 import { unless } from '../../base/member-facts.ts';
 import { type Action, askAny, type Driver, type Peer, type Report, type Session, type Step } from '../driver.ts';
 import { etcdctl, hex, membersAt, type Status, statusOf } from './client.ts';
@@ -103,7 +104,10 @@ const drain: Action = async (session, { member, id, state }) => {
   return pending;
 };
 
-/** A removal cannot be undone: the ID is never accepted again, and a new ID needs an empty volume. */
+/**
+ * Cancels a drain, or reports it as blocked if the member has already been removed. A removal cannot be undone: etcd
+ * never accepts the old member ID again, and a new ID needs an empty volume.
+ */
 const cancelDrain: Action = async (session, { member, id, state }) => {
   if (state !== REMOVING || entryOf(member, await clusterOf(session), id)) return DONE;
   return { done: false, blocked: true, why: WHY.EtcdAlreadyRemoved({ member }) };

@@ -16,6 +16,6 @@ peer=$(expand "${PERDURE_ETCD_PEER:-${ETCD_INITIAL_ADVERTISE_PEER_URLS:-http://l
 data=$(expand "${PERDURE_ETCD_DATA:-${ETCD_DATA_DIR:-$name.etcd}}")
 wal=$(expand "${PERDURE_ETCD_WAL:-${ETCD_WAL_DIR:-}}")
 case $data in /*) ;; *) data=$PWD/$data ;; esac
-# etcdctl had the offline commands until 3.5.
+# Fall back to etcdctl, which had the commands for working on data files before etcd 3.5 moved them to etcdutl.
 utility=etcdutl
 command -v etcdutl >/dev/null || utility=etcdctl

@@ -32,7 +32,8 @@ async function observe(session: Session, retries = 2): Promise<Record<string, Re
   return { ...silent, ...galeraReports(nodes, [...members.map(({ name }) => name), ...absent], leaving) };
 }
 
-// The members of a Galera cluster may give the same transaction different GTIDs, so their binary logs cannot be joined.
+// Leave out log archiving. The members of a Galera cluster may give the same transaction different GTIDs, so their
+// binary logs cannot be joined into one archive.
 const { log: _, ...backup } = dumpBackup('mariadb');
 
 export const mariadbGalera: DataProfile = {
@@ -43,7 +44,8 @@ export const mariadbGalera: DataProfile = {
   verdicts: true,
   reports: ['identity', 'writes'],
   observe: [],
-  // If the settings are in a file, the `mariadb` profile detects Galera and redirects to this profile.
+  // This matches only Galera settings on the command line. If the settings are in a configuration file, the `mariadb`
+  // profile detects Galera and redirects to this profile.
   matches: (container) =>
     /wsrep[-_]cluster[-_]address/.test(commandLine(container)) && !/wsrep[-_]on=(off|0)/i.test(commandLine(container)),
   driver: { observe: (session) => observe(session) },

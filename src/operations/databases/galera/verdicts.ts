@@ -80,7 +80,9 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const others = synced.filter((each) => each !== node);
   const voters = component[0]?.server?.size ?? null;
   const members = Math.max(pods, voters ?? 0);
-  // Positions do not reveal this once the component has given the same numbers to new transactions.
+  // If the primary component has at most half of the pods, a non-Primary member may hold transactions that the
+  // component lacks. Comparing sequence numbers would miss that once the component has reused those numbers for new
+  // transactions.
   const leftOut = state === 'non-Primary' && (voters ?? 0) <= pods / 2 ? galera.GaleraLeftOut({}) : null;
   const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =

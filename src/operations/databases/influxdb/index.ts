@@ -16,7 +16,7 @@ export const INFLUXDB: Database = {
     optional: true,
   },
   knownImage({ tag }) {
-    // Enterprise images have `data` or `meta` in their tags.
+    // Match only plain version tags. That excludes the Enterprise images, which have `data` or `meta` in their tags.
     const major = /^([12])(\.[\d.]+)?(-alpine)?$/.exec(tag)?.[1];
     const path = major === '1' ? '/var/lib/influxdb' : '/var/lib/influxdb2';
     return major === undefined ? undefined : { repository: 'influxdb', data: path, volumes: [path] };

@@ -30,7 +30,8 @@ export const KAFKA: Database = {
       ? { repository: 'confluentinc/cp-kafka', data: '/var/lib/kafka/data', volumes: ['/var/lib/kafka/data'] }
       : {
           repository: 'apache/kafka',
-          // The image discards its default configuration file as soon as the user supplies any setting.
+          // The default data directory depends on the settings, because the image discards its default configuration
+          // file as soon as the user supplies any setting.
           data: /process[._]roles/i.test(settings) ? '/tmp/kafka-logs' : '/tmp/kraft-combined-logs',
           user: 'non-root',
         },

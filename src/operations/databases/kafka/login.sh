@@ -67,7 +67,8 @@ properties() {
   case $protocol in SASL_*) sasl ;; esac
   case $protocol in *SSL) tls ;; esac
   [ "$1" = add-controller ] || return 0
-  # `add-controller` reads the controller's identity and endpoint from the same file.
+  # Also print the controller's identity and endpoint, because `add-controller` reads them from the client's properties
+  # file.
   listener=$(setting controller.listener.names | cut -d, -f1)
   # shellcheck disable=SC2046
   endpoint=$(address $(split advertised.listeners) $listeners)

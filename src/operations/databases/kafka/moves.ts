@@ -110,7 +110,10 @@ export function planDrain(
   return { moves };
 }
 
-/** The share of its free space that a broker may fill with moved partitions. A full log directory stops a broker. */
+/**
+ * The share of its free space that a broker may fill with moved partitions. The rest is kept free, because a broker
+ * stops when its log directory is full.
+ */
 const USABLE = 0.9;
 
 export function whyNoSpace(moves: readonly Move[], space: ReadonlyMap<number, Space>): Reason | null {

@@ -30,7 +30,7 @@ const observe: Driver['observe'] = async (session) => {
 export const kafka: DataProfile = {
   name: 'kafka',
   images: ['kafka', 'cp-kafka', 'cp-server'],
-  // Kafka's images can also run ZooKeeper.
+  // Exclude containers that use a Kafka image to run ZooKeeper.
   matches: (container) => !commandLine(container).includes('zookeeper-server-start'),
   unit: 'records',
   votes: true,

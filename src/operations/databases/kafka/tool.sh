@@ -15,7 +15,7 @@ tool=$(PATH=$home/bin:$PATH; command -v "kafka-$name.sh" || command -v "kafka-$n
 unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 export LOG_DIR=/tmp KAFKA_HEAP_OPTS='-Xms16m -Xmx256m' KAFKA_JMX_OPTS=-Djava.awt.headless=true
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
-# Reading the logging configuration would take a third of the tool's time.
+# Use Log4j's simple logger, because loading the normal logging configuration would take a third of the tool's run time.
 export KAFKA_LOG4J_OPTS=-Dlog4j2.loggerContextFactory=org.apache.logging.log4j.simple.SimpleLoggerContextFactory
 # kafka-cluster.sh takes these options after its subcommand. The other tools take them before the subcommand.
 subcommand=''

@@ -18,8 +18,8 @@ export const replicaOf = ({ quorum }: Cluster, id: number): Replica | undefined 
   quorum.find((each) => each.id === id);
 
 /**
- * A node that has just stopped stays in the in-sync replica set (ISR) until its session expires, but it stops fetching
- * metadata at once.
+ * Whether a node is alive and has recently caught up with the metadata log. The in-sync replica set (ISR) cannot show
+ * this: a stopped node stays in the ISR until its session expires, whereas it stops fetching metadata at once.
  */
 export function isCaughtUp(cluster: Cluster, id: number): boolean {
   if (cluster.registered) return cluster.registered.includes(id);
@@ -75,7 +75,10 @@ function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
   return WHY.KafkaMinInSync({ partition, inSync: others + own, minimum, count: short.length });
 }
 
-/** A partition that needs all its replicas is unwritable during any restart, so waiting does not help. */
+/**
+ * Returns a reason if this broker holds a partition that has no more replicas than `min.insync.replicas`. Such a
+ * partition is unwritable whenever one of its brokers restarts, so waiting does not help.
+ */
 function whyNoSpare(id: number, cluster: Cluster): Reason | null {
   const tight = cluster.partitions.filter(
     (each) => each.inSync.includes(id) && settled(each).length <= minimumOf(each, cluster),
@@ -113,7 +116,8 @@ function writesOf(id: number, cluster: Cluster): Writes {
  */
 export function whyQuorumNeeds(id: number, cluster: Cluster, voters: number): Reason | null {
   const caughtUp = cluster.quorum.filter((each) => each.votes && each.id !== id && isCaughtUp(cluster, each.id)).length;
-  // A quorum of one or two voters loses its majority in any restart. So never wait for more voters than would remain.
+  // Never require more caught-up voters than there are other voters. A quorum of one or two voters loses its majority
+  // in any restart, so that wait would never end.
   const others = cluster.quorum.filter((each) => each.votes).length - 1;
   const needed = Math.floor(voters / 2) + 1;
   return caughtUp >= Math.min(needed, others) ? null : WHY.KafkaQuorumAtRisk({ voters, caughtUp, needed });
@@ -158,7 +162,10 @@ export const ownReport = ({ id, cluster, version, recovering }: Node): Report =>
   recovering: recovering ? { value: true, why: WHY.KafkaLoadingLogs({ id }) } : { value: false },
 });
 
-/** The role is the node's role in the controller quorum, so a plain broker has none. */
+/**
+ * Builds a node's report. `role` is the node's role in the controller quorum, so a node that is only a broker has no
+ * role.
+ */
 export function reportOf(node: Node, cluster: Cluster): Report {
   const { id } = node;
   const replica = replicaOf(cluster, id);

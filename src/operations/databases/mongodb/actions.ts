@@ -32,8 +32,8 @@ const blocked = (why: Reason): Plan => ({ done: false, blocked: true, why });
 const freeze = (host: string, seconds: number): Command => ({ host, command: { replSetFreeze: seconds } });
 
 /**
- * replSetStepDown cannot name a successor, so the other electable members are frozen first. The step-down is never
- * forced.
+ * Plans a step-down of the primary, without the `force` option. replSetStepDown cannot name a successor, so all
+ * electable members except the chosen successor are frozen first.
  */
 function stepDown(set: ReplicaSet): Plan {
   const [successor] = successors(set);
@@ -81,7 +81,10 @@ export function beforeStop(observed: Observed, task: Task): Plan {
   return wouldTakeOver ? { done: true, state, commands: [freeze(member.host, STAND_ASIDE_SECONDS)] } : DONE;
 }
 
-/** Ends a freeze. If that is not possible, the freeze expires by itself. */
+/**
+ * Ends a member's replSetFreeze, so that the member can be elected again. If that is not possible, the freeze expires
+ * by itself.
+ */
 export function unfreeze(observed: Observed, task: Task): Plan {
   const { state, host } = answerOf(observed, task) ?? {};
   return state === 'SECONDARY' && host !== undefined ? { done: true, commands: [freeze(host, 0)] } : DONE;

@@ -49,7 +49,10 @@ export interface Answer {
   readonly lockError?: string;
   readonly term?: number;
   readonly config?: Config;
-  /** Whether a majority has this configuration. Only a primary reports this field and the following ones. */
+  /**
+   * Whether a majority of the members has this replica set configuration. Only a primary reports this field and the
+   * fields below it.
+   */
   readonly committed?: boolean;
   readonly defaultW?: string | number;
   readonly members?: readonly Progress[];

@@ -8,7 +8,8 @@ done
 argument() { printf '%s\n' "$arguments" | sed -nE "/^($1)\$/{n;p;}" | tail -n 1; }
 configuration=$(argument '--config|-f')
 [ ! -r "$configuration" ] || configured=$(sed -E 's/[[:space:]]+#.*//' "$configuration" | tr -d "\"'")
-# Other sections have keys with the same names, such as operationProfiling.mode and security.kmip.port.
+# Extract the `net` section of the configuration file, because other sections have keys with the same names, such as
+# operationProfiling.mode and security.kmip.port.
 network=$(printf '%s\n' "$configured" | tr -d '\r' | sed -n '/^[A-Za-z]/h; G; /\nnet[.:]/P')
 # setting OPTIONS KEYS: reads a setting from the server's command line, or else from the net section of its
 # configuration file.

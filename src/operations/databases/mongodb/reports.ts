@@ -44,8 +44,8 @@ function whyUnhealthy(
 
 function mayStop(member: Member, set: ReplicaSet): DatabaseVerdict {
   const why = whyNeeded(member, set);
-  // If all members are up, the objection comes only from the replica set's topology. Writes then resume as soon as the
-  // stopped member returns.
+  // If all members are up, this member is needed only because of the replica set's topology, not because of a failure.
+  // A restart then causes only downtime, and writes resume as soon as the member returns.
   return why === null ? YES : { value: false, why, downtimeOnly: set.members.every(({ reachable }) => reachable) };
 }
 

@@ -23,7 +23,10 @@ export const entryOf = (sample: Sample, view = viewOf(sample)): GroupMember | un
   view.find(({ id }) => id === sample.now.id);
 const majorityOf = (members: number): number => Math.floor(members / 2) + 1;
 
-/** The group, or the reason why its state cannot be determined. A member that is cut off goes on calling itself ONLINE. */
+/**
+ * Returns the replication group's state, or the reason why that state cannot be determined. Only members that can reach
+ * a majority are trusted, because a partitioned member still reports itself as ONLINE.
+ */
 export function groupOf(samples: readonly Sample[]): Group | Reason {
   const quorate = samples.filter((each) => {
     const reachable = viewOf(each).filter(({ state }) => state !== 'UNREACHABLE');

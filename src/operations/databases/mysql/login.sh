@@ -14,11 +14,12 @@ if [ -z "${PERDURE_PORT:-}${PERDURE_TLS:-}" ] && [ -r /proc/net/unix ]; then
     case $flags$path in *mysqlx*) ;; 00010000/*mysql* | 00010000/*maria*) [ ! -S "$path" ] || socket=$path ;; esac
   done </proc/net/unix
 fi
-# A Service named mysql sets MYSQL_PORT to a URL.
+# Use the first value that is a number. If a Service is named mysql, Kubernetes sets MYSQL_PORT to a URL.
 for port in "${PERDURE_PORT:-}" "${MARIADB_PORT_NUMBER:-}" "${MYSQL_PORT_NUMBER:-}" "${MYSQL_TCP_PORT:-}" "${MYSQL_PORT:-}" 3306; do
   case $port in '' | *[!0-9]*) ;; *) break ;; esac
 done
-# The certificate is checked against the CA only: it does not name the loopback address.
+# Verify the server's certificate against the CA, but skip the host name check, because the certificate does not name
+# the loopback address.
 ca=${PERDURE_TLS_CA:-}
 [ "${PERDURE_TLS_INSECURE:-}" != true ] || ca=''
 case $flavor:${PERDURE_TLS:-}:$ca in
@@ -42,7 +43,7 @@ sql() { connect "$client" --connect-timeout=3 --batch --skip-column-names "$@"; 
 probe() { answer=$(sql -e "SELECT CONCAT_WS(' ', 'server', @@version, @@log_bin + 0, @@skip_networking + 0)" 2>&1); }
 if ! probe; then
   first=$answer
-  # An account such as root@127.0.0.1 cannot use the socket.
+  # Try again over TCP, because an account such as root@127.0.0.1 cannot log in through the Unix socket.
   if [ -z "$socket" ] || ! { socket='' && probe; }; then
     case $first in *'Access denied'*) first="$first (set spec.connection.secret in the DataPolicy)" ;; esac
     printf '%s\n' "$first" >&2
@@ -52,5 +53,6 @@ fi
 answer=${answer##*server }
 version=${answer%% *} answer=${answer#* }
 log_bin=${answer%% *}
-# The official images initialize a new data directory with a temporary server.
+# Reject a server that has networking turned off. The official images run such a temporary server while they initialize
+# a new data directory.
 [ "${answer#* }" = 0 ] || { echo 'the server is starting up: it does not accept network connections yet' >&2; exit 1; }

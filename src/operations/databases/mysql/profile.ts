@@ -43,7 +43,8 @@ export const mysqlGroupReplication: DataProfile = {
   votes: true,
   verdicts: true,
   reports: ['identity', 'writes'],
-  // If the settings are in a file, the `mysql` profile detects the group and redirects to this profile.
+  // This matches only Group Replication settings on the command line. If the settings are in a configuration file, the
+  // `mysql` profile detects the group and redirects to this profile.
   matches: ({ command = [], args = [] }) =>
     /group[-_]replication[-_]group[-_]name/.test([...command, ...args].join(' ')),
   driver: {

@@ -89,7 +89,10 @@ function whyStopped({ channels }: Server): Reason | null {
   return stopped ? mysql.MysqlApplierStopped({ errno: stopped.applierError }) : null;
 }
 
-/** `isComplete`: every member answered, so a primary that is not among them is in another StatefulSet. */
+/**
+ * Builds the members' reports. `isComplete` is true if every member answered. If none of them is the primary in that
+ * case, the primary must be in another StatefulSet.
+ */
 export function replicationReports(samples: readonly Sample[], isComplete: boolean): Record<string, Report> {
   const roleOf = (server: Server) => roleIn(samples, server, isComplete);
   const leaders = samples.filter(({ now }) => roleOf(now) === 'leader');

@@ -40,7 +40,8 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
   const { host: source, delayed, applier } = channel;
   const link = { source, delayed, receiving: isReceiving(channel), applying: applier === 'Yes' };
   if (upstream === undefined) return { ...link, upstream: null };
-  // A MariaDB source is known only by its server_id, which the primary of another cluster may have too.
+  // Confirm the link against the source's own count of connected replicas. A MariaDB replica identifies its source only
+  // by server_id, and the primary of another cluster may have the same server_id.
   const claims = samples.flatMap((each) => channelTo(upstream, each) ?? []).filter(isReceiving);
   const { replicas = claims.length } = upstream.now;
   const isConfirmed = claims.length <= replicas || !link.receiving;
@@ -53,7 +54,8 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
 export function commitOf(primary: Sample, samples: readonly Sample[], isComplete: boolean): Commit {
   const { needed = 0, clients = 0, fallsBack = false } = primary.now.semiSync ?? {};
   const members = samples.filter((each) => each.now.acknowledges && channelTo(primary, each)?.receiver === 'Yes');
-  // The primary goes on counting a replica for a while after the replica has stopped.
+  // Infer external replicas from the primary's replica count only if every member answered. The primary keeps counting
+  // a stopped replica for a while, so a member that is down could be mistaken for an external replica.
   const others = isComplete ? Array.from({ length: clients - samples.length + 1 }, () => 'another replica') : [];
   return {
     needed,

@@ -13,7 +13,7 @@ export interface Channel {
   /** `Yes`, `No` or `Connecting`. */
   readonly receiver: string;
   readonly applier: string;
-  /** Error texts may quote row data, so only the numbers are kept. */
+  /** The number of the receiver thread's last error. Error messages are not kept, because they may quote row data. */
   readonly receiverError: number;
   readonly applierError: number;
   /** False for a MariaDB replica that uses file and offset. */

@@ -8,7 +8,7 @@ case $version in
   *) replication="SHOW REPLICA STATUS; $group" ;;
 esac
 [ "$log_bin" = 0 ] || replication="$replication SHOW BINARY LOGS;"
-# SHOW VARIABLES cuts long values off.
+# Read the GTID variables with SELECT, because SHOW VARIABLES truncates long values.
 case $version in
   *MariaDB*) executed='@@gtid_binlog_pos AS gtid_binlog_pos, @@gtid_slave_pos AS gtid_slave_pos, @@gtid_binlog_state AS gtid_binlog_state' ;;
   *) executed='@@global.gtid_executed AS gtid_executed' ;;

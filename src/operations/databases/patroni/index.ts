@@ -7,7 +7,10 @@ import { patroni } from './profile.ts';
 
 const IMAGES = /^(patroni|spilo-\d+)$/;
 
-/** Other PostgreSQL images include Patroni too, and configure it with variables. */
+/**
+ * Whether a StatefulSet runs Patroni. Besides the known Patroni images, any container with a `PATRONI_` variable
+ * counts, because other PostgreSQL images include Patroni too.
+ */
 export const runsPatroni = ({ spec }: StatefulSet): boolean =>
   spec.template.spec.containers.some(
     ({ image, env = [] }) => IMAGES.test(imageName(image).name) || env.some(({ name }) => /^PATRONI_/.test(name)),

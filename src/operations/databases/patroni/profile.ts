@@ -54,7 +54,7 @@ export const patroni: DataProfile = {
   },
   backup: {
     ...postgresqlBackup,
-    // This variable defaults to "default", not to the pod's namespace.
+    // If this variable is unset, Patroni uses the namespace "default" instead of the pod's namespace.
     namespaceVariable: 'PATRONI_KUBERNETES_NAMESPACE',
     stateAnnotations: ['initialize', 'config', 'leader', 'optime', 'acquireTime', 'sync_standby', 'member'],
     shares: [

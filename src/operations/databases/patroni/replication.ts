@@ -88,7 +88,10 @@ function linkOf(own: Responses, all: readonly Responses[]): Link | Unknown {
   return { receiving, applying: !xlog.paused, upstream, ...((!receiving || xlog.paused) && { detail }) };
 }
 
-/** Quorum mode lets any standby take over. */
+/**
+ * Returns the reason why Patroni would reject this member as a switchover candidate. In synchronous mode only a
+ * synchronous standby qualifies, whereas in quorum mode any standby does.
+ */
 function whyNoCandidate({ tags, sync_standby }: Status, all: readonly Responses[]): Reason | null {
   if (tags?.nofailover === true) return candidate.PatroniNoFailover({});
   const config = all.find((each) => leads(statusOf(each)))?.answers[1] as Config | undefined;

@@ -78,6 +78,7 @@ export const postgresqlBackup: BackupProfile = {
     load: onFiles([loadWal]),
     keptBy: 'wal_keep_size',
   },
-  // The command line takes precedence over postgresql.auto.conf. The value may come from a variable.
+  // Turn off archive_mode on the command line too, because it would override postgresql.auto.conf. The pattern also
+  // matches a value that is a variable reference.
   rewrite: [{ match: String.raw`(archive[_-]mode=["']?)(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?\w+)`, to: '$1off' }],
 };

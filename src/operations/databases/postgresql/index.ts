@@ -40,8 +40,8 @@ function knownImage(image: ImageName): KnownImage | undefined {
 }
 
 /**
- * Signs that something copies the primary's data directory. A standby needs such a copy, and cannot be created by
- * settings alone.
+ * Matches commands and settings which suggest that a pod clones the primary's data directory. A PostgreSQL standby must
+ * start from such a clone, so replication settings alone do not create a standby.
  */
 export const CLONES_PRIMARY =
   /basebackup|standby\.signal|recovery\.conf|primary_(conninfo|slot)|repmgr|pgbackrest|wal-g|rsync/;

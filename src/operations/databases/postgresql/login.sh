@@ -37,7 +37,7 @@ attempt() {
   [ "$tried" != "$host $1 $2" ] || return 1
   tried="$host $1 $2"
   export PGHOST="$host" PGUSER="$1" PGPASSWORD="$2" PGCONNECT_TIMEOUT=10
-  # Warnings at connection time come before the marker.
+  # Print the marker @answer@ before the query's result, so that any warnings from connecting can be cut off.
   if answer=$(PGOPTIONS="${PGOPTIONS:-} -c client_min_messages=error" psql -XAtqw -d postgres -c '\echo -n @answer@' -c "$query" 2>&1); then
     answer=${answer#*@answer@}
     return 0

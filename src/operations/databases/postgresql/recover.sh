@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# The restored member is the primary of a new set. postgresql.auto.conf takes precedence over other files.
+# Remove the source's standby and archiving settings, because the restored member becomes the primary of a new
+# StatefulSet. The new settings go into postgresql.auto.conf, which overrides the other configuration files.
 cd "$PGDATA" || exit 1
 umask 077
 rm -f standby.signal recovery.signal backup_manifest
@@ -15,10 +16,11 @@ if [ "$(id -u)" = 0 ]; then
   else as="setpriv --reuid $user --regid $group --clear-groups"; fi
 fi
 chmod 700 .
-# Before version 13 a member recovers when it starts.
+# Before PostgreSQL 13, skip the recovery in this script. The member's own server recovers the data when it starts.
 [ "${major%%.*}" -ge 13 ] || { echo '{}'; exit; }
 
-# Single-user mode needs a name for its user ID. Images that run under any ID have nss_wrapper for that.
+# Single-user mode fails if the current user ID has no passwd entry. Images that support arbitrary user IDs include
+# nss_wrapper, which can supply such an entry.
 if ! $as id -un >/dev/null 2>&1; then
   for library in "${NSS_WRAPPER_LIB:-}" /usr/lib/libnss_wrapper.so /usr/lib*/*/libnss_wrapper.so /usr/lib64/libnss_wrapper.so; do
     [ -e "$library" ] || continue

@@ -53,7 +53,10 @@ const why = reasons({
   PostgresWraparound: (p: { database: string }) => `database ${p.database} has run out of transaction IDs; vacuum it`,
 });
 
-/** PostgreSQL assigns no transaction ID within 3 million of the wraparound. */
+/**
+ * The transaction ID age at which PostgreSQL stops assigning new IDs, which is 3 million transactions before the
+ * wraparound.
+ */
 const MAX_AGE = 2 ** 31 - 3_000_001;
 
 export const PAUSED =
@@ -137,7 +140,10 @@ export const hazardsOf = (member: string, { slots, fsync, unarchived: segment, b
   ],
 });
 
-/** With remote_apply, a standby that pauses or delays its replay acknowledges nothing in time. */
+/**
+ * Removes the `stalled` standbys from those that can acknowledge a commit, if commits use `remote_apply`. A standby
+ * whose replay is paused or delayed cannot acknowledge such a commit in time.
+ */
 export const withoutStalled = (commit: Commit, row: Row | undefined, stalled: readonly Responses[]): Commit =>
   row?.waitsForApply
     ? {

@@ -4,7 +4,8 @@ row data wal "$(readlink -f pg_wal)"
 for link in pg_tblspc/*; do
   [ ! -L "$link" ] || row data "tablespace-${link#*/}" "$(readlink -f "$link")"
 done
-# Without this empty file, Bitnami's image runs its init scripts again on the restored database.
+# Include Bitnami's empty marker file in the backup. Without the marker, Bitnami's image would run its init scripts
+# again on the restored database.
 marker=${PGDATA%/*}/.user_scripts_initialized
 if [ -f "$marker" ] && [ ! -s "$marker" ] && ! grep -qF " $PGDATA " /proc/self/mounts; then row data marker "$marker"; fi
 for link in *; do

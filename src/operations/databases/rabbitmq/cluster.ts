@@ -45,7 +45,7 @@ export function clusterOf(output: string, maxLag: number): Cluster {
   return { ...(JSON.parse(Buffer.from(encoded, 'base64').toString()) as Omit<Cluster, 'maxLag'>), maxLag };
 }
 
-/** A node is named after its pod's host name or address. */
+/** Finds a pod's RabbitMQ node. A node's name contains the host name or address of its pod. */
 export function brokerOf(
   { name, pod }: Pick<Peer, 'name'> & Partial<Pick<Peer, 'pod'>>,
   { nodes }: Cluster,

@@ -36,7 +36,7 @@ function reportOf(broker: Broker, cluster: Cluster): Report {
   const lags = cluster.groups.flatMap((group) => replicaOn(id, group)?.lag ?? []);
   return {
     ...{ id, version, voters: cluster.nodes.length },
-    // RabbitMQ supports no downgrade to an earlier minor version.
+    // Use the minor version as the data format, because RabbitMQ cannot be downgraded to an earlier minor version.
     format: version.split('.', 2).join('.'),
     ...(lags.length > 0 && { lag: lags.reduce((a, b) => Math.max(a, b)) }),
     healthy: unless(whyUnhealthy(broker, cluster)),
@@ -129,7 +129,7 @@ const drain = action(async ({ session, state, cluster, via, peer, broker: known 
   const { changes, blocked } = planDrain(broker.node, leaving, cluster);
   if (blocked !== undefined) return { done: false, blocked: true, why: blocked };
   const objection = whyNotLeave(broker, cluster);
-  // Maintenance mode stops the node's replicas, so it comes last.
+  // Enter maintenance mode only after the node's replicas have been moved away, because maintenance mode stops them.
   if (objection?.reason !== 'HostsReplicas') return enterMaintenance(session, peer, broker, state);
   if (changes.length > 0) {
     const encoded = Buffer.from(JSON.stringify(changes.slice(0, CHANGES_PER_STEP))).toString('base64');

@@ -23,7 +23,8 @@ export function whyUnhealthy(broker: Broker, cluster: Cluster): Reason | undefin
   if (broker.maintenance) return why.InMaintenance({});
   for (const group of replicated(broker.node, cluster)) {
     const replica = replicaOn(broker.node, group)!;
-    // A new replica does not vote until it has caught up, and a group without a leader is not this node's fault.
+    // Do not count two cases against this node: a new replica, which does not vote until it has caught up, and a Raft
+    // group that has no leader.
     if (replica.voter === false || isInSync(replica, cluster)) continue;
     if (!group.replicas.some(({ state }) => state === 'leader') && replica.state !== 'recover') continue;
     return replica.state === 'follower'
@@ -50,7 +51,8 @@ export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   // so waiting does not help.
   const degraded = critical.find((group) => votersOf(group).length >= 3);
   const group = degraded ?? critical[0];
-  // A full disk can damage a node's Raft log, which shows only at its next start.
+  // Object to a restart during a disk alarm. A full disk can damage a node's Raft log, and the damage shows only when
+  // the node next starts.
   const full = cluster.alarms.filter(({ resource }) => resource === 'disk').map((each) => each.node);
   const alarm = full[0] === undefined ? undefined : why.DiskAlarm({ node: full[0] });
   const objection = group === undefined ? (alarm ?? whyClassic(node, cluster)) : whyCritical(node, group, cluster);

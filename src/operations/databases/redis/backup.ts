@@ -29,7 +29,10 @@ reply=$(printf '%s\\n' "$reply" | sed '/^-> Redirected/d')
 case $reply in '(error)'*) echo "$reply" >&2; exit 1 ;; '(nil)' | '(empty '*) exit ;; esac
 printf '%s\\n' "\${reply#'(integer) '}"`;
 
-/** The port, commands, programs and addresses of Sentinel. The word alone may be just a name, or a setting that turns Sentinel off. */
+/**
+ * Patterns for Sentinel's port, commands, programs and addresses. The word "sentinel" alone is not matched, because it
+ * may be part of a name, or of a setting that turns Sentinel off.
+ */
 const SENTINEL_USES = [
   /\b26379\b/,
   /get-(master|primary)-addr-by-name|\bsentinel +(monitor|master|primar)/i,

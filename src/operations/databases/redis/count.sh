@@ -43,7 +43,8 @@ for line in $keyspace; do
   counted "${line%%:*} (keys without expiry)" $((keys - expiring)) exact "$sum"
 done
 if [ -n "$1" ]; then
-  # Before version 7 a restored server does not say how many keys had expired when it loaded them.
+  # Record this count only on Redis 7 or later. An older server does not report how many expired keys it dropped while
+  # loading, so a restore could not check the count.
   [ -z "$dropped" ] || [ $volatile = 0 ] || counted 'keys with an expiry' $volatile
 else
   volatile=$((volatile + gone + ${dropped:-0}))

@@ -37,7 +37,10 @@ export function identityOf(info: Info): Identity | Unknown {
   };
 }
 
-/** After CONFIG SET appendonly yes, the file is complete only once the first rewrite has ended. */
+/**
+ * Whether the server has a complete append-only file. After `CONFIG SET appendonly yes`, the file is incomplete until
+ * the first rewrite has ended.
+ */
 export const appendsIn = (info: Info): boolean =>
   info.get('aof_enabled') === '1' &&
   info.get('aof_last_bgrewrite_status') === 'ok' &&
@@ -52,7 +55,10 @@ export function memoryIn(info: Info): NonNullable<MemberFacts['memory']> {
   };
 }
 
-/** Our own connection's buffers count as used memory and are freed again, so a full server hovers around its limit. */
+/**
+ * Whether the server has reached maxmemory and cannot evict keys. 99% of the limit counts as full, because a full
+ * server's usage fluctuates as the buffers of our own connection are allocated and freed.
+ */
 function isOutOfMemory(info: Info): boolean {
   const policy = info.get('maxmemory_policy') ?? '';
   const hasExpiring = [...info.values()].some((line) => /^keys=\d+,expires=[1-9]/.test(line));
@@ -148,7 +154,10 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
   };
 }
 
-/** After a manual failover, the former master would restart as a master, and the current master as its replica. */
+/**
+ * Detects a manual failover that the `replicaof` option on the command line does not reflect. The former master would
+ * then restart as a master, and the current master would restart as its replica.
+ */
 function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   const line = commandLine(peer.container);
   const hosts = [...line.matchAll(/(?:replicaof|slaveof)[ "']+([\w.-]+)/g)].map(([, host]) => host!);

@@ -16,7 +16,7 @@ saves_at_shutdown() {
   case $(setting save) in
     '') ;;
     =) echo false ;;
-    # A shell as process 1 may not pass the signal on.
+    # The result is unknown if PID 1 is a shell, because a shell may not pass SIGTERM on to Redis.
     *) case $(cat /proc/1/comm 2>/dev/null) in sh | ash | bash | dash | *.sh) ;; *) echo true ;; esac ;;
   esac
 }
@@ -37,7 +37,8 @@ was_reconfigured() {
   case $(cli INFO commandstats) in *'cmdstat_config|set:'* | *cmdstat_config:*) ;; *) return 1 ;; esac
 }
 
-# Redis goes on writing to an append-only file that was deleted.
+# Succeeds if the append-only file has been deleted. Redis does not notice the deletion, and keeps writing to the
+# deleted file.
 aof_is_gone() {
   [ -r "${data_directory#=}" ] || return 1
   aof=$(setting appenddirname)

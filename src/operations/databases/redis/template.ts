@@ -9,9 +9,9 @@ const setting = (name: string, container: Container): string | undefined =>
   new RegExp(DISCOVER[`PERDURE_${name}`]!).exec(commandLine(container))?.[1];
 
 /**
- * Redis loads only the append-only file if appendonly is on, and starts empty if the file is missing. That harms only a
- * master that restarts as a master. A master is safe if Sentinel switches it over first, or if its slots have a
- * replica.
+ * Returns a reason if a change to the container would make Redis start without its data. With appendonly on, Redis
+ * loads only the append-only file, and starts empty if the file is missing. That harms only a master that restarts as a
+ * master. A master is safe if Sentinel switches it over first, or if its slots have a replica.
  */
 export function whyUnreadable(
   { role, term, appends, soleCopies }: MemberFacts,
@@ -38,7 +38,10 @@ function bytesOf(size: string): number {
   return Number(digits) * (binary ? 1024 : 1000) ** ['', 'k', 'm', 'g'].indexOf(unit);
 }
 
-/** The command line overrides the configuration file, and a restart drops what CONFIG SET has changed. */
+/**
+ * Returns a reason if the member would restart with a maxmemory below its current memory use. The limit comes from the
+ * command line, or else from the configuration file, because a value from CONFIG SET does not survive a restart.
+ */
 export function whyDiscarded({ memory }: MemberFacts, next: Container): Reason | null {
   const maxmemory = [...commandLine(next).matchAll(/--maxmemory[ "']+([^\s"']+)/g)].at(-1)?.[1] ?? memory?.configured;
   if (memory === undefined || maxmemory === undefined) return null;

@@ -5,7 +5,7 @@ quoted() { printf '%s' "$1" | sed 's/["\\]/\\&/g'; }
 option() { [ -z "$2" ] || printf '%s = "%s"\n' "$1" "$(quoted "$2")"; }
 secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}"
 scheme=http host=127.0.0.1
-# Certificates name the pod, not its loopback address.
+# With TLS, connect by the pod's host name, because the certificate does not name the loopback address.
 [ "${PERDURE_TLS:-}" != true ] || scheme=https host=$(hostname -f 2>/dev/null || hostname)
 {
   option user "${secret:+${PERDURE_USERNAME:-}:$secret}"

@@ -1,4 +1,5 @@
-// The few messages of ZooKeeper's client protocol that a query needs. zkCli.sh would start a JVM within the server's memory limit.
+// Implements the few messages of ZooKeeper's client protocol that a query needs. zkCli.sh is avoided, because its JVM
+// would count against the memory limit of the server's container.
 
 function int(value: number): Buffer {
   const bytes = Buffer.alloc(4);

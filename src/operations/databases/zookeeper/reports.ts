@@ -21,7 +21,10 @@ function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
   return !own.some(({ host }) => !isWildcard(host) && ensemble.some((each) => each.host === host));
 }
 
-/** Several leaders that all serve belong to different ensembles, whose zxids cannot be compared. */
+/**
+ * Derives a server's term and log position from its zxid. Nothing is reported if several leaders are serving, because
+ * they belong to different ensembles, whose zxids cannot be compared.
+ */
 function positionOf({ zxid }: Server, leaders: readonly Server[]): Report {
   if (zxid === undefined || leaders.length > 1) return {};
   // A follower keeps the last zxid of the former epoch until the new epoch has a transaction.

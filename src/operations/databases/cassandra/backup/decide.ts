@@ -109,8 +109,8 @@ export function identityIn(text: string): Pick<SavedNode, 'id' | 'tokens'> {
 }
 
 /**
- * The tables whose data a restored node must serve. The server rewrites or expires the system tables that are excluded
- * here.
+ * The tables whose data a restored node must serve. Some system keyspaces are excluded, because the server rewrites or
+ * expires their data.
  */
 export const comparedTables = ({ tables }: SavedNode): readonly string[] =>
   tables.filter((name) => !/^system(_schema|_traces|_distributed)?\./.test(name));

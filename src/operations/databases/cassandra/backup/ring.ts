@@ -4,7 +4,10 @@ import { survey } from '../client.ts';
 import type { Member } from '../verdicts.ts';
 import { whyNotWhole } from './decide.ts';
 
-/** A node that has just flushed or started is busy, and a backup can wait longer than a rollout gate. */
+/**
+ * This query timeout is longer than the timeout in a rollout gate. A node that has just flushed or started answers
+ * slowly, and a backup can afford to wait.
+ */
 const QUERY_SECONDS = 120;
 
 /**

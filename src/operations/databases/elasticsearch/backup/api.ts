@@ -5,7 +5,10 @@ import type { ClusterState } from '../state.ts';
 import { identify, idOf, readState } from '../survey.ts';
 import { type NodeSettings, type Repository, repositoryRoot, type Snapshot } from './decide.ts';
 
-/** Limits the paths per command, because they are part of the URL of an exec request. */
+/**
+ * The maximum number of request paths in one command. The limit is needed because the paths become part of the exec
+ * request's URL.
+ */
 const PATHS_PER_COMMAND = 25;
 const SILENCE_MS = 5 * 60_000;
 const POLLS_PER_ROUND = 20;
@@ -55,7 +58,7 @@ export class Api {
     return this.call('GET', '_snapshot');
   }
 
-  /** A directory in every node's `path.repo`. */
+  /** Returns a directory that every node lists in its `path.repo` setting, if there is such a directory. */
   async root(): Promise<string | undefined> {
     const path = '_nodes/settings?filter_path=nodes.*.name,nodes.*.settings.path';
     return repositoryRoot(Object.values((await this.call<{ nodes: Record<string, NodeSettings> }>('GET', path)).nodes));

@@ -69,7 +69,10 @@ export function whyNoSnapshot(state: ClusterState, outsiders: readonly string[])
     : `the snapshot would be partial: no node has ${listed(lost.map(({ index, shard }) => `shard ${shard} of ${index}`))}`;
 }
 
-/** `expected` are the indices that existed both before and after the snapshot. */
+/**
+ * Returns a reason if the snapshot is incomplete. `expected` lists the indices that existed both before and after the
+ * snapshot.
+ */
 export function whyPartial(snapshot: Snapshot, expected: readonly string[]): string | null {
   const { state, reason = 'no reason given', failures: [failure] = [], shards, indices } = snapshot;
   if (failure)
@@ -86,7 +89,10 @@ type Plan =
   | { readonly is: 'blocked'; readonly by: readonly string[] }
   | { readonly is: 'due'; readonly request: object; readonly skipped: readonly string[] };
 
-/** `existing` has the creation times of the new cluster's indices. None of them is deleted. */
+/**
+ * Decides which indices to restore from the snapshot. `existing` maps the indices that the new cluster already has to
+ * their creation times. The restore never deletes an existing index.
+ */
 export function planRestore(saved: Index['indices'], snapshot: Snapshot, existing: Index['indices']): Plan {
   // A single request restores all indices, so one restored index shows that the restore has begun.
   if (Object.entries(saved).some(([name, created]) => existing[name] === created)) return { is: 'begun' };
@@ -103,7 +109,10 @@ export function planRestore(saved: Index['indices'], snapshot: Snapshot, existin
   return { is: 'due', request, skipped };
 }
 
-/** The primary shards that are still to be restored and, if there is any, a shard that no node accepts. */
+/**
+ * Counts the primary shards that have not been restored yet. In the result, `stuck` is a shard that no node accepts, if
+ * there is such a shard.
+ */
 export function restoreProgress(state: Pick<ClusterState, 'shards'>) {
   const pending = unavailable(state);
   const stuck = pending.find(({ copies }) =>

@@ -19,7 +19,8 @@ unpack)
   ;;
 unpacked) [ ! -e "$directory/unpacked" ] || echo true ;;
 remove)
-  # The rename comes first, so that a concurrent `pack` fails instead of missing files.
+  # Rename the directory before deleting it, so that a concurrent `pack` fails instead of producing an archive with
+  # files missing.
   rm -rf "$directory.old" "$directory.zip"
   [ ! -e "$directory" ] || mv "$directory" "$directory.old"
   rm -rf "$directory.old"

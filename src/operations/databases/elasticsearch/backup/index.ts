@@ -8,7 +8,10 @@ import { restore } from './restore.ts';
 import { save } from './save.ts';
 import survey from './survey.sh?raw' with { type: 'text' };
 
-/** `user` is the built-in administrator. */
+/**
+ * Builds the backup method for Elasticsearch or OpenSearch. `user` is the name of the database's built-in
+ * administrator.
+ */
 export function searchBackup(user: string): ClusterBackup {
   const driver: BackupDriver<Index> = {
     save: (access) => save(access, user),

@@ -17,7 +17,8 @@ async function ownCluster(access: Access, user: string): Promise<Api> {
   let api!: Api;
   const hasFormed = async (): Promise<boolean> => {
     api = await Api.of(access, user);
-    // This fails until the cluster has recovered its state.
+    // Listing the repositories serves as a readiness check, because the request fails until the cluster has recovered
+    // its state.
     await api.repositories();
     return api.state.nodes.length >= access.members.length;
   };

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# The server holds a lock file in each data directory. If it runs as another user, only the images' defaults can be checked.
+# Find the data directories by the lock file that the server keeps open in each. If the server runs as another user, its
+# open files cannot be listed, so only the images' default directories are checked.
 locks=$(for file in /proc/[0-9]*/fd; do ls -l "$file"; done 2>/dev/null | sed -n 's|.* -> \(/.*/node\.lock\)$|\1|p')
 [ -n "$locks" ] || locks=$(for data in /usr/share/*search/data /bitnami/*search/data; do
   ls "$data/node.lock" "$data/nodes/0/node.lock" 2>/dev/null

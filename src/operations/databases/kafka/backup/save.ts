@@ -19,7 +19,10 @@ function refuse(why: string | null): void {
   if (why !== null) throw new OperationError(why);
 }
 
-/** A broker that is cut off from the controller may name former leaders, which lack the newest records. */
+/**
+ * Picks a healthy broker for the backup. A broker that is cut off from the controller could direct the backup to former
+ * partition leaders, which lack the newest records.
+ */
 function healthyBroker({ data }: SaveAccess, client: Client): string {
   const found = data.members.find(({ name, healthy }) => healthy?.value === true && client.nodes.get(name)?.isBroker);
   if (found !== undefined) return found.name;

@@ -15,8 +15,8 @@ import { inServer, onFiles } from './scripts.ts';
 const MESSAGES = '/perdure-restore/oplog';
 const REPLAYED = 'replayed\n';
 /**
- * Counts the documents and then replays the oplog. After the replay, the data could no longer be compared with the
- * backup's counts.
+ * Counts the documents and then replays the oplog. Counting must come first, because the replay changes the data, which
+ * then no longer matches the backup's counts.
  */
 const REPLAY = onFiles('replay', [
   `export PERDURE_REQUEST='' PERDURE_CHECKSUMS=true ${assign('PERDURE_REPLAY', `${replay}return replay;`)}`,

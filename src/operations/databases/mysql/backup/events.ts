@@ -69,7 +69,10 @@ function transactionOf(type: number, event: Buffer): Transaction | undefined {
 
 const damaged = (): Error => new LogBroken('a binary log is damaged or encrypted');
 
-/** The format descriptions and transactions in a stream that starts with a format description. @throws LogBroken */
+/**
+ * Yields the format description events and the transactions' events from a binary log stream. The stream must start
+ * with a format description event. @throws LogBroken
+ */
 export async function* eventsIn(stream: AsyncIterable<Buffer>): AsyncGenerator<LogEvent> {
   let hasChecksum: boolean | undefined;
   for await (const bytes of recordsIn(stream, HEADER_BYTES, (start) => start.readUInt32LE(9), damaged)) {

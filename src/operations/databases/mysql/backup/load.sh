@@ -6,7 +6,7 @@ case $version in
   *) (on_files "$server" --initialize-insecure) || fail ;;
 esac
 start
-# Replicas need the FLUSH to pick up the restored accounts. check-values.sh and the replay of the log read what the
-# queries print.
+# Replicas need FLUSH PRIVILEGES to pick up the restored accounts. The output of the dump's queries is saved, because
+# check-values.sh and the log replay read it.
 { cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
 stop

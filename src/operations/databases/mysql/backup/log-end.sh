@@ -26,7 +26,8 @@ printf '%s\n' "$printed" | sed "\$s/^/end$tab/"
 basename=$(printf '%s\n' "$printed" | sed -n "s/^basename$tab//p")
 for place in "$(printf '%s\n' "$end" | cut -f 1,2 | tr '\t' :)" "$@"; do
   file=${basename%/*}/${place%:*} offset=${place##*:}
-  # The server changes a flag in the first 23 bytes when it closes the file.
+  # Checksum up to 4096 bytes before the offset. Skip the file's first 23 bytes, because the server changes a flag there
+  # when it closes the file.
   bytes=$((offset > 4119 ? 4096 : offset - 23))
   [ ! -r "$file" ] || row checksum "$place" "$(tail -c +$((offset - bytes + 1)) "$file" 2>/dev/null | head -c "$bytes" | cksum)"
 done

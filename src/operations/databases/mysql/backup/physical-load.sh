@@ -29,7 +29,7 @@ esac
 own -R "$datadir"
 start --skip-grant-tables --relay-log="$work/old-relay"
 case $version in *MariaDB*) ;; *)
-  # The channels of Group Replication are reset only by name.
+  # Reset each replication channel by name, because a plain RESET REPLICA ALL skips the channels of Group Replication.
   reset="$(sql -e "SELECT CONCAT('RESET REPLICA ALL FOR CHANNEL ', QUOTE(channel_name), ';') FROM mysql.slave_master_info") $reset" ;;
 esac
 sql -e "$reset SELECT 'perdure-logged', $logged" >>"$work/results"

@@ -20,7 +20,10 @@ const MAGIC = Buffer.from('fe62696e', 'hex');
  * the events written by the source member that had the same ID.
  */
 const SERVER_ID = 4294967294;
-/** MariaDB logs when a statement began, so a slow statement appears after transactions with later timestamps. */
+/**
+ * How far out of order the log's timestamps may normally be. MariaDB logs the time at which a statement began, so a
+ * slow statement appears after transactions with later timestamps.
+ */
 const USUAL_DISORDER_MICROSECONDS = 60e6;
 
 export interface Replay {
@@ -111,7 +114,7 @@ export async function* relayLog({ pieces, restored, archived, last, at }: Replay
         if (!format?.bytes.equals(bytes)) yield bytes;
         if (format === undefined) yield rotation('perdure.000001', event);
         format = event;
-        // This event has the time at which the server opened the file.
+        // The timestamp of a format description event is the time at which the server opened the log file.
         latest = Math.max(latest, bytes.readUInt32LE(0) * 1e6);
         continue;
       }

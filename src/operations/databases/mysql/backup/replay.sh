@@ -5,7 +5,8 @@ own "$work/archived"
 set -- --server-id=4294967293 --relay-log="$work/relay" --relay-log-index="$work/relay.index"
 case $version in
   *MariaDB*)
-    # MariaDB cannot create events under --skip-grant-tables. This account is dropped before anything is replayed.
+    # Log in with a temporary account instead of using --skip-grant-tables, under which MariaDB cannot create scheduled
+    # events. The account is dropped before anything is replayed.
     account=perdure_replay MYSQL_PWD=Pw-1$(od -An -N12 -tx1 /dev/urandom | tr -d ' ')
     export MYSQL_PWD
     printf '%s\n' 'SET sql_log_bin = 0;' "GRANT ALL ON *.* TO $account@localhost IDENTIFIED BY '$MYSQL_PWD';" >"$work/account.sql"
@@ -15,7 +16,7 @@ case $version in
     sql -e "CHANGE MASTER TO MASTER_USE_GTID = no, MASTER_HOST = 'unused.invalid'; FLUSH LOCAL RELAY LOGS"
     source=MASTER wait=MASTER_POS_WAIT finish="SET GLOBAL gtid_slave_pos = $logged;" ;;
   *)
-    # Statements about accounts need the grant tables.
+    # Load the grant tables, because replayed statements that change accounts need them.
     begin='FLUSH PRIVILEGES'
     start "$@" --skip-grant-tables --replica-parallel-workers=1
     sql -e "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'unused.invalid'; FLUSH LOCAL RELAY LOGS"

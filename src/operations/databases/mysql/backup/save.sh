@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # The dump reads one InnoDB snapshot.
 case $version in *MariaDB*) ;; *) set -- --set-gtid-purged=OFF ;; esac
-# These tables describe the source's replication. A replica of the restored server would stop if they were replaced.
+# Leave out the tables that hold the source's replication state. If the restore replaced those tables, the replicas of
+# the restored server would stop replicating.
 for name in gtid_executed gtid_slave_pos slave_master_info slave_relay_log_info slave_worker_info replication_group_member_actions \
   replication_group_configuration_version replication_asynchronous_connection_failover replication_asynchronous_connection_failover_managed \
   wsrep_cluster wsrep_cluster_members wsrep_streaming_log wsrep_allowlist; do

@@ -19,12 +19,14 @@ begin_snapshot() {
       MAX(IF(variable_name LIKE '%POSITION', variable_value, NULL)))) FROM information_schema.session_status WHERE variable_name LIKE 'BINLOG_SNAPSHOT%';" ;;
     idle) echo "$measured $checked" ;;
     locked)
-      # The lock would wait for a slow statement, and other clients would wait behind the lock.
+      # Take the global read lock only if no slow statement is running. The lock would wait for that statement, and
+      # would block other clients in the meantime.
       [ "$(sql -e "SELECT COUNT(*) FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND user <> 'system user' AND info IS NOT NULL AND time > 1")" = 0 ] &&
         echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
   esac
 }
-# Accounts are dumped before the snapshot, so a change in between would be neither in the dump nor replayed.
+# Prints the counters of account changes. Accounts are dumped before the snapshot begins, so an account change between
+# the two would be missing from both the dump and the replayed log.
 account_changes() { sql -e "SHOW GLOBAL STATUS WHERE Variable_name RLIKE '^Com_((create|alter|drop|rename)_(user|role)|grant|revoke|set_password)'"; }
 [ "$attempts" = plain ] || accounts_before=$(account_changes)
 record_snapshot() {

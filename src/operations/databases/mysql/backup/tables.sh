@@ -9,7 +9,7 @@ quoted='CONCAT(CHAR(96), REPLACE(table_schema, CHAR(96), CHAR(96, 96)), CHAR(96,
 column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))'
 # DISTINCT makes the server list the tables only once.
 columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables AND NOT $external) AS listed ON id = HEX($quoted)"
-# A dump has no values of generated columns.
+# This condition excludes generated columns, whose values are not in a dump.
 dumped="IFNULL(generation_expression, '') = ''"
 # SQL conditions on a JSON column, with ^ as the placeholder for the column. $typed_json holds if converting the value
 # to text and back gives a different value. Sizes are compared too, because a decimal can equal the double that replaces

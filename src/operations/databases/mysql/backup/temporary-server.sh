@@ -33,10 +33,11 @@ trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }' EXIT
 start() {
   [ "$gtids" != ON ] || set -- "$@" --gtid-mode=ON --enforce-gtid-consistency=ON
   if [ -n "$binlog" ]; then set -- "$@" --log-bin="$binlog"; else set -- "$@" --skip-log-bin; fi
-  # A table may have been created under more lenient settings than the defaults, even if those settings applied to just
-  # one session.
+  # Turn off strict table checks. The source may have created a table under more lenient settings than the defaults,
+  # even if only one session had those settings.
   set -- "$@" --innodb-strict-mode=OFF --loose-restrict-fk-on-non-standard-key=OFF --loose-innodb-read-only-compressed=OFF
-  # A replica skips events that have its own server ID.
+  # Use a server ID that no member is likely to have, because a replica skips binary log events that carry its own
+  # server ID.
   on_files "$server" --skip-networking --loose-mysqlx=OFF --socket="$work/socket" --pid-file="$work/pid" --server-id=4294967294 --event-scheduler=OFF \
     --max-allowed-packet=1G --log-bin-trust-function-creators --sync-binlog=0 --innodb-flush-log-at-trx-commit=0 \
     --loose-skip-slave-start --loose-skip-replica-start --loose-group-replication=OFF --loose-performance-schema=OFF "$@" &

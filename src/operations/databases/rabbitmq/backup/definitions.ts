@@ -32,8 +32,8 @@ export function definitionsIn(text: string): Definitions {
 }
 
 /**
- * A shovel or a federation link in a restored copy would consume messages from the brokers that the source cluster is
- * connected to.
+ * Whether a definition is a shovel or a federation link. In a restored copy, either would consume messages from the
+ * brokers that the source cluster is connected to.
  */
 export const isLink = ({ component }: JsonRecord): boolean => /^(shovel|federation-upstream)/.test(String(component));
 
@@ -68,7 +68,10 @@ function comparable(kind: Kind, object: JsonRecord): JsonRecord {
   return { type, ...object, arguments: rest };
 }
 
-/** For each kind, how many of the wanted objects were found, and their checksum. A new broker also has objects of its own. */
+/**
+ * For each kind of definition, returns the count and checksum of the `wanted` objects that appear in `found`. Other
+ * objects are ignored, because a new broker creates some objects by itself.
+ */
 export function countsOf(found: Definitions, wanted: Definitions): readonly CountRow[] {
   return KINDS.map((kind) => {
     const keyOf = (object: JsonRecord): string => canonicalJson(KEYS[kind].map((field) => object[field]));

@@ -1,4 +1,5 @@
-// The backup of a running RabbitMQ: its definitions. Messages can be saved only as a copy of the stopped nodes' files.
+// Backs up the definitions of a running RabbitMQ cluster, but not its messages. Messages can be saved only by copying
+// the files of stopped nodes.
 import { listed } from '../../../base/text.ts';
 import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
 import { shell } from '../../shell/script.ts';

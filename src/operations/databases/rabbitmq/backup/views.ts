@@ -16,7 +16,10 @@ export function viewIn(output: string): View {
   return JSON.parse(json);
 }
 
-/** An export omits the queues of a node that is down, and a node that is cut off has outdated definitions. */
+/**
+ * Returns a reason unless the pods form one cluster in which every node is running. Otherwise an export could be
+ * incomplete: it omits the queues of a node that is down, and a partitioned node has outdated definitions.
+ */
 export function whyNotOneCluster(views: readonly View[]): string | undefined {
   const nodes = views.map(({ node }) => node);
   if (new Set(nodes).size < nodes.length) return 'several pods have the same node name, so they are not one cluster';

@@ -19,11 +19,14 @@ import {
 
 type Driver = BackupDriver<Index>;
 
-/** Loading and replicating a large shard takes long. */
+/** The timeout is long, because loading and replicating a large shard is slow. */
 const LOAD_MS = 60 * 60_000;
 const JOIN_MS = 5 * 60_000;
 
-/** Prints the replication offset. Redis 8.4 and Valkey 9 can move whole slots without showing that in CLUSTER NODES. */
+/**
+ * Fails if slots are migrating, and otherwise prints the replication offset. This check is needed because Redis 8.4 and
+ * Valkey 9 can migrate whole slots without showing that in CLUSTER NODES.
+ */
 const BEFORE_COPY = inServer(`
 if cli CLUSTER INFO | grep -q '^cluster_slot_migration_active_[a-z_]*:[1-9]' ||
   cli CLUSTER GETSLOTMIGRATIONS 2>/dev/null | sed -n '/^state$/{n;p;}' | grep -qvxE 'success|failed|cancelled'; then
@@ -59,7 +62,10 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
   return text.split('\n').flatMap((line): CountRow[] => (line ? [`shard ${shard}: ${line}`.split('\t')] : []));
 }
 
-/** Users are local to each server, and the backup's own survey covers only the first master. */
+/**
+ * Lists what the backup omits on the masters other than the first, such as ACL users. Each server has its own users,
+ * and the backup's regular survey covers only the first master.
+ */
 async function missingOnOthers(access: ClusterAccess, masters: readonly Node[]) {
   const surveys = await Promise.all(masters.map(({ name }) => access.text(name, redisBackup.survey!)));
   const [first = [], ...others] = surveys.map((text): readonly string[] => text.match(/^missing\t.*/gm) ?? []);

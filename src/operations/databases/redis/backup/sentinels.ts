@@ -27,7 +27,10 @@ function memberAt(host: string, heard: readonly Heard[]): string | undefined {
   return (named ?? followed)?.peer.name;
 }
 
-/** Empty if no Sentinel watches the members, or a majority names this master. The highest configuration epoch wins. */
+/**
+ * Checks `master` against the Sentinels' announcements. The result is empty if no Sentinel watches the members, or if a
+ * majority of the Sentinels names this master. Only announcements with the highest configuration epoch count.
+ */
 export function judgeMaster(master: string, heard: readonly Heard[]): { refusal?: string; warning?: string } {
   const hellos = heard
     .flatMap(({ text }) => [...text.matchAll(HELLO)])

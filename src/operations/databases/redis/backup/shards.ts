@@ -77,7 +77,10 @@ export function nodesFile(id: string, position: number, { shards }: Index): stri
   return `${own.join(' ')}\nvars currentEpoch ${position + 1} lastVoteEpoch 0`;
 }
 
-/** Each copy has its own upload buffers, so this bounds the command's memory. */
+/**
+ * How many shards are copied at the same time. Each copy has its own upload buffers, so this number limits the backup's
+ * memory use.
+ */
 const COPIES_AT_ONCE = 3;
 
 /**

@@ -6,7 +6,7 @@ ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&
 case $1 in
   failover)
     ok CLUSTER FAILOVER
-    # The server gives up after 5 s.
+    # Wait up to 6 s for the promotion, because Redis abandons a manual failover after 5 s.
     for _ in 1 2 3 4 5 6; do sleep 1; case $(cli ROLE) in master*) exit 0 ;; esac; done
     echo 'CLUSTER FAILOVER timed out' >&2; exit 1 ;;
   reshard | fix)

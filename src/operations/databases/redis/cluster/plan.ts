@@ -33,7 +33,10 @@ function batchOf({ slots, keys, dataBytes }: Node): number {
   return Math.max(1, Math.min(BATCH.slots, Math.floor(slots * share)));
 }
 
-/** A master at its maxmemory evicts keys, or refuses writes. */
+/**
+ * Whether `to` has enough free memory for this many of `from`'s slots. A master that reaches maxmemory evicts keys or
+ * refuses writes.
+ */
 const hasRoom = (to: Node, from: Node, slots: number): boolean => to.freeBytes >= (from.dataBytes * slots) / from.slots;
 
 /**
@@ -102,7 +105,8 @@ export function nextToLeave(member: string, cluster: Cluster): Move | undefined 
   const { nodes } = cluster;
   const unserved = whyNotServed(nodes);
   const node = nodes.find(({ name }) => name === member);
-  // A member that does not respond may be any replica that is unaccounted for.
+  // If the leaving member does not respond, its shard is unknown. It could belong to any master that lists a replica
+  // that did not respond.
   const hasSilentReplica = (master: Node): boolean =>
     master.view.some(({ id, masterId }) => masterId === master.id && !nodes.some((each) => each.id === id));
   const masters = node === undefined ? mastersIn(nodes).filter(hasSilentReplica) : [masterOf(node, nodes) ?? []].flat();

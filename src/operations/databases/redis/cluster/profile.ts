@@ -81,7 +81,7 @@ const beforeStop: Action = async (session, { member }) => {
   const node = cluster.nodes.find(({ name }) => name === member);
   if (node === undefined) throw new Error(cluster.others[member]?.silent ?? `${member} does not respond`);
   if (node.slots === 0) {
-    // Until the other masters have heard of a failover, they redirect clients to the old master.
+    // Wait until every node has learned of the failover. Until then, some nodes redirect clients to the old master.
     const stale = cluster.nodes.some(({ view }) => view.some(({ id, slots }) => id === node.id && slots > 0));
     return stale
       ? { done: false, why: why.FailingOver({ to: masterOf(node, cluster.nodes)?.name ?? '' }) }
@@ -148,7 +148,8 @@ export const redisCluster: DataProfile = {
   reports: ['identity', 'writes', 'soleCopies'],
   discover: DISCOVER,
   observe: [],
-  // Charts limit the container to a fraction of a core, and the client starts several times.
+  // Allow more than the default timeout. One query starts the Redis client several times, and charts often limit the
+  // container to a fraction of a core.
   timeoutSeconds: 10,
   driver: { observe, actions: { beforeStop, drain, cancelDrain, afterLeave } },
   clusterBackup,

@@ -67,7 +67,10 @@ const forget: Action = async (session, { id }) => {
   return next === undefined ? { done: true } : { done: false, why: next.why };
 };
 
-/** A Sentinel without a volume comes back with a new ID, and the other Sentinels would count both IDs. */
+/**
+ * Makes the other Sentinels forget a restarted Sentinel's former ID. A Sentinel without a volume comes back with a new
+ * ID, and would otherwise be counted twice.
+ */
 const afterStart: Action = async (session, task) => (task.id === undefined ? { done: true } : forget(session, task));
 
 const RUNS_SENTINEL = /(redis|valkey)-(sentinel\s+["']?[/$]|server\s[^\n;]*--sentinel\b)/;
@@ -77,7 +80,10 @@ const runsSentinel = (container: Container): boolean =>
   RUNS_SENTINEL.test(commandLine(container)) ||
   container.ports?.map(({ containerPort }) => containerPort).join() === '26379';
 
-/** Sentinels in a StatefulSet of their own. As sidecars they belong to the profile `redis`. */
+/**
+ * The profile for Sentinels that run in a separate StatefulSet. Sentinels that run as sidecars are handled by the
+ * `redis` profile.
+ */
 export const redisSentinel: DataProfile = {
   name: 'redis-sentinel',
   images: ['redis-sentinel', 'valkey-sentinel', 'redis', 'valkey'],

@@ -5,7 +5,10 @@ import { sentinel as why } from '../reasons.ts';
 /** A master as one Sentinel sees it. */
 interface Monitored {
   readonly name: string;
-  /** One master may have two addresses, and gets a new run ID when it restarts. */
+  /**
+   * Neither `address` nor `runId` alone identifies a master. A master may have two addresses, and it gets a new run ID
+   * when it restarts.
+   */
   readonly address: string;
   readonly runId: string | undefined;
   readonly down: boolean;
@@ -90,7 +93,8 @@ export function whyMasterDown({ masters }: Sentinel): Reason | null {
 }
 
 /**
- * A failover needs the quorum, and a majority of all Sentinels that the Sentinel leading the failover has ever seen.
+ * Returns a reason if the other Sentinels could not fail over without this Sentinel. A failover needs the configured
+ * quorum. It also needs a majority of all Sentinels that its leading Sentinel has ever seen.
  */
 export function whyNotStop(
   { id, masters }: Pick<Sentinel, 'id' | 'masters'>,

@@ -30,7 +30,10 @@ row data myid "$data/myid"
 [ -z "$dynamic" ] || row missing 'dynamic configuration' 'a restored ensemble has the members that its manifests name'`);
 const LIST = inServer('ls "$data/version-2" "$log/version-2"');
 const SAVE_SNAPSHOT = inServer('cat "$data/version-2/$1"', '{file}');
-/** A finished snapshot ends with the string "/". The images have no program that reads Snappy, so only a restore checks those files. */
+/**
+ * Checks that a snapshot file is complete. An uncompressed snapshot must end with the string "/". Snappy-compressed
+ * snapshots are not checked until a restore, because the images have no program that reads Snappy.
+ */
 const IS_FINISHED = inServer(
   `cd "$data/version-2" && case $1 in
   *.snappy) ;;
