@@ -20,7 +20,10 @@ export interface DataProblem {
 
 export interface UnknownFact {
   readonly member: string;
-  /** `state` if the member did not answer, `position`, or the name of a safety fact. */
+  /**
+   * Which fact is unknown: `state` if the member did not answer, `position` for its log position, or else the name of a
+   * safety fact.
+   */
   readonly fact: string;
   readonly why: string;
 }

@@ -16,7 +16,7 @@ function overridesOf({
     PERDURE_PORT: port,
     PERDURE_USERNAME: secret?.usernameKey === undefined ? username : undefined,
     PERDURE_PASSWORD_FILE: passwordFile,
-    // Scripts evaluate this value, so reduce it to a variable name, whatever the CRD has accepted.
+    // Reduce the value to a valid variable name even if the CRD accepted it, because shell scripts evaluate the value.
     PERDURE_PASSWORD_VARIABLE: passwordVariable?.replace(/\W/g, '_'),
     PERDURE_TLS: tls === undefined ? undefined : (tls.enabled ?? true),
     PERDURE_TLS_CA: tls?.caFile,

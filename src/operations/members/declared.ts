@@ -1,4 +1,5 @@
-// The driver of a profile that is plain data.
+// Implements the driver interface for a declarative profile, such as a DataProfile object, which has no code of its
+// own.
 
 import type { DatabaseVerdict } from '../base/member-facts.ts';
 import { type Reason, reason } from '../base/reason.ts';
@@ -128,7 +129,7 @@ async function observeMember(
       // failed query would allow the disruption.
       const skipped = error instanceof MemberTimeout ? profile.observe.slice(profile.observe.indexOf(query)) : [query];
       for (const { facts } of skipped) Object.assign(objections, unanswered(facts, error as Error));
-      // Each further query would time out as well.
+      // After a timeout, skip the member's remaining queries, which would time out as well.
       if (error instanceof MemberTimeout) break;
     }
   }

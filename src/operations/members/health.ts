@@ -31,7 +31,10 @@ export function whyNotFollowing(report: MemberFacts, data: SetDataFacts): Reason
   return applying ? null : trouble.ReplicationPaused(params);
 }
 
-/** Whether a follower is known to receive nothing, so that its restart takes no redundancy away. */
+/**
+ * Whether a follower is known to receive no replication data. Restarting such a follower does not reduce the database's
+ * redundancy.
+ */
 export const isDisconnected = (report: MemberFacts | undefined): boolean =>
   report?.role === 'follower' && report.link?.known === true && !report.link.value.receiving;
 

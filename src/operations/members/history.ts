@@ -11,10 +11,16 @@ import { leaderOf, referenceOf, whyDiverged } from './lineage.ts';
 import { trouble } from './reasons.ts';
 import { responds } from './verdicts.ts';
 
-/** The minimum key count for detecting a loss. A smaller count can halve in ordinary use. */
+/**
+ * A halved key count is treated as data loss only if there were at least this many keys. A smaller count can halve in
+ * ordinary use.
+ */
 const MIN_ITEMS = 20;
 
-/** A replication stream gets a new ID at every restart, so the number of keys has to confirm a loss. */
+/**
+ * Detects data loss in a database that is identified by its replication stream. The stream gets a new ID at every
+ * restart, so a changed ID counts as a loss only if the key count confirms it.
+ */
 function lossOfStream(known: KnownData, member: string, { id, parent, items, empty }: Identity): Reason | null {
   const { items: highest, position = 0 } = known;
   if (id === known.identity || items === undefined || highest === undefined || items >= highest) return null;
@@ -35,7 +41,8 @@ function lossSince(
   const { id, position } = identity;
   if (id !== known.identity && (identity.of !== 'server' || member === known.member))
     return trouble.LeaderIdentityChanged({ member, identity: id, expected: known.identity });
-  // A failover may discard the end of the log by design, and a newly elected leader has yet to learn what is committed.
+  // A lower log position is not a loss if this leader was newly elected. A failover may discard the end of the log by
+  // design, and a new leader may not yet know which entries are committed.
   const wasElected = term !== null && term > (known.term ?? term) && (votes || member !== known.member);
   if (
     wasElected ||

@@ -6,7 +6,10 @@ const REFUSED = /connection refused|ECONNREFUSED|socket .*No such file|Can't con
 /** Errors from the API server or the kubelet. They say nothing about the database. */
 const ON_THE_WAY = /dialing backend|upgrade connection|proxyconnect|through the proxy|:10250\b/i;
 
-/** A system error code means that our own connection failed. */
+/**
+ * Whether an error shows that the database refused the connection. An error with a Node.js system error code does not
+ * count, because it means that this process's own connection failed.
+ */
 const isRefusal = ({ code, message }: Error & { readonly code?: unknown }): boolean =>
   typeof code !== 'string' && REFUSED.test(message) && !ON_THE_WAY.test(message);
 

@@ -70,7 +70,9 @@ async function withAhead(reports: Reports, driver: Driver, session: Session): Pr
   return { ...reports, ...Object.fromEntries(aheadOf(again)) };
 }
 
-/** A placeholder for the leader's log position, for databases that report only lags. */
+/**
+ * An arbitrary number that stands in for the leader's log position, for databases that report lags but no positions.
+ */
 const END_OF_LOG = 2 ** 40;
 
 /** Gives positions to members that report only a lag, for example in seconds. */

@@ -27,10 +27,13 @@ export interface DatabaseAccess {
   readonly maxLag?: number;
 }
 
-/** An action may have to wait for other members. */
+/** An action gets a longer timeout than a query, because it may have to wait for other members. */
 const ACTION_TIMEOUT_SECONDS = 30;
 
-/** A Deployment that is backed up has neither ordinals nor an update strategy. */
+/**
+ * Returns the StatefulSet's facts. During a backup, `set` may be a Deployment, which has no ordinals or
+ * `updateStrategy`, and so gets empty facts.
+ */
 const factsOfSet = ({ set, pods }: RunningSet) =>
   set.spec.updateStrategy !== undefined
     ? setFacts(set, new World({ ...NOTHING_OBSERVED, statefulSets: [set], pods }, 0))

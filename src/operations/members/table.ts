@@ -15,7 +15,10 @@ const MAX_CHARACTERS = 240;
 
 type Cell = string | number | boolean | null | undefined;
 
-/** Heading, value, and whether the column is shown even if no member has a value. */
+/**
+ * A table column consists of a heading, a function that computes a member's cell, and a flag that keeps the column
+ * visible even if all its cells are empty.
+ */
 type Column = readonly [string, (member: MemberFacts) => Cell, boolean?];
 
 function columnsOf(data: SetDataFacts, now: number): readonly Column[] {

@@ -28,8 +28,8 @@ const PAUSE_MS = 100;
 const MIB = 1024 * 1024;
 
 /**
- * Our scripts print this marker last, because a container runtime can truncate output and still report success, and a
- * truncated list looks complete.
+ * Our scripts print this marker last, to show that their output is complete. A container runtime can truncate output
+ * and still report success, and a truncated list would otherwise look complete.
  */
 export const END_OF_OUTPUT = '@perdure-end@';
 
