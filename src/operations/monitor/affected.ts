@@ -1,4 +1,5 @@
-// Which StatefulSets a change concerns. Whatever this misses is found by the periodic diagnosis of all sets.
+// Finds the StatefulSets that a change to an object affects. Any StatefulSet that is missed here is updated by the
+// periodic diagnosis of all StatefulSets.
 
 import { deepEqual } from '../../base/json.ts';
 import { objectKey } from '../../client/meta.ts';
@@ -22,7 +23,7 @@ export const setsOnNode = (cache: ClusterCache, node: string): string[] =>
 
 const gistOf = (node: KubeObject) => [node.spec, readyCondition(node as Node)?.status];
 
-/** The keys of the sets. Some may not exist. */
+/** Returns the keys of the affected StatefulSets. A key may name a StatefulSet that does not exist. */
 export function affectedSets(
   cache: ClusterCache,
   list: ListName,

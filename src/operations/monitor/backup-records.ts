@@ -15,7 +15,8 @@ export function backupsOf(set: StatefulSet, cache: ClusterCache): readonly Backu
     .ofSet('backups', set)
     .filter((record) => isRecordOf(record, set) && timeOf(record.status.holdsUntil) !== undefined)
     .map(({ metadata, spec, status }): BackupRecord => {
-      // Require verifiedBy as well. Tests of earlier releases set verifiedAt without looking at the contents.
+      // Require `verifiedBy` as well as `verifiedAt`. In earlier Perdure releases, a restore test set `verifiedAt`
+      // without checking the contents.
       const verifiedMs = status.verifiedBy ? timeOf(status.verifiedAt) : undefined;
       return {
         name: metadata.name ?? '',

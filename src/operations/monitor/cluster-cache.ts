@@ -9,11 +9,14 @@ import { kindOf, LIST_NAMES, type ListName } from './lists.ts';
 import type { MonitorStatus } from './types.ts';
 import { WatchedList } from './watched-list.ts';
 
-/** A watch does not notice for 45 s that its server has stopped responding, so a small request is sent meanwhile. */
+/**
+ * How often a small request checks that the API server still responds. A watch alone would take 45 s to notice that the
+ * server has stopped responding.
+ */
 const PROBE_EVERY_MS = 5000;
 const PROBE_TIMEOUT_MS = 10_000;
 
-/** These lists are loaded first, because they are enough to show the rows. */
+/** These object lists are loaded first, because they are enough to show the table of StatefulSets. */
 const FIRST: readonly ListName[] = ['statefulSets', 'pods'];
 
 interface CacheHandlers {
@@ -64,7 +67,7 @@ export class ClusterCache {
     this.#probeLater();
   }
 
-  /** Starts the lists that the first rows do not need. */
+  /** Starts watching the object lists that are not in `FIRST`. */
   startRest(): void {
     if (this.#hasStartedAll) return;
     this.#hasStartedAll = true;

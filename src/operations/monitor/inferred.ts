@@ -48,7 +48,9 @@ function earlierPods({ name, pod }: MemberNow, events: readonly Event[]): readon
   return [...found.values()].sort((a, b) => a.fromMs - b.fromMs);
 }
 
-/** How long each recorded pod had been ready when it was recorded. */
+/**
+ * Infers the periods during which pods were already Ready before they were sampled, from each sample's `readySinceMs`.
+ */
 export const readyBefore = (samples: readonly Sample<PodSample>[]): MemberInterval[] =>
   samples.flatMap(({ atMs: toMs, value }, index): MemberInterval[] => {
     if (value?.readySinceMs === undefined) return [];

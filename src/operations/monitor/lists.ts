@@ -37,7 +37,10 @@ interface Kind extends Omit<ListSpec, 'target'> {
   readonly optional?: boolean;
 }
 
-/** What a Monitor watches. The index `set` has the keys of StatefulSets. */
+/**
+ * The object lists that a Monitor watches. In a list, the index named `set` finds objects by the key of their
+ * StatefulSet.
+ */
 export const LISTS = {
   statefulSets: { resource: resources.STATEFUL_SETS },
   pods: {

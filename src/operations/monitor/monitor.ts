@@ -121,7 +121,8 @@ export class Monitor {
       table.queueDue();
       if (isLive) fill.poll();
     }
-    // With a backlog of changes there is no pause, except to serve requests.
+    // If changes are still queued, the next tick follows after just 1 ms, which lets pending requests be served in
+    // between.
     const pauseMs = Math.min(Math.max(TICK_MS, 2 * (clock.monotonic() - startMs)), CHORES_EVERY_MS);
     this.#timer = clock.setTimer(isLive && !table.isCurrent ? 1 : pauseMs, () => this.#tick());
   }

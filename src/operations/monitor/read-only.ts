@@ -8,8 +8,9 @@ const write = (): Promise<never> => refuse('write to the cluster');
 const isSecret = ({ group, resource }: Target): boolean => group === '' && resource === 'secrets';
 
 /**
- * A client that changes no object and reads no Secret. It reaches into a pod, by exec or by the pod proxy, only if `mayQuery`
- * allows that pod. A profile's queries only read, though some are POST requests.
+ * A client that changes no object and reads no Secret. It reaches into a pod, by exec or by the pod proxy, only if
+ * `mayQuery` allows that pod. POST requests to such a pod are allowed, because some of a profile's read-only queries
+ * use POST.
  */
 export function readOnly(
   client: FullClient,

@@ -26,7 +26,10 @@ export interface PodSample {
   readonly readySinceMs?: number;
 }
 
-/** While a member lags, its policy refreshes the reported lag once a minute. */
+/**
+ * How long a lag in a DataPolicy's status counts as current. While a member lags, the policy refreshes the value once a
+ * minute.
+ */
 const LAG_VALID_MS = 90_000;
 const MAX_MESSAGE = 600;
 const POLICY_WARNINGS = /^(Failover|.*Failed|.*Overridden|ActionBlocked)$/;
@@ -59,7 +62,10 @@ function policyNotes({ policy, world }: SetState): readonly (readonly [string, N
   });
 }
 
-/** Two significant digits are enough for a chart, and most changes of a lag then need no sample. */
+/**
+ * Rounds a lag to two significant digits. That is enough for a chart, and most changes in the lag then need no new
+ * sample.
+ */
 const rounded = (lag: number): number => Number(lag.toPrecision(2));
 
 /**

@@ -65,7 +65,7 @@ export class Recording {
     return found;
   }
 
-  /** Stores a value unless the series has it already. */
+  /** Adds a sample to a series, unless the value equals the series' current value. */
   record(set: string, series: string, atMs: number, value: unknown): void {
     const last = this.#sets.get(set)?.get(series)?.at(-1);
     if (deepEqual(last?.value ?? null, value)) return;
@@ -85,7 +85,7 @@ export class Recording {
     if (nowMs - this.#flushedMs >= FLUSH_EVERY_MS) this.flush(nowMs);
   }
 
-  /** What happens from now until the next `cover` is not observed. */
+  /** Starts a gap in the recording. The time from now until the next call of `cover` counts as unobserved. */
   interrupt(): void {
     this.#isCovering = false;
   }
@@ -144,8 +144,8 @@ export class Recording {
       lines.push(...this.#covered.map(coverLine));
       const fits = bytesOf(lines) <= this.#maxBytes / 2;
       if (!fits && keepMs > 0) continue;
-      // If even the current values do not fit, nothing is stored, not even the header: periods without their samples
-      // would be misread.
+      // If even the current values exceed the size limit, store nothing, not even the header. Observed periods without
+      // their samples would be misread on loading.
       const kept = fits ? lines : [];
       this.#bytes = bytesOf(kept);
       this.#store?.replace(kept);

@@ -84,7 +84,10 @@ const RANKS: Readonly<Record<Health, number>> = {
   fine: 5,
 };
 
-/** Lower is worse. A set that is not diagnosed yet is ranked by its pods, so that rows do not jump. */
+/**
+ * Returns a row's sort rank, where a lower rank means a worse state. A StatefulSet without a diagnosis is ranked by its
+ * pods, so that its row does not jump when the diagnosis arrives.
+ */
 export function rankOf({ health, splitBrain, failover, ready, replicas, leaders }: SetRow): number {
   if (splitBrain) return 0;
   const rank = health === 'unknown' && ready < replicas ? RANKS.waiting : RANKS[health];

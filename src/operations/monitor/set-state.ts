@@ -64,7 +64,8 @@ export function setState(set: StatefulSet, { cache, answers }: Sources, now: num
   );
   const facts = setFacts(set, world);
   const policy = policyFor<DataPolicy>(namespace, name, cache.ofSet('policies', set));
-  // Without an operator, the roles in the status may be arbitrarily old.
+  // Ignore the DataPolicy's status if the operator has stopped, because the roles in that status may be arbitrarily
+  // old.
   const status = policy === undefined || stoppedOperator(world) !== undefined ? undefined : policy.status;
   const reports = reportsOf(answers.peek(key), status, policySpec(policy).maxLag, (text) => world.quote(text));
   const reportsByName = new Map(reports?.members.map((report) => [report.name, report]));

@@ -183,7 +183,7 @@ export class SetTable {
   #diagnose(key: string, worlds: Map<string, World>): void {
     const { namespace, name } = splitKey(key);
     const set = this.#sources.cache.set(namespace, name);
-    // Recent failovers and lags expire without any change of an object.
+    // Rebuild the row even if no object has changed, because the failovers and lags that it shows expire with time.
     if (this.#entries.get(key)?.dueMs !== 0) this.#rebuild(key);
     for (const queue of [this.#onScreen, this.#urgent, this.#routine]) queue.delete(key);
     const entry = this.#entries.get(key);
@@ -197,7 +197,10 @@ export class SetTable {
   }
 }
 
-/** A bug in one cause must not hide the other sets. */
+/**
+ * Diagnoses one StatefulSet. Errors are caught, so that a bug in one cause does not keep the other StatefulSets from
+ * being shown.
+ */
 function diagnose(subject: Subject, world: World, unseen: Observed['unseen']): Diagnosis {
   try {
     return diagnosisOf(findingsWithChecks(subject, world), unseen);

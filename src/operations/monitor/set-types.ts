@@ -51,7 +51,7 @@ export interface ClaimInfo {
   readonly phase: string;
   readonly size?: string | undefined;
   readonly fill?: Fill | undefined;
-  /** `in zone a`, `on node n1`. */
+  /** Where the volume can be used, such as `in zone a` or `on node n1`. */
   readonly tiedTo?: string | undefined;
 }
 

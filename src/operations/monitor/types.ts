@@ -1,4 +1,5 @@
-// What a Monitor shows. All of it is JSON without nulls. Times are milliseconds since the epoch. An absent value is unknown.
+// The types of a Monitor's views. Every view is JSON without nulls, and an absent field means that the value is
+// unknown. Times are milliseconds since the epoch.
 import type { MemberState } from '../base/facts/member-state.ts';
 import type { Chain, Finding, State } from '../base/finding.ts';
 import type { SubjectKind } from '../base/subject.ts';
@@ -35,7 +36,7 @@ export type Health = State | 'unconfirmed' | 'unknown';
 export interface Fill {
   readonly usedBytes: number;
   readonly capacityBytes: number;
-  /** The figures are those of a much larger file system, which the claim shares. */
+  /** True if the usage figures describe a much larger file system, of which the claim is only a part. */
   readonly shared: boolean;
 }
 
@@ -57,7 +58,10 @@ export interface SetRow extends SetName {
   readonly cause?: { readonly reason: string; readonly message: string } | undefined;
   readonly replicas: number;
   readonly ready: number;
-  /** By ordinal. In a large set, a cell is a run of members in the same state. */
+  /**
+   * The members' states, in ordinal order. In a large StatefulSet, one cell stands for several members that are in the
+   * same state.
+   */
   readonly cells: readonly {
     readonly name: string;
     readonly count: number;

@@ -13,7 +13,10 @@ import { setsOfClaim, setsOnNode } from './affected.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { Fill } from './types.ts';
 
-/** With these limits, the kubelets get at most 4 requests a second. A kubelet measures once a minute. */
+/**
+ * These limits keep the requests to all kubelets together at 4 per second or fewer. A kubelet measures volume usage
+ * only once a minute.
+ */
 const EVERY_MS = 10_000;
 const NODES_PER_SECOND = 4;
 const MAX_PENDING = 8;
@@ -32,7 +35,7 @@ const isMounting = (pod: Pod): boolean => pod.status.phase === 'Running' && clai
 
 /** Asks the kubelets in turn how full their mounted claims are. `onChange` gets the keys of the sets that an answer concerns. */
 export class VolumeFill {
-  /** Set while the user may not ask kubelets. */
+  /** The reason why the user may not query the kubelets. Undefined while the queries are allowed. */
   refusal: string | undefined;
   readonly #client: Client;
   readonly #clock: Clock;

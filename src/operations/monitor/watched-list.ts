@@ -10,10 +10,16 @@ import { StatusError } from '../../schema/status.ts';
 const PAGE = 1000;
 const RETRY_MS = 1000;
 const MAX_FAILED_RETRY_MS = 3000;
-/** An API server that has just started refuses everyone, and a CRD may be installed later, so refusals are retried too. */
+/**
+ * The longest delay before a refused list request is retried. Refusals are retried because an API server that has just
+ * started refuses every client, and a missing CRD may be installed later.
+ */
 const MAX_REFUSED_RETRY_MS = 60_000;
 
-/** `unserved`: the cluster has no such resource. `failed`: the objects are those from before the failure. */
+/**
+ * The state of a watched list. `unserved` means that the API server does not serve the resource. In the state `failed`,
+ * the list still holds the objects from before the failure.
+ */
 type ListState = 'loading' | 'live' | 'forbidden' | 'unserved' | 'failed';
 
 export interface ListSpec {
@@ -118,7 +124,10 @@ export class WatchedList {
     this.#handlers.onState(isDropped);
   }
 
-  /** The two calls that an Informer makes, with their errors reported. It handles an expired watch (410) itself. */
+  /**
+   * Wraps the list and watch calls of an Informer so that their errors are passed to `report`. An expired watch (410)
+   * is not reported, because the Informer handles that itself.
+   */
   #reporting(report: (error: Error) => void): InformerSource {
     const client = this.#client;
     const interner = new Interner();

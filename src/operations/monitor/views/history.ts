@@ -80,7 +80,9 @@ function notesOf(state: SetState, { cache, recording }: ViewContext): readonly N
   ];
 }
 
-/** `rev 3`, or the hash of a revision that is gone. */
+/**
+ * Returns the display labels of revisions, such as `rev 3`. A revision that no longer exists is labelled with its hash.
+ */
 export function revisionLabels({ facts }: SetState, { cache }: ViewContext): (name?: string) => string | undefined {
   const revisions = cache.ofSet<ControllerRevision>('revisions', facts.set);
   const numbers = new Map(revisions.map(({ metadata, revision }) => [metadata.name, revision]));
