@@ -8,7 +8,9 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { DATA_POLICIES } from '../policy/index.ts';
 
-/** The time between two checks, and so the time that a watch gets to deliver a change. */
+/**
+ * The interval between two cache checks. A watch has this long to deliver a change before its cache counts as stale.
+ */
 const CHECK_EVERY_MS = 10_000;
 /** The number of checks in a row that may end without an answer from the API server. */
 const MAX_UNANSWERED = 2;
@@ -28,7 +30,7 @@ interface CacheCheckOptions {
  */
 type Comparison = () => string | undefined;
 
-/** The only fields of an object that are kept until the comparison. */
+/** Reduces an object to the fields that are needed to compare it with the cache later. */
 const versionOf = (object: KubeObject) => ({
   key: keyOf(object),
   uid: object.metadata.uid,

@@ -6,7 +6,10 @@ import { type ClientConfig, type Webhook, webhooksOf } from './configuration.ts'
 // An API server sends no credentials to a webhook unless its administrator configures some, which managed clusters do not allow.
 // So the webhook's path holds a random token that only readers of the webhook configuration know.
 
-/** The API server quotes the URL when a call fails, so a token can leak to its clients. Tokens therefore expire. */
+/**
+ * How long a token is used. Tokens expire because they can leak: when a webhook call fails, the API server shows the
+ * webhook's URL to its client.
+ */
 export const TOKEN_LIFETIME_MS = 600_000;
 /** An API server learns of a new token through a watch, and uses the previous token until then. */
 const GRACE_MS = 60_000;
@@ -33,7 +36,9 @@ export function withCallerToken(webhooks: readonly Webhook[], nowMs: number, sec
 
 const digest = (token: string): Buffer => createHash('sha256').update(token).digest();
 
-/** Tells requests of the API server from those of any other client that can reach the port. */
+/**
+ * Distinguishes the API server's webhook calls from the requests of any other client that can reach the webhook's port.
+ */
 export class CallerTokens {
   readonly #clock: Clock;
   readonly #read: () => Promise<KubeObject>;
@@ -59,7 +64,10 @@ export class CallerTokens {
     }
   }
 
-  /** An unknown token may be newer than our watch: the configuration is read again, once for all requests that wait. */
+  /**
+   * Whether the URL has a valid token. An unknown token may be too new for our watch to have delivered, so the webhook
+   * configuration is then read again. Concurrent requests share that read.
+   */
   async accepts(requestUrl: string): Promise<boolean> {
     const token = TOKEN.exec(requestUrl)?.[1];
     if (token === undefined) return false;

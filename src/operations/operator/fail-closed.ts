@@ -6,7 +6,9 @@ export const FAIL_CLOSED_ANNOTATION = 'perdure.dev/fail-closed';
 const GENERAL = 'members.perdure.dev';
 const PROTECTED = 'protected.members.perdure.dev';
 const CONDITION = 'has-a-data-policy';
-/** CEL accepts expressions of 100,000 characters. */
+/**
+ * The maximum length of the list of names in a match condition. CEL limits the whole expression to 100,000 characters.
+ */
 const MAX_LIST_LENGTH = 90_000;
 
 /**

@@ -14,7 +14,10 @@ const AUTHORITY = 'perdure-operator-ca';
 const DAYS = 365;
 const RENEW_BEFORE_MS = 30 * 86_400_000;
 
-/** Base64-encoded PEM, as in the Secret. All replicas share the keys, because the Service may route to any of them. */
+/**
+ * The webhook's certificates and private keys, as base64-encoded PEM like in the Secret. All operator replicas share
+ * these keys, because the Service may route a request to any replica.
+ */
 type Keys = Readonly<Partial<Record<'ca.crt' | 'ca.key' | 'tls.crt' | 'tls.key', string>>>;
 
 export interface KeysOptions {
@@ -40,7 +43,10 @@ const serves = (certificate: X509Certificate, hosts: readonly string[], untilMs:
   Date.parse(certificate.validTo) > untilMs &&
   hosts.every((host) => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined);
 
-/** The CA keeps its key, so an API server accepts both the old and the new certificate, whichever bundle it has cached. */
+/**
+ * Issues new CA and serving certificates. The CA keeps its private key, so an API server accepts both the old and the
+ * new serving certificate, whichever CA bundle it has cached.
+ */
 function renewed(old: Keys, hosts: readonly string[], nowMs: number): Keys {
   const around = () => ({ nowMs, serial: randomBytes(16) });
   const kept = decoded(old['ca.key']) || undefined;

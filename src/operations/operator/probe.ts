@@ -1,5 +1,6 @@
-// With `failurePolicy: Ignore`, a request that is admitted proves nothing about the webhook. So the webhook denies one request that
-// can have no effect, and a client that receives this denial knows that the route, the certificate and the caller token work.
+// Checks that the API server can call the webhook. With `failurePolicy: Ignore`, an admitted request proves nothing, so
+// the webhook always denies one specific, harmless request. A client that receives this denial knows that the route,
+// the certificate and the caller token all work.
 import type { Client } from '../../client/client.ts';
 import { PODS } from '../../client/resources.ts';
 import { isStatus, type Status, StatusError } from '../../schema/status.ts';

@@ -27,7 +27,10 @@ interface RegistrationOptions extends KeysOptions {
 const hostOf = ({ clientConfig: { url, service } }: Webhook): string =>
   url === undefined ? `${service?.name}.${service?.namespace}.svc` : new URL(url).hostname.replace(/^\[|\]$/g, '');
 
-/** A bundle that also holds other CAs is kept: whoever manages the bundle is rotating CAs. */
+/**
+ * Sets each webhook's `caBundle`, unless the bundle already contains our CA. Any other CAs in such a bundle are kept,
+ * because they indicate a CA rotation in progress.
+ */
 const withBundle = (webhooks: readonly Webhook[], caBundle = ''): readonly Webhook[] =>
   webhooks.map((webhook) =>
     decoded(webhook.clientConfig.caBundle).includes(decoded(caBundle).trim())
@@ -55,7 +58,7 @@ async function register(options: RegistrationOptions): Promise<void> {
 export async function keepRegistered(options: RegistrationOptions): Promise<() => void> {
   const { client, clock, namespace, log } = options;
   const pass = (): Promise<void> =>
-    // On a conflict another replica has written first.
+    // Start over after a Conflict, which means that another operator replica wrote first.
     register(options).catch((error: unknown) => (isStatus(error, 'Conflict') ? pass() : Promise.reject(error)));
   await pass();
   const informers = [

@@ -20,8 +20,9 @@ export const isUpdated = ({ metadata, status }: KubeObject): boolean =>
   status?.observedGeneration === metadata.generation && (status.updatedReplicas ?? 0) === (status.replicas ?? 0);
 
 /**
- * Returns rollouts to Kubernetes: without the operator a partition would never be lowered. Throws OperationError for StatefulSets
- * in the middle of a rollout and leaves them unchanged, since they may have been held for a reason.
+ * Hands rollouts back to Kubernetes by resetting the StatefulSets' partitions, which nothing would lower without the
+ * operator. A StatefulSet in the middle of a rollout is left unchanged and causes an OperationError, because its
+ * rollout may have been held for a reason.
  */
 export async function releaseSets(options: ReleaseOptions): Promise<void> {
   const { client, signal, onProgress, evenIfRollingOut = false } = options;

@@ -24,7 +24,10 @@ export interface OperatorOptions {
   readonly signal: AbortSignal;
   /** The namespace of the Lease and of the webhook's Secret. */
   readonly namespace: string;
-  /** Receives the log: steps named `lease`, `metrics` and `webhook`, and failures that are retried as warnings. */
+  /**
+   * Receives the operator's log messages. These are steps named `lease`, `metrics` and `webhook`, and a warning for
+   * each failure that will be retried.
+   */
   readonly onProgress?: (progress: Progress) => void;
   /** Serves the admission webhooks on this port; 0 picks a free one. Default: no webhooks. */
   readonly webhookPort?: number | undefined;

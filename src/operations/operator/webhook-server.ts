@@ -17,7 +17,10 @@ import { keepRegistered } from './registration.ts';
 /** Twice the API server's request size limit, because a review holds both the old and the new object. */
 const MAX_BODY = 2 * 3 * 2 ** 20;
 const USUAL_TIMEOUT_SECONDS = 10;
-/** Our share of the API server's timeout; the rest is for the round trip. */
+/**
+ * The fraction of the API server's webhook timeout that a review may use. The rest is reserved for the network round
+ * trip.
+ */
 const SHARE_OF_TIMEOUT = 0.8;
 /**
  * Idle connections stay open longer than the API server's 90 s, so that the API server closes them first. A review that
@@ -30,7 +33,9 @@ interface WebhookOptions extends KeysOptions {
   readonly port: number;
   /** Answers a validating review about a StatefulSet that has a policy. */
   readonly validate: (review: Review) => Promise<object>;
-  /** Answers a mutating review. Any caller gets this answer, so it must depend on the review alone. */
+  /**
+   * Answers a mutating review. The caller is not authenticated, so the answer must depend only on the review itself.
+   */
   readonly mutate: (review: Review) => object;
 }
 
@@ -69,7 +74,7 @@ function within<T>(clock: Clock, limitMs: number, answer: Promise<T>): Promise<T
   });
 }
 
-/** 429 is the code after which `kubectl drain` retries. */
+/** Denies a review with status 429, which makes `kubectl drain` retry the eviction. */
 const retryLater = (review: Review, message: string): object =>
   replyTo(review, new StatusError(429, 'TooManyRequests', `${message}. Try again`).status);
 
@@ -94,7 +99,8 @@ function validated(review: Review, url: string, callers: CallerTokens, options: 
 async function answerTo(request: IncomingMessage, callers: CallerTokens, options: WebhookOptions): Promise<object> {
   const { url = '' } = request;
   const [path] = url.split('?');
-  // A replica that cannot reach the API server denies every review, so it should leave the Service.
+  // Fail the readiness probe if this replica cannot reach the API server. Such a replica denies every review, so the
+  // Service should stop routing to it.
   if (path === '/readyz') {
     const reachable = options.client.list(DATA_POLICIES, { limit: 1 });
     await within(options.clock, READY_WITHIN_MS, reachable).catch(() => {

@@ -91,7 +91,10 @@ async function applyCrds(context: Context, options: InstallOptions): Promise<voi
   });
 }
 
-/** The packages that unfinished Jobs load: a retry downloads them again. */
+/**
+ * Finds the Perdure packages that unfinished backup Jobs use. These packages must be kept, because a retried Job pod
+ * downloads its package again.
+ */
 async function packagesInUse({ client }: Context): Promise<readonly string[]> {
   const { items } = await client.list<KubeObject>(JOBS, { labelSelector: SCHEDULE_LABEL });
   const hasEnded = ({ type, status }: Condition): boolean => ['Complete', 'Failed'].includes(type) && status === 'True';
@@ -147,7 +150,8 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
     status = await statusOf(context, { by: 'perdure', ...record });
     return status.problems[0]?.message ?? null;
   });
-  // Prune last: the previous pods served until now, and may have needed their package and permissions.
+  // Delete obsolete objects last. The old operator pods were serving until now, and may have needed the old package and
+  // permissions.
   await prune(context, objects);
   return status!;
 }

@@ -7,8 +7,8 @@ import { OperationError } from '../../base/context.ts';
 import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
 
 /**
- * This annotation is on the ClusterRole, which is created first and deleted last, so that an interrupted command is
- * recognized.
+ * The annotation that records an installation. It is on the ClusterRole, which is created first and deleted last, so
+ * the record still exists after an interrupted install or uninstall.
  */
 export const RECORD_ANNOTATION = 'perdure.dev/installation';
 const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };

@@ -1,4 +1,5 @@
-// The example manifests, adapted as the chart's values adapt its templates. tests/packaging/chart.test.ts compares the two.
+// Builds the operator's objects by applying the chart values to the example manifests. tests/packaging/chart.test.ts
+// checks that the result matches what the Helm chart renders.
 import MANIFESTS from '../../../../examples/operator/operator.yaml?raw' with { type: 'text' };
 import type { KubeObject } from '../../../schema/object.ts';
 import { parseDocuments } from '../../backup/documents.ts';
@@ -17,7 +18,7 @@ interface OperatorSetup {
   readonly namespace: string;
   readonly values: OperatorValues;
   readonly image: string;
-  /** Set if the image has only Node.js. */
+  /** Where the pods download the Perdure package from. Present only if the image contains Node.js but not Perdure. */
   readonly packageReference?: string | undefined;
 }
 

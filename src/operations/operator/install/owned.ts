@@ -9,8 +9,8 @@ const FIELD_MANAGER = 'perdure-install';
 const LABELS = { 'app.kubernetes.io/managed-by': 'perdure', 'app.kubernetes.io/part-of': 'perdure-operator' };
 
 /**
- * The kinds in deletion order. Objects that could block API requests come first, followed by the operator's permission
- * to write.
+ * The kinds of the operator's objects, in deletion order. Objects that could block API requests are deleted first, and
+ * then the objects that give the operator write permissions.
  */
 const KINDS = [
   ['admissionregistration.k8s.io/v1', 'ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'],
