@@ -103,7 +103,10 @@ function isStepDue({ name, member, uid }: ActionStatus, permit: Permit | undefin
   return name === 'afterLeave';
 }
 
-/** `afterStart` also follows a restart that was not prepared, such as that of a member that was down. */
+/**
+ * Returns an `afterStart` action for a member that restarted without a `beforeStop`, for example because the member was
+ * already down.
+ */
 function unprepared(snapshot: PolicySnapshot): ActionStatus | undefined {
   const { permit } = snapshot.status;
   if (permit === undefined || permit.followedUp === true || permit.uid === '') return undefined;

@@ -36,8 +36,9 @@ import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 /**
- * A dead node leaves many policies waiting for a member's timeout, and those policies must not occupy all workers. The
- * limit matters when the API server itself is slow, because the Lease is renewed over the same pool of connections.
+ * The limits for slow reconciliations. A dead node leaves many policies waiting for a member's timeout, and those
+ * policies must not occupy all workers. `limit` matters when the API server itself is slow, because the reconciliations
+ * share a connection pool with the Lease renewal.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;
@@ -199,7 +200,8 @@ export class DataPolicies {
       this.#untilIdleQuery(key, objects) <= 0;
     const waitMs = this.#remaining(key, observeMs);
     if (needs && objects.status.phase === 'Settled') {
-      // Report Updating before the slow query, because `kubectl wait` may follow `kubectl set image` at once.
+      // Report the phase Updating before the slow query. Otherwise a `kubectl wait` that runs right after `kubectl set
+      // image` would still see the previous phase.
       await this.#report(policy, 'Updating', objects.facts.name, progress.QueryingMembers({}));
       return 1;
     }
@@ -276,7 +278,10 @@ export class DataPolicies {
 
 const observed = ({ metadata }: DataPolicy) => ({ observedGeneration: metadata.generation ?? 0 });
 
-/** Whether the status describes an earlier spec. An outdated CRD prunes `observedGeneration`. */
+/**
+ * Whether the spec has changed since the status was written. False if `observedGeneration` is missing, because an
+ * outdated CRD prunes that field.
+ */
 const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration = 0 } = {} }: DataPolicy): boolean =>
   observedGeneration > 0 && observedGeneration !== generation;
 

@@ -39,7 +39,10 @@ function commitGate(name: string, { data, spec }: PolicySnapshot, purpose: 'rest
   return why && unlessDowntimeAllowed(why);
 }
 
-/** Unless the database gives verdicts, a member that answers without a role could still be a second leader. */
+/**
+ * Whether a member's state is known. If the database gives its own verdicts, any answer is enough. Otherwise the member
+ * must report its role, because a member without a known role could be a second leader.
+ */
 const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
   data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
 
@@ -152,7 +155,10 @@ function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySn
   return whyNotFollowing(report, data) ?? whyUnique(report);
 }
 
-/** A member that has been drained or taken out of the membership no longer reports as a part of the database. */
+/**
+ * Whether a member's drain or its removal from the membership has begun. Such a member may no longer report itself as
+ * part of the database.
+ */
 const hasBegunToLeave = (name: string, { status: { action, permit } }: ObjectSnapshot): boolean =>
   (action?.name === 'drain' && action.member === name) || (permit?.member === name && permit.voters !== undefined);
 

@@ -137,8 +137,9 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
     revision,
     events: starts ? [...events, ofSet(progress.RolloutStarted({ revision }))] : events,
   };
-  // After a rollout is undone, the updated members must also pass the gates when they are reverted, so the partition is
-  // raised first. Raising it while two revisions exist would recreate members at the old revision.
+  // A rollout was undone, and the members that it updated must pass the gates again to be reverted. Raise the partition
+  // first to enforce that. This is safe only while the current and update revisions are equal. Otherwise members below
+  // the partition would be recreated at the old revision.
   if (starts && currentRevision === revision && partition !== IDLE_PARTITION)
     return {
       ...base,

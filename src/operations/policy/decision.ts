@@ -25,7 +25,10 @@ export interface Decision {
   readonly events: readonly Statement[];
   /** The partition to write to the StatefulSet. */
   readonly partition?: number;
-  /** An approved pod that the StatefulSet controller does not delete. */
+  /**
+   * A pod that the policy controller must delete itself, because the deletion was approved but the StatefulSet
+   * controller does not carry it out.
+   */
   readonly remove?: { readonly member: string; readonly uid: string };
   readonly switchover?: Switchover;
   /** A member to remove from the database's membership, and the remaining member that gets the request. */
@@ -33,7 +36,10 @@ export interface Decision {
   /** A deleted member, and a remaining member that must forget it. */
   readonly forget?: { readonly member: string; readonly by: string };
   readonly overrideUsed?: boolean;
-  /** When to reconcile again without an event. Undefined: never. */
+  /**
+   * The delay before reconciling again if no event arrives. If undefined, only an event triggers the next
+   * reconciliation.
+   */
   readonly requeueMs?: number;
 }
 
@@ -75,8 +81,8 @@ export const permitFor = (
 });
 
 /**
- * Ends a permit that was not used. If the pod is not Ready, a permit is kept so that the other members wait for it,
- * because the pod may be down from an earlier permit.
+ * Ends a permit that was not used. If the pod is not Ready, a `Stop` permit remains, so that the other members wait for
+ * the pod to recover. The pod may still be down from an earlier disruption.
  */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
@@ -90,7 +96,10 @@ export const overrideCommand = (
   return kubectl(namespace, 'annotate', '--overwrite', 'datapolicy', name, `${OVERRIDE_ANNOTATION}=${subject}`);
 };
 
-/** Only the start of a hold enters the timeline, because figures such as the lag keep changing. */
+/**
+ * Builds a decision with the phase Held. A timeline entry is added only when the hold begins, because the figures in
+ * the reason, such as the lag, keep changing.
+ */
 export const holdingWith = (why: Statement, { status }: PolicySnapshot, base: DecisionBase): Decision => ({
   ...base,
   phase: 'Held',

@@ -46,7 +46,10 @@ export class Executor {
     return this.#store(found, found.snapshot.status, [], false);
   }
 
-  /** The status is stored first, so that a restart loses neither the permit, nor the action, nor the last known leader. */
+  /**
+   * Stores the decision in the policy's status, and then acts on it. Storing comes first, so that a restart of the
+   * controller does not lose the permit, the action or the last known leader.
+   */
   async carryOut(found: Observation, decision: Decision, status: PolicyStatus): Promise<void> {
     const { remove, switchover, removeVoter, forget, action, step } = decision;
     await this.#store(found, status, decision.events, decision.overrideUsed === true);
@@ -118,7 +121,10 @@ export class Executor {
     return storeEvent(client, policy, event, clock.now());
   }
 
-  /** Waits for a new leader and labels it at once: clients of the leader Service cannot write until then. */
+  /**
+   * Requests a switchover, waits for the new leader, and gives its pod the leader label immediately. Clients of the
+   * leader Service cannot write until that label is set.
+   */
   async #switchOver(before: Observation, switchover: Switchover): Promise<void> {
     const { clock, observe, isStopped } = this.#options;
     const { facts, spec } = before.snapshot;

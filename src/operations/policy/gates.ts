@@ -65,7 +65,10 @@ function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Re
   return mayLead && snapshot.spec.pauseBeforeLeader ? gate.PausedBeforePossibleLeader({}) : lossIfLeader(pod, snapshot);
 }
 
-/** Lag means nothing without exactly one leader: followers that are equally far behind would all look current. */
+/**
+ * Requires exactly one leader, unless the database uses a quorum. Lag cannot be measured without that leader: followers
+ * that are equally far behind would all appear to have caught up.
+ */
 export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
   const leaders = leadersOf(snapshot);
   if (snapshot.data?.votes === true || leaders.length === 1) return null;
@@ -124,7 +127,7 @@ function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
   if (others.length === 0) return loss;
   if (!canSwitchOver(next.name, snapshot)) {
     if (loss !== null) return loss;
-    // Voters elect a new leader themselves.
+    // A quorum-based database needs no switchover, because its members elect a new leader themselves.
     if (outdated.length === 0 || spec.allowDowntime || data?.votes === true) return null;
     return gate.SwitchoverUnsupported({ outdated: outdated.map(({ name }) => name), profile: profile?.name ?? '' });
   }

@@ -114,7 +114,8 @@ export class Guard {
       const target = await this.#reader.find(metadata.namespace ?? '', setName);
       const pod = target?.pods.find((each) => each.metadata.uid === metadata.uid);
       if (target === null || pod === undefined) return;
-      // A user who deletes a claim and then its pod means to discard the volume.
+      // Skip the check for deleted claims if a user deletes the pod directly. A user who deletes a claim and then its
+      // pod intends to discard the volume.
       const isDeliberate = write.kind === 'delete' && !request.byController;
       const found = isDeliberate ? target : await this.#reader.withClaimsOf(pod, target);
       let verdict = judgeWithoutQuery(pod, found.snapshot, request);
@@ -135,7 +136,8 @@ export class Guard {
         await this.#grant({ ...found, snapshot }, verdict, write);
         return;
       } catch (error) {
-        // Another member may have got the permit in the meantime.
+        // After a Conflict, judge the request again, because another member may have been granted the permit in the
+        // meantime.
         if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
       }
     }

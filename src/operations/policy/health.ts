@@ -1,5 +1,5 @@
-// Computes `status.health` and `status.history`. Figures change with every database write, so they are stored less
-// often than findings.
+// Computes `status.health` and `status.history`. Numbers such as log positions change with every database write, so a
+// changed number is stored less promptly than a changed finding.
 import { deepEqual } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { HealthStatus } from '../base/data-policy.ts';

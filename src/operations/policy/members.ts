@@ -17,7 +17,7 @@ const LAG_REFRESH_MS = 60_000;
 const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent, ...rest }: MemberStatus) => ({
   ...rest,
   lags: lagReceived + lagApplied > 0,
-  // Ignore digits, because an error may quote a port or a time.
+  // Ignore digits when comparing errors, because the same error may contain a different port or time on each query.
   silent: silent?.replace(/\d+/g, ''),
 });
 

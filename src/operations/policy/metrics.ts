@@ -71,7 +71,7 @@ const GAUGES: readonly (readonly [string, string, Samples])[] = [
   ['member_lag_applied', "How much of the leader's log the member has not applied.", lag('lagApplied')],
 ];
 
-/** Writes what the policies' statuses record. A scrape queries no member. */
+/** Writes Prometheus metrics from the policies' statuses. A scrape never queries a database member. */
 export function writePolicyMetrics(text: MetricsText, policies: readonly DataPolicy[]): void {
   for (const [name, help, samples] of GAUGES) {
     text.family(`perdure_${name}`, 'gauge', help);

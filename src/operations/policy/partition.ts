@@ -33,7 +33,10 @@ export const isPartitionManaged = (set: KubeObject): boolean =>
 export const writePartition = (client: Client, set: KubeObject, partition: number, policy?: string): Promise<void> =>
   patchPartition(client, set, partition, String(partition), policy === set.metadata.name ? undefined : policy);
 
-/** Returns rollouts to Kubernetes. A partition that another client has written since stays. */
+/**
+ * Hands a StatefulSet's rollouts back to Kubernetes by resetting its partition. If another client has changed the
+ * partition since the controller last wrote it, that value is kept.
+ */
 export function releasePartition(client: Client, set: KubeObject): Promise<void> {
   const isOurs = recordedPartition(set) === partitionOf(set) || ownsPartitionField(set);
   return patchPartition(client, set, isOurs ? 0 : partitionOf(set), null);

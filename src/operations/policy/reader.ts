@@ -119,7 +119,10 @@ export class PolicyReader {
     return { policy, set: objectOf(facts), pods, snapshot };
   }
 
-  /** Adds `claimsAtRisk` for a pod. A claim that was deleted stays only as long as its pod does. */
+  /**
+   * Adds a pod's `claimsAtRisk` to the snapshot. A claim that has been deleted is at risk, because it disappears as
+   * soon as its pod is gone.
+   */
   async withClaimsOf(pod: Pod | null | undefined, target: PolicyTarget): Promise<PolicyTarget> {
     if (pod == null || pod.spec.nodeName === undefined) return target;
     const { namespace = '', name = '' } = pod.metadata;

@@ -30,7 +30,8 @@ export function policyReadiness(status: PolicyStatus, now: number): Readiness {
   if (guarded?.status === 'False') return { state: 'stalled', reason: guarded.reason, message: guarded.message };
   const isUnhealthy = healthy?.status === 'False';
   const isLasting = isUnhealthy && now - parseTime(healthy.lastTransitionTime) >= STALLED_AFTER_MS;
-  // A rollout that waits for a lagging member is working as intended.
+  // During a rollout, report Stalled only if the database is failing. A rollout that merely waits for a lagging member
+  // is working as intended.
   const isRolling = phase === 'Held' || phase === 'Updating';
   if (isLasting && (!isRolling || health?.state === 'failing')) return { state: 'stalled', ...ofHealth };
   if (phase === 'Paused') return { state: 'suspended', reason: phase, message };

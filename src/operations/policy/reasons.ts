@@ -186,15 +186,15 @@ const inContext = (why: Reason, params: Reason['params'], text: string): Reason 
 export type Action = 'Update' | 'Remove';
 const VERBS: Readonly<Record<Action, string>> = { Update: 'update', Remove: 'remove' };
 
-/** A closed gate holds the next member. */
+/** Builds the statement that a closed gate is holding back the next member. */
 export const holding = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `cannot ${VERBS[action]} ${member}: ${why.message}`);
 
-/** The next member waits for the member that holds the permit. */
+/** Builds the statement that the next member is waiting for the member that holds the permit. */
 export const queued = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `waiting to ${VERBS[action]} ${member}: ${why.message}`);
 
-/** A removal is held only because the member's data would be deleted with it. */
+/** Adds to a hold's reason that the hold applies only because removing the member would delete its data. */
 export const beforeDeletingData = (why: Reason): Reason =>
   inContext(
     why,

@@ -8,7 +8,7 @@ export const ROLE_LABEL = 'perdure.dev/role';
 interface RoleChange {
   readonly member: string;
   readonly uid: string;
-  /** Null: no label. */
+  /** The new value of the role label, or null to remove the label. */
   readonly role: 'leader' | 'follower' | null;
 }
 
@@ -27,8 +27,9 @@ export function leaderAfter(last: KnownLeader | undefined, data: SetDataFacts): 
 }
 
 /**
- * The label changes, in order: the old leader loses its label before the new leader is labelled. A member that does not
- * respond keeps its label unless another member is the leader; Services skip pods that are not Ready anyway.
+ * Lists the changes to the pods' role labels, ordered so that the old leader loses its label before the new leader is
+ * labelled. A member that does not respond keeps its label, unless that label is `leader` and another member now leads.
+ * Services skip pods that are not Ready, whatever their labels.
  */
 export function roleChanges(
   pods: readonly Pod[],

@@ -98,7 +98,8 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
   const found = votersOf(name, snapshot);
   if (found === null) return null;
   const { voters, others } = found;
-  // The membership may hold voters that were deleted earlier, so any decrease is enough.
+  // Treat any drop in the voter count as proof of the removal. The count may never fall to the number of pods, because
+  // the membership can still list voters that were deleted earlier.
   const before = removing.permit?.voters ?? voters;
   // A learner is not among the voters, but stays in the member list until it is removed.
   const isLearner = reportOf(name, snapshot)?.learner === true;
@@ -150,7 +151,8 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
   if (leadersOf(snapshot).includes(name)) {
     const switchover = canSwitchOver(name, snapshot) ? switchoverTo(name, allMembers(snapshot), snapshot) : undefined;
     if (switchover !== undefined) return switchover;
-    // Voters elect a new leader themselves.
+    // The leader of a quorum-based database may leave without a switchover, because the other members elect a new
+    // leader themselves.
     if (!data.votes) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
   }
   // If the profile has `leave`, the member is first removed from the membership, which lowers the quorum.

@@ -62,7 +62,7 @@ export function activeSet(sets: readonly SetFacts[], { permit, action, revision 
   );
 }
 
-/** The partition of a StatefulSet that waits for its turn. */
+/** The partition to set on a StatefulSet while the policy works on another of its StatefulSets. */
 export const waitingPartition = (facts: SetFacts): number =>
   facts.currentRevision === facts.updateRevision
     ? IDLE_PARTITION

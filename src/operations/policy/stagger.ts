@@ -1,4 +1,7 @@
-/** Multiples of the golden ratio, modulo 1, are evenly spread however many there are. */
+/**
+ * The golden ratio is used for staggering, because the fractional parts of its multiples are evenly spread between 0
+ * and 1, however many multiples are taken.
+ */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 /**
  * With this many policies, the first idle queries are spread over the whole interval. With fewer policies, they are

@@ -28,8 +28,8 @@ const MAX_IMAGES = 10;
 const LAST_CONDITIONS = ['Healthy', 'Guarded'];
 
 /**
- * Whether a member runs an image that `formatBarrier` would reject, as after an override. That does not prove the image
- * safe for the other members, because a server may start on data that it then corrupts.
+ * Whether a member runs an image that `formatBarrier` would reject, as after an override. Such a member does not prove
+ * the image safe for the other members, because a server may start on data that it then corrupts.
  */
 const isPastBarrier = (name: string, image: string, format: string, snapshot: PolicySnapshot): boolean =>
   (snapshot.status.formats ?? []).some(({ formats }) => formats.includes(format)) &&
@@ -133,7 +133,10 @@ function withCondition(
   return all.toSorted((a, b) => LAST_CONDITIONS.indexOf(a.type) - LAST_CONDITIONS.indexOf(b.type));
 }
 
-/** Sets `Guarded`, which is present only while it is false. It stays as it is if the webhook configurations were not read. */
+/**
+ * Sets the `Guarded` condition, which is present only while its status is False. The condition is left unchanged if the
+ * webhook configurations were not read.
+ */
 export function withWebhooks(status: PolicyStatus, missing: readonly string[] | undefined, now: number): PolicyStatus {
   if (missing === undefined) return status;
   const conditions =

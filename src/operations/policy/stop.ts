@@ -121,7 +121,10 @@ function otherUnhealthy(name: string, snapshot: PolicySnapshot): Reason | null {
   return null;
 }
 
-/** A pod that is not Ready serves no clients, but its server may still hold data in memory, or acknowledge commits. */
+/**
+ * Checks whether a pod that is not Ready may stop. Such a pod serves no clients, but its server may still hold data in
+ * memory or acknowledge commits.
+ */
 function unreadyGate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const objection = stopGate(pod, snapshot, 'Stop') ?? lossIfLeader(pod, snapshot);
   return objection ?? restartGate(pod, snapshot) ?? lossOnRestart(pod, snapshot);
@@ -135,9 +138,11 @@ export function judgeWithoutQuery(
 ): Verdict | null {
   const { facts, status, override, profile, spec } = snapshot;
   const name = pod.metadata.name ?? '';
-  // A set that is deleted, or a database that is scaled to 0, stops as a whole, and its volumes stay.
+  // Allow the stop if the StatefulSet is being deleted or the database is scaled to 0. All members then stop together,
+  // and their volumes remain.
   if (facts.set.metadata.deletionTimestamp !== undefined || isStopped(snapshot)) return ALLOWED;
-  // kube-apiserver runs admission twice for a forced deletion: before it marks the pod, and before it removes the pod.
+  // This forced deletion has already been admitted. kube-apiserver runs admission twice for a forced deletion: before
+  // it marks the pod, and again before it removes the pod.
   if (pod.metadata.deletionGracePeriodSeconds === 0) return ALLOWED;
   if (override === name) return { ...allowedWithPermit(pod, snapshot, 'LetGo'), overrideUsed: true };
   const { permit } = status;

@@ -37,7 +37,8 @@ export async function storeStatus(
   }
   if (deepEqual(status, policy.status ?? {})) return;
   const stored = await client.update(target, { ...current, status } as KubeObject, 'status');
-  // An action that is not stored could not be undone after a restart.
+  // Fail if an outdated CRD has pruned `status.action`. Without the stored action, a restarted controller could not
+  // undo that action.
   if (status.action !== undefined && stored.status?.action === undefined) throw new OutdatedCrd();
 }
 
@@ -100,7 +101,7 @@ export async function storeEvent(
   const policy = await client.get<DataPolicy>({ ...DATA_POLICIES, namespace }, name);
   const { status = {} } = policy;
   const last = status.timeline?.at(-1);
-  // An outdated CRD prunes `params`.
+  // Compare `params` only if the stored entry has them, because an outdated CRD prunes that field.
   if (last?.says !== event.message || !deepEqual(last.params ?? event.params, event.params))
     await storeStatus(client, policy, { ...status, timeline: withEvents(status, [event], now) }, false);
 }

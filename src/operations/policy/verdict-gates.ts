@@ -8,7 +8,10 @@ import { errorOf, objectionToLeave, objectionToStop, verdicts, whyRecovering } f
 import { unlessDowntimeAllowed } from './reasons.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-/** A member that is not Ready may still serve the database: some readiness probes test the whole cluster. */
+/**
+ * Whether a member is down: its pod is not Ready, and the database does not report it as healthy. Readiness alone is
+ * not enough, because some readiness probes test the whole cluster.
+ */
 export const isDown = (pod: Pod, snapshot: Pick<PolicySnapshot, 'data'>): boolean =>
   !isReady(pod) && reportOf(pod.metadata.name ?? '', snapshot)?.healthy?.value !== true;
 
