@@ -7,8 +7,8 @@ import { type Subject, shortKind } from '../base/subject.ts';
 import type { World } from '../base/world.ts';
 
 /**
- * The objects that a command affects, directly or through controllers. A list is absent if the command does nothing of
- * the kind.
+ * The objects that a command affects, directly or through controllers. Each field lists the objects for one kind of
+ * effect, and is absent if the command does not have that effect.
  */
 interface Targets {
   /** Pods that are deleted and come back. */
@@ -50,7 +50,7 @@ function workloadTargets(workload: Subject, verb: string, rest: string, world: W
   if (verb !== 'scale' && (verb !== 'patch' || ROLLS_OUT.test(rest))) return { replaced: pods };
   const replicas = Number(/replicas(?:=|":)(\d+)/.exec(rest)?.[1]);
   if (Number.isNaN(replicas)) return {};
-  // In a scale-down, controllers other than the StatefulSet controller may remove any of their pods.
+  // For a workload other than a StatefulSet, count all pods as removed, because a scale-down may pick any of them.
   if (set === undefined) return { removed: replicas < pods.length ? pods : [] };
   const end = (set.spec.ordinals?.start ?? 0) + replicas;
   return removing(

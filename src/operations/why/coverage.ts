@@ -68,7 +68,7 @@ export function unqueried(sets: readonly StatefulSet[], world: World, why: strin
   return skipped.length === 0 ? {} : { members: `${listed(namesOf(skipped))} not queried (${why})` };
 }
 
-/** The facts that members were asked for and did not give. */
+/** Lists the facts that the members were queried for but did not report. */
 export const unknownFacts = (sets: readonly StatefulSet[], world: World): readonly string[] => [
   ...new Set(
     sets

@@ -7,7 +7,10 @@ import type { World } from '../base/world.ts';
 import { assessData, type DataAssessment } from '../members/assess.ts';
 import { responds } from '../members/verdicts.ts';
 
-/** A DataPolicy lists unknown facts among its problems. */
+/**
+ * Whether an entry in a DataPolicy's list of problems is only a fact that could not be read, as opposed to a real
+ * problem.
+ */
 const isUnknownFact = ({ reason }: { readonly reason: string }): boolean => reason.endsWith('Unknown');
 
 /**

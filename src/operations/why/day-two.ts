@@ -71,7 +71,8 @@ export function resizeCommand(claim: PersistentVolumeClaim, size: string, world:
     /^\d+[MGTP]i?$/.test(size) &&
     [set, ...peers].every(({ metadata }) => !metadata.deletionTimestamp) &&
     peers.every(({ spec }) => spec.storageClassName && spec.storageClassName === claim.spec.storageClassName) &&
-    // `perdure resize` would shrink larger claims, and restarts members if the driver requires it.
+    // No claim may be larger than the new size, because `perdure resize` would shrink it. Every member must also
+    // survive a restart, which some CSI drivers require for an expansion.
     [template, ...peers].every(({ spec }) => compareQuantity(spec.resources?.requests?.storage ?? size, size) <= 0) &&
     setFacts(set, world).members.every((each) => each.pod === null || survivesRestart(each.pod, world));
   if (!isPlain) return undefined;

@@ -22,9 +22,15 @@ import { type Subject, sameSubject, subjectKey } from '../base/subject.ts';
 import { counted, namesOf } from '../base/text.ts';
 import type { TimedEvent, World } from '../base/world.ts';
 
-/** Decides which objects and logs are evidence, and quotes them. Knows no particular cause. */
+/**
+ * Selects the objects and logs to show as evidence, and quotes them. The selection has no special cases for individual
+ * causes.
+ */
 
-/** The limit for each workload, whose pods mostly fail in the same way. */
+/**
+ * The maximum number of pods that are quoted for one workload. More would add little, because a workload's pods usually
+ * fail in the same way.
+ */
 const MAX_PODS_PER_OBJECT = 3;
 const MAX_PODS = 12;
 const MAX_EVENTS = 8;
@@ -209,7 +215,8 @@ function eventEvidence(subject: Subject, object: KubeObject | undefined, world: 
     if (known === undefined) merged.set(key, { event, count: event.count });
     else known.count += event.count;
   }
-  // A flood of one reason must not push out the others.
+  // Limit the events for each reason, so that many events with one reason do not push out the events with other
+  // reasons.
   return [...merged.values()]
     .filter(
       ({ event }, index, entries) =>

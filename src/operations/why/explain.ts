@@ -147,7 +147,7 @@ function withMore(
   return withoutRepeats([...findings, ...fresh].sort(bySeverity));
 }
 
-/** Causes of a claim that its StatefulSet reports too. */
+/** The IDs of causes that are reported both for a claim and for the claim's StatefulSet. */
 const REPORTED_BY_SET: readonly string[] = ['claims-smaller', 'claim-recreated'];
 
 /**
@@ -167,7 +167,7 @@ export function analyse(
   const unhealthy = content
     .flatMap((each) => findingsOfRoot(each, world))
     .filter((finding) => isUnsolved(finding) || finding.severity === 'warning' || finding.cause === 'next-start-fails')
-    // In a namespace overview, each Service has its own findings.
+    // Drop `service-broken` from a namespace overview, where it would repeat the findings about the Service itself.
     .filter(({ cause }) => cause !== 'service-broken')
     .filter(({ cause, subject: { kind } }) => kind !== 'PersistentVolumeClaim' || !REPORTED_BY_SET.includes(cause));
   return { roots: content, findings: withMore(unhealthy, content, world, more) };

@@ -26,7 +26,7 @@ function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
   const those = (fates: ReadonlyMap<Pod, Fate>, fate: Fate): Pod[] => stopped.filter((pod) => fates.get(pod) === fate);
   const isRetained = ({ spec }: PersistentVolumeClaim): boolean =>
     world.volume(spec.volumeName)?.spec.persistentVolumeReclaimPolicy === 'Retain';
-  // A cause that declares a loss names the claims itself.
+  // If the fix already declares a data loss, its text names the claims, so do not list them again.
   const unnamed = declared.kind === 'loses' ? [] : claims;
   const losses = [
     ...(declared.kind === 'loses' ? [declared.what] : []),

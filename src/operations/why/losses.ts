@@ -12,7 +12,7 @@ import { dataLossOf } from '../databases/data-loss.ts';
 import { partnersOf, roleOf } from '../databases/roles.ts';
 import { neededMembers } from '../members/may-stop.ts';
 
-/** A pod as the template of a StatefulSet, which is the form in which databases are recognised. */
+/** Wraps a pod's spec in a StatefulSet, because the functions that recognize databases take a StatefulSet. */
 export function asSet(pod: Pod, world: World): StatefulSet {
   const set = setOf(pod, world) ?? ({ metadata: pod.metadata, spec: { template: {} } } as StatefulSet);
   return withPodSpec(set, pod);
@@ -82,7 +82,8 @@ export function threatToPeers(set: StatefulSet, emptied: readonly string[], worl
   const exposed = emptied.filter((name) => !isCovered(name));
   if (exposed.length === 0) return undefined;
   const database = roleOf(set, world);
-  // A quorum does not elect an empty member. In a database without a leader, no member copies from the empty member.
+  // Two kinds of database do not copy from an empty member. A quorum-based database does not elect that member as
+  // leader, and a leaderless database has no leader to copy from.
   if (data?.votes || database?.votes || database?.hasLeader === false)
     return `${listed(exposed)} may hold data that no other member has`;
   const leader = leaders.find(({ name }) => exposed.includes(name));

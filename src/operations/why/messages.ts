@@ -36,7 +36,10 @@ export const VOLUME_TOPOLOGY_RULE: Rule = {
 export const sizeAndAge = ({ size, ageMs }: ReturnType<typeof claimSummary>): string =>
   `${size ?? 'unknown size'}, ${ageText(ageMs)} old`;
 
-/** `cannot be scheduled: 2 of 3 nodes have`, with the verb that agrees. */
+/**
+ * Builds a phrase such as `cannot be scheduled: 2 of 3 nodes have`. The verb is singular or plural to match the number
+ * of nodes.
+ */
 export const unschedulableText = (p: { readonly count: number; readonly nodes: number }, one: string, many: string) =>
   `cannot be scheduled: ${nodesText(p)} ${plural(p.count, one, many)}`;
 

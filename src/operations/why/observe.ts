@@ -32,7 +32,10 @@ import type { Subject } from '../base/subject.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 
 const PAGE = 500;
-/** Bounds the work in a huge namespace. A list that is cut short is reported as unseen. */
+/**
+ * The maximum number of pages to read from one list, in case a namespace is huge. A list that is cut short is reported
+ * in `unseen`.
+ */
 const MAX_PAGES = 20;
 
 export const PRIORITY_CLASSES: ResourceId = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
@@ -70,7 +73,10 @@ const OTHER_WORKLOADS: readonly (readonly [ObjectList, ResourceId])[] = [
   ['jobs', JOBS],
   ['cronJobs', CRON_JOBS],
 ];
-/** Few users may list these resources, and they only refine a fix, so their absence is not reported. */
+/**
+ * A failure to list these resources is not reported. Few users have permission to list them, and they only add detail
+ * to a suggested fix.
+ */
 const OPTIONAL: ReadonlySet<ObjectList> = new Set(['validating', 'mutating']);
 
 /** When a node is explained, at most this many of its pods' namespaces are read. */
@@ -119,7 +125,10 @@ async function tryList(client: Client, list: ObjectList, target: Target, options
   }
 }
 
-/** A user who may not read the Namespace object can still ask about its content. */
+/**
+ * Reads a Namespace. If the read is refused, a placeholder is returned, so that the user can still ask about the
+ * objects in the namespace.
+ */
 async function getNamespace(client: Client, name: string): Promise<Listing> {
   const list = 'namespaces';
   try {
@@ -138,7 +147,7 @@ const inNamespace = (client: Client, namespace: string): Promise<Listing>[] =>
 const VELERO_SCHEDULES: ResourceId = { group: 'velero.io', version: 'v1', resource: 'schedules' };
 const FOR_CHECKS: readonly ResourceId[] = [CONFIG_MAPS, NETWORK_POLICIES, HORIZONTAL_POD_AUTOSCALERS];
 
-/** Few clusters have the CRD, so its absence is not reported. */
+/** Lists DataPolicies. A failure is not reported, because few clusters have the DataPolicy CRD. */
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
   (await tryList(client, 'statefulSets', target)).items;
 

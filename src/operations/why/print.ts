@@ -132,7 +132,8 @@ function fixesOf(findings: readonly Finding[], options: PrintOptions): string {
 
 function fixText({ does, commands, data }: Fix, label: string, { width, paint, ...cluster }: PrintOptions): string {
   const indent = ' '.repeat(label.length);
-  // A short effect stays on one line. Colours are added after wrapping, because they have no width.
+  // The non-breaking space keeps "keeps data" on one line. Colours are added after wrapping, because their escape codes
+  // would be counted as text width.
   const effect = data.kind === 'keeps' ? 'keeps\u00a0data' : dataText(data);
   const colour = { keeps: paint.good, loses: paint.bad, risk: paint.warn }[data.kind];
   const text = wrapped(`${does} [${effect}]`, width, label, indent).replace(

@@ -16,7 +16,8 @@ export const claimClassMissing = cause({
     const storageClass = claim.spec.storageClassName ?? '';
     if (!isPending(claim) || storageClass === '' || !world.sees('classes') || classOf(claim, world) !== undefined)
       return null;
-    // Statically provisioned volumes may use a class name as a mere label.
+    // Report nothing if a PersistentVolume has this class name. Statically provisioned volumes can use a class name
+    // without any StorageClass object.
     if (world.observed.volumes.some(({ spec }) => spec.storageClassName === storageClass)) return null;
     const { namespace = '', name = '' } = claim.metadata;
     const member = memberOfClaim(namespace, name, world);

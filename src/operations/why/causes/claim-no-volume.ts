@@ -20,7 +20,8 @@ export const claimNoVolume = cause({
       storageClass === undefined ? className !== '' && volumes.length > 0 : storageClass.provisioner === NO_PROVISIONER;
     if (!isStatic) return null;
     const candidates = volumes.map((volume) => ({ volume: volume.metadata.name, ...mismatchOf(volume, claim) }));
-    // The claim can still be bound when its pod is scheduled.
+    // With WaitForFirstConsumer and a matching volume, the claim is not stuck. It can still be bound when its pod is
+    // scheduled.
     if (
       storageClass?.volumeBindingMode === 'WaitForFirstConsumer' &&
       candidates.some(({ problem }) => problem === 'None')

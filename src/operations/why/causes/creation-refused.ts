@@ -7,7 +7,10 @@ import { reason } from '../../base/reason.ts';
 import { subjectOf } from '../../base/subject.ts';
 import { explainRejection } from '../admission.ts';
 
-/** `<set>-<hash of up to 10 characters>` must fit into a label value of 63. */
+/**
+ * The longest StatefulSet name that always works. The revision label, `<name>-<hash of up to 10 characters>`, must fit
+ * the 63-character limit for label values.
+ */
 const MAX_SET_NAME_LENGTH = 52;
 
 /** The API server rejects the next pod for a reason that no other cause covers. */

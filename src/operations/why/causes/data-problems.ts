@@ -1,4 +1,5 @@
-// The assessment of a database (members/assess.ts), as findings. Nothing is judged here.
+// Turns the assessment of a database into findings. All health decisions are made in members/assess.ts, not in this
+// file.
 
 import { type Cause, cause, type Found } from '../../base/cause.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
@@ -90,7 +91,8 @@ const severalLeaders = problemCause(
 const noLeader = problemCause(
   'no-leader',
   'Followers can be Ready and serve reads while no member accepts writes.',
-  // The leader may be restarting. The findings about its pod tell whether that needs intervention.
+  // Lower the severity if a member is not serving, because that member may be a leader that is restarting. The findings
+  // about its pod show whether the user has to intervene.
   (_, set, world) =>
     setFacts(set, world).members.every(({ name }) => isServing(set, name, world)) ? {} : { severity: 'warning' },
 );
@@ -131,7 +133,7 @@ const memberSilent = cause({
   kind: 'StatefulSet',
   applies(set, world) {
     const own = setFacts(set, world).members.map(({ name }) => name);
-    // Other causes explain the set's pods that are down.
+    // Skip this StatefulSet's members that are not serving, because other causes explain why their pods are down.
     const unknown = (dataHealthOf(set, world)?.unknown ?? []).filter(
       ({ member }) => isServing(set, member, world) || !own.includes(member),
     );

@@ -8,7 +8,10 @@ import { fix } from '../../base/finding.ts';
 import type { TimedEvent, World } from '../../base/world.ts';
 import { removalReason } from '../messages.ts';
 
-/** A kubelet can take this long to measure the disk usage of a new pod. */
+/**
+ * An eviction loop counts as over only after at least this long without an eviction, because a kubelet can take this
+ * long to measure a new pod's disk usage.
+ */
 const MIN_QUIET_MS = 180_000;
 
 /** One event for each pod with this name that a kubelet evicted or rejected under the current template, newest first. */

@@ -5,7 +5,7 @@ import { reason } from '../../base/reason.ts';
 import { listed, plural } from '../../base/text.ts';
 import { databaseOf } from '../../databases/identify.ts';
 
-/** No tag, or `latest`. A digest never floats. */
+/** Matches an image reference with no tag or the tag `latest`. A reference with a digest never matches. */
 const FLOATS = /^[^@]*?(:latest|\/[^:@]*|^[^:@/]*)$/;
 
 const floatText = (images: readonly string[]): string =>

@@ -35,7 +35,7 @@ export const governingService = cause({
       const ways = [
         fix('create the Service', `echo ${shellQuote(manifest)} | ${kubectl(namespace, 'apply', '-f', '-')}`),
       ];
-      // The Service may be in manifests that were not given.
+      // When checking manifests, the Service may be defined in a file that the user did not pass in.
       if (world.observed.written === true) {
         const says = reason(
           'GoverningServiceNotInManifests',

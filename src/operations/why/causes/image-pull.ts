@@ -18,7 +18,7 @@ const REASONS = [
   'SignatureValidationFailed',
 ];
 
-/** No registry is contacted in these cases, so credentials do not help. */
+/** With these waiting reasons the kubelet never contacts a registry, so adding pull credentials would not help. */
 const NEVER_PULLED: readonly string[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
 /** What a Perdure node reports when it may not contact the registry. */
@@ -78,7 +78,10 @@ export const imagePull = cause({
   },
 });
 
-/** A pod gets the pull secrets of its ServiceAccount when it is created. */
+/**
+ * Builds the fix that adds a pull Secret to the pod's ServiceAccount. The pod must be recreated too, because a pod gets
+ * its ServiceAccount's pull Secrets only at creation.
+ */
 function pullSecretFix(pod: Pod): Fix {
   const { namespace = '', name = '' } = pod.metadata;
   const account = pod.spec.serviceAccountName ?? 'default';

@@ -241,8 +241,8 @@ export const CAUSES: readonly Cause[] = [
 ];
 
 /**
- * The causes that are evaluated only for the object that `why` was asked about, after `CAUSES`. They look at its surroundings and
- * its history, which manifests do not have.
+ * The causes that are evaluated only for the object that `why` was asked about, after `CAUSES`. These causes examine
+ * related objects and past events, so they need a live cluster instead of manifests.
  */
 export const SUBJECT_CAUSES: readonly Cause[] = [
   recreatedRepeatedly,

@@ -64,7 +64,10 @@ export const jobState = cause({
   },
 });
 
-/** A Job's pod need not be Ready: some of its containers may have completed. */
+/**
+ * Whether a Job's pod is running normally. The pod need not be Ready, because some of its containers may have
+ * completed.
+ */
 const isWorking = (pod: Pod): boolean =>
   pod.status.phase === 'Running' &&
   !isTerminating(pod) &&

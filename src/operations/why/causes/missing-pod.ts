@@ -4,7 +4,7 @@ import { setFacts } from '../../base/facts/set-facts.ts';
 import { reason } from '../../base/reason.ts';
 import { CHECK_CONTROLLER_MANAGER } from '../fixes.ts';
 
-/** The controller normally acts within a second. */
+/** How long the StatefulSet controller is given to process a new StatefulSet. It normally acts within a second. */
 const STUCK_AFTER_MS = 15_000;
 
 /** The next pod does not exist, and nothing says why. */

@@ -6,7 +6,10 @@ import { reason } from '../../base/reason.ts';
 import { ageText, detail } from '../../base/text.ts';
 
 const MAX_EXPLAINED = 5;
-/** The namespace controller needs a few passes, even for an empty namespace. */
+/**
+ * A namespace that has been terminating for this long counts as stuck. The namespace controller needs a few passes even
+ * for an empty namespace.
+ */
 const STUCK_AFTER_MS = 60_000;
 
 /** The namespace was deleted and still has content. */

@@ -11,7 +11,10 @@ import { reason } from '../../base/reason.ts';
 import { ageText, listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
 
-/** A running operator reacts within seconds, and a standby replica takes over within 20. */
+/**
+ * How long to wait before reporting that no operator is acting. A running operator reacts within seconds, and a standby
+ * replica takes over within 20 s.
+ */
 const STUCK_AFTER_MS = 30_000;
 
 const RULE = {
@@ -94,7 +97,8 @@ function withPolicy(policy: DataPolicy, facts: SetFacts, update: Update | null, 
     return { severity: 'blocks', says, ...advice };
   }
   if (phase !== undefined && phase !== 'Settled') return null;
-  // A rollback reuses an old revision, so the last write to the spec counts too.
+  // The revision's age alone does not show when the update began, because a rollback reuses an old revision. The time
+  // of the last write to the spec is therefore considered too.
   const ages = [
     world.age(policy),
     sinceSpecWrite(facts.set, world),

@@ -4,7 +4,10 @@ import { kubectl } from '../../base/commands.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 
-/** The node stopped its members because it could not renew its Lease, and they were released. */
+/**
+ * The node could not renew its Lease and fenced itself: it stopped its StatefulSet pods so that they can be
+ * rescheduled.
+ */
 export const nodeFenced = cause({
   id: 'node-fenced',
   kind: 'Node',

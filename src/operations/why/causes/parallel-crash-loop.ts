@@ -50,7 +50,10 @@ export const parallelCrashLoop = cause({
   },
 });
 
-/** The lowest ordinal starts at once. The others wait for its DNS name, which exists once it is Ready. */
+/**
+ * Builds a script that makes the other members wait until the first member's DNS name resolves. That name exists once
+ * the first member is Ready.
+ */
 function waitScript({ metadata, spec }: StatefulSet): string {
   const start = spec.ordinals?.start ?? 0;
   return `[ "\${HOSTNAME##*-}" = ${start} ] || until getent hosts ${metadata.name}-${start}.${spec.serviceName}; do sleep 1; done`;

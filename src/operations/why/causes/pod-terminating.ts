@@ -9,7 +9,7 @@ import { subjectOf } from '../../base/subject.ts';
 import { ageText } from '../../base/text.ts';
 import { readLog, SPLIT_BRAIN_RISK } from '../fixes.ts';
 
-/** The kubelet needs a moment after the grace period. */
+/** The extra time after the grace period that the kubelet is given to remove the pod. */
 const SLACK_MS = 15_000;
 
 /** The pod is terminating on a healthy node, within its grace period or beyond it. */

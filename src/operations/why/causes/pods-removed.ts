@@ -48,8 +48,8 @@ export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
 });
 
 /**
- * A member's pod has been recreated several times with Warning events, for a reason that `evicted-repeatedly` does not
- * know. The current pod may be absent or too new to show anything.
+ * A member's pod has been recreated several times with Warning events, for a reason that the cause `evicted-repeatedly`
+ * does not cover. The current pod may be absent, or too new to show the problem.
  */
 export const recreatedRepeatedly = cause({
   id: 'recreated-repeatedly',

@@ -36,7 +36,8 @@ function problemOf(pod: Pod, { spec, status }: ContainerView, world: World): Rea
       (p) => `${hookText(p)} fails, so the kubelet kills the container${detail(p.message)}`,
     );
   }
-  // While the hook runs the kubelet does not update the status, although the container has started.
+  // Detect a hanging hook by the container's Started event. While a postStart hook runs, the kubelet still reports the
+  // container as waiting, although the container has started.
   if (postStart === undefined || !['ContainerCreating', 'PodInitializing'].includes(waiting?.reason ?? '')) return null;
   const runningMs = world.now - (containerEvent(pod, spec.name, 'Started', world)?.at ?? world.now);
   if (runningMs < STUCK_AFTER_MS) return null;

@@ -9,7 +9,10 @@ import { reason } from '../../base/reason.ts';
 import { ageText, detail } from '../../base/text.ts';
 import { probeTimeoutFix, readLog } from '../fixes.ts';
 
-/** A start or a brief outage may take this long. */
+/**
+ * A pod with a failing readiness probe counts as stuck once it has not been Ready for this long. A shorter period may
+ * be a normal startup or a brief outage.
+ */
 const STUCK_AFTER_MS = 60_000;
 
 /** A container is running, and its readiness probe fails. */

@@ -7,7 +7,10 @@ import { reason } from '../../base/reason.ts';
 import { ageText, counted, listed, namesOf } from '../../base/text.ts';
 import { readLog } from '../fixes.ts';
 
-/** The kubelet's backoff resets after this long. */
+/**
+ * A restart within this time is reported as a warning. The kubelet resets a container's restart backoff after the same
+ * time.
+ */
 const WARN_WITHIN_MS = 600_000;
 
 /** Containers that are ready now, but restarted within the last day. */

@@ -11,7 +11,10 @@ import { describePod } from '../fixes.ts';
 const FAILURES = ['FailedCreatePodSandBox', 'FailedCreatePodContainer', 'NetworkNotReady'];
 /** The kubelet records these events only after it has created the pod's sandbox. */
 const LATER_STEPS = ['Pulling', 'Pulled', 'Created', 'Started'];
-/** A CNI plugin often fails once on a new node, and the next attempt succeeds. */
+/**
+ * Sandbox errors count as stuck only after this long. A CNI plugin often fails once on a new node, and the next attempt
+ * succeeds.
+ */
 const STUCK_AFTER_MS = 30_000;
 
 /** The kubelet cannot create the pod's sandbox: its network, its cgroup or its runtime handler. */

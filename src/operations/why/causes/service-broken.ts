@@ -20,7 +20,8 @@ const matches = ({ spec }: Service, labels: Readonly<Record<string, string>> = {
  */
 function isMeantFor(service: Service, set: StatefulSet, pods: readonly Pod[], world: World): boolean {
   const { name = '', namespace } = service.metadata;
-  // `governing-service` reports on the governing Service. A single member has no followers for a Service to select.
+  // Skip the governing Service, which the cause `governing-service` covers. Also skip a Service for followers if the
+  // StatefulSet has only one pod, because that Service is expected to be empty.
   if (name === set.spec.serviceName) return false;
   if (pods.length === 1 && Object.values(service.spec.selector ?? {}).some((value) => FOLLOWERS.test(value)))
     return false;

@@ -8,8 +8,8 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * Connection errors do not indicate a clash of variable names, because a client that uses the variable as intended also
- * prints its value in them.
+ * Matches connection errors, which are ignored as evidence of a variable name clash. A client that uses the Service's
+ * variable as intended also prints the variable's value when a connection fails.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 

@@ -5,7 +5,9 @@ import { subjectOf } from '../../base/subject.ts';
 import { ageText } from '../../base/text.ts';
 import { describeFix, restartPerdure } from '../fixes.ts';
 
-/** Cloud load balancers take a few minutes. */
+/**
+ * A Service without an address counts as stuck after this long. Provisioning a cloud load balancer takes a few minutes.
+ */
 const STUCK_AFTER_MS = 300_000;
 const PERDURE_STUCK_AFTER_MS = 3000;
 

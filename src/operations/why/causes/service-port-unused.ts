@@ -39,14 +39,16 @@ export const servicePortUnused = cause({
   kind: 'Service',
   applies(service, world) {
     const { clusterIP, ports = [] } = service.spec;
-    // The clients of a headless Service choose the port themselves.
+    // Skip a headless Service. Its clients connect directly to a pod on a port of their choice, so `targetPort` has no
+    // effect.
     const pods = clusterIP === 'None' ? [] : selectedBy(service, world);
     const unused = ports
       .map((each) => ({ port: each.port, targetPort: Number(targetPortOf(each)) }))
       .filter(({ targetPort }) => targetPort > 0 && !pods.some((pod) => mayListenOn(targetPort, pod, world)));
     if (pods.length === 0 || unused.length === 0) return null;
     const known = [...new Set(pods.flatMap((pod) => knownPorts(pod, world)))];
-    // Charts often publish a spare port, such as that of an exporter that is turned off.
+    // An unused extra port is only a risk. Charts often publish such a port, for example for an exporter that is turned
+    // off.
     const isSpare = unused.length < ports.length && !unused.some(({ port }) => known.includes(port));
     return {
       severity: isSpare ? 'risk' : 'warning',

@@ -26,7 +26,7 @@ function differencesOf(subject: Subject, object: KubeObject, world: World): read
   const set = subject.kind === 'StatefulSet' ? world.statefulSet(subject.namespace, subject.name) : undefined;
   const pods = set !== undefined && world.sees('pods') ? setFacts(set, world) : undefined;
   const partition: number = object.spec.updateStrategy?.rollingUpdate?.partition ?? 0;
-  // A StatefulSet's pods are more current than its status.
+  // For a StatefulSet, count the pods themselves, because the counts in its status may be out of date.
   const existing =
     pods === undefined ? counts.current : pods.members.filter(({ pod }) => pod).length + pods.condemned.length;
   const outdated = pods?.updateRevision ? pods.outdated.length : Math.max(0, desired - partition - counts.updated);
@@ -86,7 +86,8 @@ function reasonOf(subject: Subject, differences: readonly Difference[], world: W
       { differences },
       (p) => `the desired state has not been reached (${differencesText(p.differences)}), and no known cause applies`,
     );
-  // Other causes cover missing and unavailable members, so nothing prevents the controller's next step.
+  // Other causes cover missing and unavailable members. At this point, therefore, nothing keeps the StatefulSet
+  // controller from taking its next step.
   const { condemned, outdated, onDelete } = setFacts(set, world);
   const pod = condemned[0]?.metadata.name ?? (onDelete ? undefined : outdated[0]?.name);
   return pod === undefined

@@ -65,7 +65,10 @@ function fixesOf(set: StatefulSet, pod: Pod, previous: string): Fix[] {
   ];
 }
 
-/** The opt-in that makes the manual deletion unnecessary. It replaces only pods that have never been Ready. */
+/**
+ * Suggests the opt-in annotation with which Perdure replaces a stuck pod automatically, so that the user need not
+ * delete the pod. The opt-in applies only to pods that have never been Ready.
+ */
 export function optInFix(set: StatefulSet, pod: Pod): Fix[] {
   const { name = '', namespace = '' } = set.metadata;
   if (optInsOf(set).replaceNeverReady || !neverReady(pod)) return [];

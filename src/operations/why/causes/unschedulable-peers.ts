@@ -67,8 +67,9 @@ export const unschedulablePeers = cause({
 });
 
 /**
- * Running members repel new ones by the rule they were created with, whatever the template says now (kubernetes#110718). They
- * must be replaced before more can be scheduled.
+ * Running pods keep the anti-affinity rule that they were created with, even if the template has changed
+ * (kubernetes#110718). That old rule still keeps new pods away, so the running pods must be replaced before new pods
+ * can be scheduled.
  */
 function scaleDownFixes(set: StatefulSet, world: World): Fix[] {
   const { namespace, name, members, replicas } = setFacts(set, world);

@@ -19,7 +19,8 @@ export const unschedulableSpread = cause({
       .map(({ topologyKey, maxSkew, minDomains }) => ({ topologyKey, maxSkew, minDomains }));
     const keys = constraints.map(({ topologyKey }) => topologyKey);
     const missingLabel = refused.reasons.some((each) => each.includes('missing required label'));
-    // The API accepts minDomains only with DoNotSchedule.
+    // The suggested fix must also remove `minDomains`, because the API accepts that field only with `whenUnsatisfiable:
+    // DoNotSchedule`.
     const hasMinDomains = constraints.some(({ minDomains }) => minDomains !== undefined);
     return {
       severity: 'blocks',

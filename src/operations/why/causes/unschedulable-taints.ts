@@ -29,7 +29,8 @@ export const unschedulableTaints = cause({
       );
       return taints.length === 0 ? [] : [{ node: metadata.name ?? '', taints: taints.map(formatTaint) }];
     });
-    // A taint that the control plane sets is a symptom: the node is what needs fixing.
+    // If the control plane set the taint, the taint is only a symptom of an unhealthy node. The node needs fixing, not
+    // the pod's tolerations.
     const unhealthy = tainted.filter(({ taints }) => taints.some((taint) => taint.startsWith('node.kubernetes.io/')));
     const manual = tainted.find((each) => !unhealthy.includes(each));
     return {

@@ -11,7 +11,7 @@ export const workloadPods = causeForKinds(['Deployment', 'ReplicaSet', 'DaemonSe
   id: 'workload-pods',
   applies({ spec, metadata }, world, subject) {
     if (metadata.deletionTimestamp !== undefined) return null;
-    // A ReplicaSet replaces a failed pod and leaves it behind. `pods-removed` reports such pods.
+    // Ignore failed pods, which a ReplicaSet replaces but does not delete. The cause `pods-removed` reports them.
     const pods = podsOfWorkload(subject, world).filter(
       (pod) => !isDone(pod) && !isAvailable(pod, spec.minReadySeconds ?? 0, world.now),
     );
