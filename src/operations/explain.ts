@@ -37,7 +37,8 @@ export async function explain(options: ExplainOptions, given: OperationContext):
   const objects = await unlessCancelled(signal, inspect(client, subject, clock)).catch(
     failedTo(context, 'cannot query the cluster'),
   );
-  // A member that is being recreated in a loop may not exist at this moment.
+  // If the pod does not exist, explain its StatefulSet instead. A pod that is being recreated in a loop may be missing
+  // at any given moment.
   const owner = ownerOfAbsentPod(subject, objects);
   if (owner !== undefined) return explain({ subject: `sts/${owner}`, namespace: subject.namespace }, given);
   if (

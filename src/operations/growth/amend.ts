@@ -6,7 +6,8 @@ import type { Amendment, SetUpdate } from '../policy/amend.ts';
 import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
 
 /**
- * Field managers that edit the stored object. A size that they leave unchanged says nothing about the user's intent.
+ * The field managers of tools that edit the stored object instead of applying a manifest. If such a tool leaves a size
+ * unchanged, that does not mean that the user wants that size.
  */
 const EDITORS = ['', 'kubectl-patch', 'kubectl-edit'];
 

@@ -1,4 +1,4 @@
-// What to do next about the sizes of one StatefulSet. Nothing shrinks, moves or restarts.
+// Decides the next step in growing one StatefulSet's volumes. No step shrinks a volume, moves data or restarts a pod.
 import { compareQuantity, formatQuantity, quantityOf, quantityValue } from '../../base/quantity.ts';
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -25,8 +25,8 @@ import {
 const STEP = 1.5;
 /**
  * A file system counts as dedicated to a claim if its size, as a share of the claim's capacity, is within this range.
- * The range is narrower than one growth step. So a file system that does not grow with the claim, such as the node's
- * disk, never triggers a second expansion.
+ * The range is narrower than one growth step. A file system that does not grow with the claim, such as the node's disk,
+ * therefore leaves the range after one expansion, and triggers no second expansion.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;

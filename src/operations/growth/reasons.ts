@@ -1,7 +1,7 @@
 import { reasons } from '../base/reason.ts';
 import { detail } from '../base/text.ts';
 
-/** Each is the reason of an event on the StatefulSet. */
+/** The reasons of the events that the growth controller records on a StatefulSet. */
 export const growth = reasons({
   SizeRequested: (p: { claim: string; size: string }) => `expanding ${p.claim} to ${p.size}, as the manifest requests`,
   ThresholdReached: (p: { claim: string; size: string; full: string; percent: number }) =>

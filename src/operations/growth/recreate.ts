@@ -1,6 +1,6 @@
-// Gives a template its new size with the last step of `perdure resize`. That step deletes the StatefulSet, so a crash
-// could leave nothing to watch. The controller therefore first records the set in the controller's namespace, where the
-// set's users cannot write.
+// Updates the size in a volumeClaimTemplate, using the last step of `perdure resize`. That step deletes and recreates
+// the StatefulSet, so after a crash there might be no StatefulSet to trigger a reconciliation. The controller therefore
+// first records the StatefulSet's name in the controller's own namespace, where the StatefulSet's users cannot write.
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { findJournal } from '../backup/journal.ts';
@@ -11,7 +11,7 @@ import { type Change, runChange } from '../changes/run.ts';
 import { planTemplates } from '../changes/set/templates.ts';
 import { RECREATING } from './settings.ts';
 
-/** What the journal of a recreation holds. */
+/** The only fields that a journal has if it records a StatefulSet recreation by this controller. */
 const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'replacing'];
 const TIMEOUT_MS = 2 * 60_000;
 
@@ -23,7 +23,8 @@ export async function unfinished({ client, home }: GrowthContext): Promise<Reado
   const notes = await client
     .get<KubeObject>({ ...CONFIG_MAPS, namespace: home }, RECREATING)
     .catch(nullIfMissing)
-    // Without the chart's opt-in, the operator cannot read this ConfigMap, and has recreated nothing.
+    // Treat Forbidden as an empty list. Unless growth is enabled in the chart, the operator may not read this
+    // ConfigMap, and has never recreated a StatefulSet.
     .catch(unlessForbidden);
   return new Map(Object.entries<string>(notes?.data ?? {}).map(([key, command]) => [key.replace('_', '/'), command]));
 }

@@ -1,4 +1,5 @@
-// A BackupSchedule and what its Jobs need. The permissions match the example manifests, which the schedule tests use.
+// Builds a BackupSchedule and the objects that its Jobs need. The RBAC rules are the same as in the example manifests,
+// which the tests of schedules use.
 
 import CLUSTER_ACCESS from '../../../examples/backups/cluster-access.yaml?raw' with { type: 'text' };
 import SCHEDULE from '../../../examples/backups/schedule.yaml?raw' with { type: 'text' };

@@ -3,7 +3,7 @@ import { RUN_NOW_ANNOTATION } from '../base/backup-schedule.ts';
 
 const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 
-/** The annotation makes a restore test follow the first backup. */
+/** This annotation on a new BackupSchedule requests a first backup, followed by a restore test. */
 export const FIRST_RUN = { [RUN_NOW_ANNOTATION]: 'protect' };
 
 /** Marks an object so that a later run recognizes it, even if a GitOps tool applied it. */

@@ -63,7 +63,8 @@ function scheduleGaps(schedule: BackupSchedule | undefined, profile: DataProfile
 }
 
 /**
- * The members that accepted the login. Checked because a policy that cannot log in would hold every rollout and drain.
+ * Returns the members that accepted the profile's login. The login is checked up front, because a DataPolicy that
+ * cannot log in would hold every rollout and drain.
  */
 function loggedIn({ name }: ProtectOptions, { profile, data }: ProtectFacts): readonly string[] {
   if (profile === undefined) return [];
@@ -104,10 +105,11 @@ export function planProtection(options: ProtectOptions, facts: ProtectFacts): Pr
   const members = loggedIn(options, facts);
   if (options.logSchedule !== undefined && profile?.backup?.log === undefined)
     throw new OperationError(`the log of sts/${name} cannot be shipped. Omit --log-schedule`);
-  // Another operator has its own rollout logic, which a partition or a denied delete could stall.
+  // By default, create no gates for a StatefulSet that another operator controls. A partition or a denied pod deletion
+  // could stall that operator's own rollouts.
   const owner = options.gateOwned ? undefined : controllerOf(set);
   const policy = policyFor(namespace, name, policies) ?? (profile && !owner ? newPolicy(options, facts) : undefined);
-  // A second budget for the same pods would make every eviction fail.
+  // Reuse an existing PodDisruptionBudget, because a second budget for the same pods would make every eviction fail.
   const budget = budgets.find(({ spec }) => selects(spec.selector, set.spec.template.metadata?.labels));
   const existing = schedules.find((each) => covers(each, set));
   if (existing !== undefined) refuseOtherSettings(options, existing);

@@ -70,8 +70,8 @@ async function checkSecrets({ client }: Context, { metadata, spec }: BackupSched
 }
 
 /**
- * Rejects a store claim that holds a workload's data: a Job would change the group of its files, and the backups would
- * be lost together with that data.
+ * Rejects a claim as the backup store if the claim holds a workload's data. A backup Job would change the group of the
+ * workload's files, and losing the volume would destroy both the data and its backups.
  */
 async function checkStoreClaim(context: Context, set: StatefulSet, claim: string): Promise<void> {
   const { name, namespace = '' } = set.metadata;

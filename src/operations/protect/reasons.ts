@@ -3,7 +3,7 @@ import { listed } from '../base/text.ts';
 
 type None = Record<string, never>;
 
-/** What can stay unprotected. */
+/** The reasons that describe gaps in a StatefulSet's protection. */
 export const gap = reasons({
   NoProfile: (_: None) =>
     'no profile matches its images, so there is no DataPolicy, and backups copy its volumes. See docs/write-a-profile.md',

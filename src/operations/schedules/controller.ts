@@ -36,7 +36,7 @@ export interface BackupSchedulesOptions {
   readonly events: EventRecorders;
   /** An image with the `perdure` command. If unset, each schedule must name its own image. */
   readonly jobImage?: string | undefined;
-  /** Set if `jobImage` has only Node.js: the package that it loads. */
+  /** Where the Jobs download the Perdure package from. Present only if `jobImage` contains Node.js but not Perdure. */
   readonly jobPackage?: string | undefined;
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }

@@ -51,7 +51,7 @@ const POLL_MS = 3000;
 /** Claims are polled, because the operator has the `get` permission on claims but not `watch`. */
 const CLAIM_POLL_MS = 60_000;
 const IDLE_MS = 3_600_000;
-/** The test starts first, so that back-to-back backups cannot starve it. */
+/** The order in which due tasks start. The restore test comes first, so that back-to-back backups cannot starve it. */
 const START_ORDER: readonly Task[] = ['test', 'backup', 'log'];
 const EVENT_NAMES: Readonly<Record<Task, string>> = { backup: 'Backup', log: 'Log', test: 'Test' };
 
@@ -93,7 +93,8 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
     draft.set({ lastTest, ...(verified && { verifiedAt: endedAt }) });
     return;
   }
-  // If the pod's report is gone, all that is known is that the run began after it was due.
+  // If the pod's report is gone, use the time at which the backup was due, because the backup cannot have started
+  // earlier.
   const holdsUntil = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
   if (task === 'backup')

@@ -39,7 +39,8 @@ export function whyNotCurrent(
 ): Doubt | null {
   const doubt = claim === undefined ? null : claimDoubt(schedule.spec.storeClaim ?? '', claim, status);
   if (doubt !== null || !isSetMissing) return doubt;
-  // Not a failure yet: `recreate` and `resize` delete the StatefulSet for a moment.
+  // A missing StatefulSet is not a failure yet, because `perdure recreate` and `perdure resize` delete the StatefulSet
+  // briefly.
   return {
     status: 'Unknown',
     reason: 'StatefulSetNotFound',

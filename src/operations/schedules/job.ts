@@ -117,7 +117,7 @@ export function jobFor(
     imagePullSecrets: imagePullSecrets?.map((name) => ({ name })) ?? subject?.pullSecrets,
     // Drop the members' node constraints. The store's volume may be on a node that no member can use.
     ...(storeClaim && { nodeSelector: undefined, affinity: undefined }),
-    // Long enough to run a post hook and clean up.
+    // The grace period is long enough for the backup to run a post hook and clean up.
     terminationGracePeriodSeconds: 120,
     // Always run as the same user, because that user owns the files in the store.
     securityContext: { ...RESTRICTED.pod, runAsUser: USER, fsGroup: USER, fsGroupChangePolicy: 'OnRootMismatch' },

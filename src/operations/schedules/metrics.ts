@@ -3,7 +3,7 @@ import { parseTime } from '../../base/time.ts';
 import { type BackupSchedule, type ScheduleStatus, TASKS } from '../base/backup-schedule.ts';
 import { isReadiness } from '../base/readiness.ts';
 
-/** An unknown value has no sample, so it is never taken for 0. */
+/** Returns a metric's samples. An unknown value produces no sample, so that it is never mistaken for 0. */
 type Samples = (status: ScheduleStatus) => readonly (readonly [MetricLabels, number | undefined])[];
 
 const seconds = (time: string | undefined): number | undefined =>
