@@ -1,7 +1,9 @@
 // The clustered databases, each with only the values that select its topology.
+
 import { declaration, rabbitmqImage } from '../rig/databases/rabbitmq.ts';
 import { ZOOKEEPER_CLIENT } from '../rig/databases/zookeeper.ts';
 import { adapterOf } from '../rig/writer.ts';
+import { buildGalera } from './images/index.ts';
 import { buildKafka, buildZookeeper } from './images/jvm.ts';
 import { SUBJECTS, type Subject } from './subjects.ts';
 
@@ -27,6 +29,16 @@ export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
     build: buildZookeeper,
     ...ZOOKEEPER_CLIENT,
     env: () => ({ HOSTS: hosts('zookeeper') }),
+  },
+  galera: {
+    ...SUBJECTS.mariadb,
+    values: { 'galera.enabled': 'true' },
+    build: buildGalera,
+    // The chart has no readiness probe, so its members are Ready before they have joined.
+    prepare: `for n in 1 2 0; do
+        until MYSQL_PWD=$MARIADB_ROOT_PASSWORD mariadb -h db-mariadb-$n.db-mariadb-headless -uroot -e 'SHOW STATUS' | grep -q Synced; do sleep 1; done
+      done
+      ${SUBJECTS.mariadb.prepare}`,
   },
   rabbitmq: {
     chart: 'rabbitmq',

@@ -55,6 +55,29 @@ export const buildMariadb: Build = (files) => {
   return ['ENTRYPOINT ["docker-entrypoint.sh"]', 'CMD ["mariadbd"]'];
 };
 
+/** MariaDB 10.11 does not create an account for state transfers by itself, so they log in as the server's user. */
+export const buildGalera: Build = (files) => {
+  const instructions = buildMariadb(files);
+  const tools = 'wsrep_sst_common wsrep_sst_mariabackup mariadb-backup mbstream socat ss ps pgrep which logger';
+  files.addBinaries(
+    tools
+      .split(' ')
+      .map((name) => `/usr/bin/${name}`)
+      .concat('/usr/bin/env'),
+    '/usr/bin',
+  );
+  files.addBinaries(['/usr/lib/galera/libgalera_smm.so'], '/usr/lib/galera');
+  files.write(
+    '/etc/mysql/my.cnf',
+    '[mariadbd]\nskip-name-resolve\nwsrep_sst_auth=server:\n!includedir /etc/mysql/mariadb.conf.d\n',
+  );
+  const entrypoint = script('mariadb.sh')
+    .replace(/--(cross-)?bootstrap/g, '$& --wsrep-on=OFF')
+    .replace(/^SQL$/m, 'GRANT ALL ON *.* TO server@localhost IDENTIFIED VIA unix_socket;\n$&');
+  files.write('/usr/local/bin/docker-entrypoint.sh', entrypoint, 0o755);
+  return instructions;
+};
+
 export async function importAs(dataDir: string, names: readonly string[], build: Build): Promise<void> {
   const files = new RootFilesystem('gnu', 'server');
   const archive = `${files.path}.tar`;
