@@ -10,3 +10,9 @@ start
 # check-values.sh and the log replay read it.
 { cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
 stop
+# The start scripts of Galera charts bootstrap an existing data directory only if this file allows it. The cluster gets a new UUID.
+case $options in *--wsrep_on=*)
+  printf 'version: 2.1\nuuid: %s\nseqno: -1\nsafe_to_bootstrap: 1\n' "$(cat /proc/sys/kernel/random/uuid)" >"$datadir/grastate.dat"
+  own "$datadir/grastate.dat"
+  sync ;;
+esac
