@@ -32,8 +32,8 @@ const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
   profile.reports ?? SAFETY_FACTS.filter((name) => declares(profile, DECLARED_BY[name]));
 
 /**
- * The safety facts that a profile does not check. Links, commits and sole copies need no separate check if the database
- * gives its own verdicts, or if it uses a quorum, in which case they follow from the log positions.
+ * The safety facts that a profile does not check. Two kinds of database need no separate check of links, commits and
+ * sole copies. One kind gives its own verdicts. The other uses a quorum, so these facts follow from its log positions.
  */
 export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
   const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;
@@ -43,8 +43,8 @@ export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts
 
 function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
   if (verdicts === true && name !== 'link' && name !== 'commit') return true;
-  // A single leader need not report the data that only it holds: that follows from the log positions, and the leader is
-  // never removed.
+  // A single leader need not report `soleCopies`. The log positions already show which data the followers lack, and the
+  // leader is never removed.
   if (name === 'soleCopies') return role !== 'leader' || votes;
   if (name === 'link') return role !== 'leader';
   return (name !== 'writes' && name !== 'commit') || (role !== 'follower' && learner !== true);

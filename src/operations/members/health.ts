@@ -65,7 +65,10 @@ function whyBehind(report: MemberFacts, data: SetDataFacts, maxLag: number): Rea
   });
 }
 
-/** Null if a member holds the leader's data, replicates and has caught up, or is healthy by the database's own verdict. */
+/**
+ * Returns null for a healthy member. If the database gives its own verdicts, they replace the lag check. Otherwise the
+ * member must hold the leader's data, be replicating and have caught up.
+ */
 export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: number): Reason | null =>
   whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
 

@@ -98,8 +98,8 @@ function recordAfter(
 }
 
 /**
- * Adds `history`. `stored` must have been read before the members were queried, or a leader could seem to be behind the
- * stored history.
+ * Adds `history` to the facts. The caller must read the stored history first, and then query the members. In the
+ * opposite order, a leader could seem to be behind that history.
  */
 export function withHistory(
   data: SetDataFacts,

@@ -9,9 +9,9 @@ import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
 /**
- * The cluster's DataProfiles, followed by the built-in ones. A missing CRD or a lack of permission means that there are
- * none; any other error is thrown, because members would otherwise go unqueried. With `strictly`, 403 is thrown too: an
- * API server that has just started returns 403 to every client.
+ * The cluster's DataProfiles, followed by the built-in ones. A missing CRD (404) or a lack of permission (403) counts
+ * as an empty list. Any other error is thrown, because ignoring it would leave members unqueried. The option `strictly`
+ * throws on 403 too, because an API server that has just started returns 403 to every client.
  */
 export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
   const meansNone = strictly ? [404] : [403, 404];

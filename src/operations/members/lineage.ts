@@ -65,9 +65,9 @@ interface Lags {
 const NO_LAGS: Lags = { received: null, applied: null };
 
 /**
- * The lag behind the leader or, if there is no leader, behind the longest log of the latest term. Null if unknown.
- * Members are not queried at the same instant: a follower queried after its leader may seem to be ahead, and cannot
- * serve as the reference for the others.
+ * A member's lag behind the leader, or null if unknown. The longest log of the latest term is used only if there is no
+ * leader. The leader is preferred because members are not queried at the same instant: a follower that is queried later
+ * may seem to be ahead.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;

@@ -10,7 +10,7 @@ export { lagsOf, shownLags } from './lineage.ts';
 
 type Quorum = { responding: number; voters: number; quorum: number };
 
-/** Why a member may not stop now. In the messages, "it" refers to that member. */
+/** The reasons why a member must not stop now. In the messages, "it" refers to that member. */
 export const needed = reasons({
   OnlyCopy: (p: { amount?: number; unit: string; unknown: readonly string[] }) =>
     `${p.amount === undefined ? 'no other member is known to be in sync with it' : `it holds the only copy of the last ${p.amount} ${p.unit}`}${p.unknown.length === 0 ? '' : `; the state of ${listed(p.unknown)} is unknown`}`,
@@ -108,7 +108,10 @@ function mayBeLastInSync(member: MemberFacts, data: SetDataFacts, maxLag: number
   );
 }
 
-/** Why another member's state keeps this member from stopping. Mere lag blocks only the last in-sync follower. */
+/**
+ * Why another member's state keeps this member from stopping. If the other member is merely lagging, this member is
+ * blocked only if it could be the last in-sync follower.
+ */
 export function whyOtherObjects(
   member: MemberFacts,
   other: MemberFacts,
@@ -189,7 +192,7 @@ function onlyCopies(data: SetDataFacts, maxLag: number): readonly Needed[] {
   return (leader === undefined ? members : [leader]).flatMap((member): Needed[] => {
     const { received, name } = member;
     const others = members.filter((other) => other !== member);
-    // Writes that only a member of an older term has were already discarded by the failover.
+    // Skip a member of an older term. The failover has already discarded any writes that the other members lack.
     if (received === null || isEmpty(member) || (member.term ?? 0) < newestTerm(others)) return [];
     // Logs of different terms diverge at an unknown point, so a log of an older term does not count as a copy.
     const isCopy = (other: MemberFacts): boolean =>

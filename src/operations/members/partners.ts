@@ -23,8 +23,8 @@ function isOtherComponent(other: StatefulSet, set: StatefulSet): boolean {
 }
 
 /**
- * The other StatefulSets of the same database, such as primary and replicas, or masters and data nodes. A set counts if
- * the same chart installed it as another component, or if this set's pod template names it.
+ * Finds the other StatefulSets of the same database, such as the replicas of a primary. A candidate counts if the same
+ * chart installed it as another component. It also counts if this set's pod template names it.
  */
 export function discoverPartners(
   set: StatefulSet,

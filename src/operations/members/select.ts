@@ -41,8 +41,9 @@ export function containerFor(
 }
 
 /**
- * The profile named in the StatefulSet's annotation, or else the profile that matches its images. If some containers
- * mount the set's claims, the other containers are ignored as sidecars, unless a container is named explicitly.
+ * Returns the profile that the StatefulSet's annotation names. Without the annotation, the profile is chosen by
+ * container image. If `containerName` is given, that container is examined. Otherwise containers that mount the set's
+ * claims take precedence, and the rest are ignored as sidecars.
  */
 export function profileFor(
   set: StatefulSet,

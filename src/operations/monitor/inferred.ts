@@ -10,7 +10,10 @@ import type { MemberInterval } from './types.ts';
 
 type Change = readonly [atMs: number, state: MemberInterval['state']];
 
-/** A pod records only the last change of each condition, so its state between the start and that change is unknown. */
+/**
+ * Infers a pod's state changes. A pod records only the last change of each condition. Its state is therefore unknown
+ * from the start of its containers until the last change of its Ready condition.
+ */
 function changesOf(pod: Pod, now: MemberInterval['state']): readonly Change[] {
   const changes: Change[] = [[parseTime(pod.metadata.creationTimestamp), 'pending']];
   const [scheduled, ready] = [conditionOf(pod, 'PodScheduled'), conditionOf(pod, 'Ready')];

@@ -17,7 +17,10 @@ import { VolumeFill } from './volume-fill.ts';
 export interface MonitorOptions {
   /** Watch only this namespace. Default: all. */
   readonly namespace?: string | undefined;
-  /** Whether the members of a database are queried, by exec or the pod proxy, while a view of their set is polled. Default: true. */
+  /**
+   * Whether to query a database's members while a caller polls a view of their StatefulSet. The queries use exec or the
+   * pod proxy. Default: true.
+   */
   readonly queryMembers?: boolean | undefined;
   /** Keeps the recording between runs. Default: memory only. */
   readonly history?: HistoryStore | undefined;

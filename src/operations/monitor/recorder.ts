@@ -20,8 +20,8 @@ export interface PodSample {
   readonly uid: string;
   readonly revision: string;
   /**
-   * When the pod became Ready, according to its condition. The sample outlives the pod, so the time before the
-   * recording can still be inferred.
+   * When the pod became Ready, according to its condition. This is stored so that the pod's state before recording
+   * began can be inferred even after the pod is deleted.
    */
   readonly readySinceMs?: number;
 }
@@ -69,8 +69,8 @@ function policyNotes({ policy, world }: SetState): readonly (readonly [string, N
 const rounded = (lag: number): number => Number(lag.toPrecision(2));
 
 /**
- * Records a set's state, or its deletion if `state` is undefined. Only Warning events are kept, because there are too
- * many others.
+ * Records a set's state. If `state` is undefined, records that the set was deleted. Only Warning events are kept,
+ * because Normal events are too numerous.
  */
 export function recordSet(
   recording: Recording,

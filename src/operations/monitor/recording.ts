@@ -113,8 +113,8 @@ export class Recording {
   }
 
   /**
-   * A crash can leave half a line at the end. Samples are written before the period that covers them, so the remaining
-   * lines are still correct.
+   * Loads one line, and ignores it if it is malformed. A crash can leave half a line at the end of the store. Ignoring
+   * that line is safe, because a period is marked as observed only after its samples are written.
    */
   #load(line: string): void {
     let entry: unknown;

@@ -49,8 +49,8 @@ export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['
   );
 
 /**
- * The entries of `Observed.unseen` for a subject with these pods: its volumes may not have been measured, nor its
- * members queried.
+ * Builds `Observed.unseen` for a subject and its pods. It includes volumes that were not measured and members that were
+ * not queried.
  */
 export function unseenFor(
   subject: Subject,
@@ -123,7 +123,7 @@ export class SetTable {
       if (dueMs <= now) (isSettled(row) ? this.#routine : this.#urgent).add(key);
   }
 
-  /** Works on each queue for about `budgetMs`, and for a fifth of that on diagnoses that are not urgent. */
+  /** Works on each queue for about `budgetMs`. The queue of routine diagnoses gets only a fifth of that time. */
   work(budgetMs: number): void {
     const drain = (queue: Set<string>, limitMs: number, handle: (key: string) => void): void => {
       let startMs: number | undefined;

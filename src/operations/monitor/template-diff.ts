@@ -29,7 +29,7 @@ export function templateChanges(before: unknown, after: unknown, quote: (text: s
   const [old, next] = [new Map(leavesOf(before, '')), new Map(leavesOf(after, ''))];
   const shown = (path: string, value: string): string => {
     if (MASKED.test(path)) return '***';
-    // The value is quoted together with its key, so that an annotation named like a password is masked too.
+    // Pass the key to `quote` along with the value, so that an annotation named like a password is masked too.
     const quoted = quote(`${path}=${value}`);
     return shortened(quoted.slice(quoted.indexOf('=') + 1), 300);
   };

@@ -33,9 +33,12 @@ const NOT_ASKED: NodeUsage = { pods: [], usage: [], error: 'not measured yet' };
 
 const isMounting = (pod: Pod): boolean => pod.status.phase === 'Running' && claimNames(pod).length > 0;
 
-/** Asks the kubelets in turn how full their mounted claims are. `onChange` gets the keys of the sets that an answer concerns. */
+/**
+ * Asks each kubelet in turn how full its mounted claims are. Calls `onChange` with the key of each affected
+ * StatefulSet.
+ */
 export class VolumeFill {
-  /** The reason why the user may not query the kubelets. Undefined while the queries are allowed. */
+  /** Why the user is not allowed to query the kubelets. Undefined while the queries are allowed. */
   refusal: string | undefined;
   readonly #client: Client;
   readonly #clock: Clock;

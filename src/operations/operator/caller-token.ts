@@ -65,8 +65,8 @@ export class CallerTokens {
   }
 
   /**
-   * Whether the URL has a valid token. An unknown token may be too new for our watch to have delivered, so the webhook
-   * configuration is then read again. Concurrent requests share that read.
+   * Whether the URL has a valid token. If the token is unknown, the webhook configuration is read again, because our
+   * watch might not have delivered the newest token yet. Concurrent requests share that read.
    */
   async accepts(requestUrl: string): Promise<boolean> {
     const token = TOKEN.exec(requestUrl)?.[1];

@@ -46,8 +46,8 @@ export function readMutating(client: Client): Promise<KubeObject | undefined> {
 }
 
 /**
- * The webhook configurations that do not exist. The manifests of an earlier release do not permit reading the mutating
- * configuration.
+ * Lists the webhook configurations that do not exist. A Forbidden error for the mutating configuration is ignored,
+ * because the manifests of an earlier release do not permit reading it.
  */
 export async function missingConfigurations(client: Client): Promise<readonly string[]> {
   const missing: string[] = [];

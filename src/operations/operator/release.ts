@@ -20,9 +20,9 @@ export const isUpdated = ({ metadata, status }: KubeObject): boolean =>
   status?.observedGeneration === metadata.generation && (status.updatedReplicas ?? 0) === (status.replicas ?? 0);
 
 /**
- * Hands rollouts back to Kubernetes by resetting the StatefulSets' partitions, which nothing would lower without the
- * operator. A StatefulSet in the middle of a rollout is left unchanged and causes an OperationError, because its
- * rollout may have been held for a reason.
+ * Hands rollouts back to Kubernetes by resetting the StatefulSets' partitions. Without the operator, nothing would
+ * lower them. By default, a StatefulSet in the middle of a rollout is left unchanged, because the rollout may have been
+ * held for a reason. An OperationError then lists those StatefulSets.
  */
 export async function releaseSets(options: ReleaseOptions): Promise<void> {
   const { client, signal, onProgress, evenIfRollingOut = false } = options;

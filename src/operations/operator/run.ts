@@ -46,9 +46,10 @@ export interface OperatorOptions {
 }
 
 /**
- * Runs one replica of the operator until `signal` aborts, then releases the Lease and resolves. A replica that loses the Lease keeps
- * serving the webhooks and stays a candidate. Rejects with an OperationError if the installation is incomplete, and with the
- * StatusError if credentials that cannot be renewed are refused.
+ * Runs one replica of the operator until `signal` aborts, then releases the Lease and resolves. A replica that loses
+ * the Lease keeps serving the webhooks and stays a candidate.
+ * @throws OperationError if the installation is incomplete
+ * @throws StatusError if the API server refuses the credentials and the client cannot renew them
  */
 export async function runOperator(options: OperatorOptions): Promise<void> {
   const { client, clock = systemClock, signal, namespace, webhookPort, clusterName = 'the cluster' } = options;

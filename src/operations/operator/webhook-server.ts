@@ -78,7 +78,10 @@ function within<T>(clock: Clock, limitMs: number, answer: Promise<T>): Promise<T
 const retryLater = (review: Review, message: string): object =>
   replyTo(review, new StatusError(429, 'TooManyRequests', `${message}. Try again`).status);
 
-/** With `failurePolicy: Ignore` an error or a timeout admits the request, so a review that cannot be decided in time is denied. */
+/**
+ * Answers a validating review, and denies it if no decision is reached in time. The denial must be explicit, because
+ * `failurePolicy: Ignore` admits a request after an error or a timeout.
+ */
 function validated(review: Review, url: string, callers: CallerTokens, options: WebhookOptions): Promise<object> {
   const { namespace } = review.request;
   const set = setOf(review);
@@ -113,7 +116,7 @@ async function answerTo(request: IncomingMessage, callers: CallerTokens, options
   return path === '/mutate' ? options.mutate(review) : validated(review, url, callers, options);
 }
 
-/** Serves the cluster's webhook `perdure-operator`. Returns the function that stops it, after the reviews in flight. */
+/** Serves the cluster's webhook `perdure-operator`. Returns a stop function, which lets reviews in flight finish. */
 export async function serveWebhook(options: WebhookOptions): Promise<() => Promise<void>> {
   const { client, clock, port, log } = options;
   const callers = new CallerTokens(clock, () => within(clock, READY_WITHIN_MS, readValidating(client)));

@@ -59,7 +59,10 @@ function successor(
   return { name, profile, ...kept, ...(state !== undefined && { state }), since: rfc3339(now) };
 }
 
-/** Returns the action unchanged, or the action that follows it, or undefined if the action has ended. */
+/**
+ * Returns the action that applies now, which is either this action or its successor. Returns undefined if the action
+ * has ended without a successor.
+ */
 function advance(action: ActionStatus, permit: Permit | undefined, snapshot: PolicySnapshot): ActionStatus | undefined {
   const { pod, stays } = placeOf(action.member, snapshot);
   const then = (name: ActionName): ActionStatus => successor(name, action, snapshot);

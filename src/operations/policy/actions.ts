@@ -57,8 +57,9 @@ function running(action: ActionStatus, subject: string, snapshot: PolicySnapshot
 }
 
 /**
- * Waits for the stored action. Does not wait if the action is part of the planned disruption of `next`, or if `next` is
- * down and an update may fix it.
+ * Waits for the stored action. There are two exceptions, both for an action on the next member to be disrupted. The
+ * action may be part of that planned disruption. Or the member is due for an update that should not wait, because it is
+ * down or the user has overridden the gates.
  */
 export function awaitAction(
   next: { readonly pod: Pod | null; readonly action: 'beforeStop' | 'drain' } | undefined,
@@ -126,7 +127,7 @@ export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase
 }
 
 /**
- * Why the pod of a member that is being scaled away may not be deleted yet. While the policy is paused, the user must
+ * Why the pod of a member that is being scaled away must not be deleted yet. While the policy is paused, the user must
  * drain the member.
  */
 export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null {

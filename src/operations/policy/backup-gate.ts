@@ -26,8 +26,8 @@ export function setsInParts({ status }: KubeObject): readonly string[] {
 }
 
 /**
- * Whether a Backup record is of this StatefulSet, alone or in an application, and not of an earlier StatefulSet with
- * the same name.
+ * Whether a Backup record covers this StatefulSet. An application backup that includes the set counts. A backup of an
+ * earlier StatefulSet with the same name does not.
  */
 export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boolean =>
   record.spec.uid === lastingUid({ metadata }) ||

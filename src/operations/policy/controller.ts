@@ -62,9 +62,9 @@ interface LastQuery {
 }
 
 /**
- * The DataPolicy controller: an ordinary API client, so it runs on any cluster. It reads the objects before each
- * decision and writes with their resourceVersion, so neither a second instance nor an instance with stale data can
- * disrupt a second member.
+ * The DataPolicy controller. It is an ordinary API client, so it runs on any cluster. It reads the objects before each
+ * decision, and writes with their resourceVersion. A concurrent or stale instance therefore gets a Conflict instead of
+ * disrupting a second member.
  */
 export class DataPolicies {
   readonly #options: DataPoliciesOptions;

@@ -23,7 +23,10 @@ export function withoutProfile({ facts }: ObjectSnapshot): Reason {
   return profile === undefined ? gate.NoProfile({}) : gate.ProfileNotFound({ profile: shortened(profile) });
 }
 
-/** Whether the database's container runs. On a node that is lost, a container keeps its last state, and only the pod is not Ready. */
+/**
+ * Whether the database's container runs. If all containers are ready but the pod is not, the container does not count
+ * as running. That is how a pod on a lost node looks, because its containers keep their last state.
+ */
 export function isRunning(pod: Pod, { facts, profile }: ObjectSnapshot): boolean {
   const { containerStatuses = [] } = pod.status;
   const name = containerFor(facts.set, profile, pod.spec.containers)?.name;
@@ -56,8 +59,8 @@ const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, da
     : null;
 
 /**
- * A Ready member whose state is unknown may be the leader, and may lack the stopping member's data or wait for that
- * member's acknowledgements.
+ * Objects if a Ready member's state is unknown, because that member could be the leader. It might lack the stopping
+ * member's data. It might also need the stopping member's acknowledgements to commit.
  */
 function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const { name: member, pod } of allMembers(snapshot)) {
@@ -79,8 +82,8 @@ function whyNotProvenDown(pod: Pod, report: MemberFacts | undefined, snapshot: P
 }
 
 /**
- * What a member would lose in a restart. The new pod is assumed to have the template of `set` or, without `set`, the
- * current pod's spec.
+ * What a member would lose in a restart. If the `set` argument is given, the new pod is assumed to use its template.
+ * Otherwise the new pod is assumed to have the current pod's spec.
  */
 export function sideEffectOf(pod: Pod, snapshot: PolicySnapshot, set?: StatefulSet): Reason | null {
   const { facts, profile } = snapshot;

@@ -143,8 +143,9 @@ export class Executor {
 }
 
 /**
- * Whether the policy still has to adopt the StatefulSet. That is the case if the annotations are missing or name
- * another policy, or if the controller is still the partition's field manager, as it is after an upgrade.
+ * Whether the policy still has to adopt the StatefulSet. An adopted set has the partition annotation and belongs to
+ * this policy. The controller must also have given up field ownership of the partition, which it still has after an
+ * upgrade.
  */
 function needsAdoption(facts: SetFacts, policy = facts.name): boolean {
   const set = objectOf(facts);

@@ -4,8 +4,8 @@ import { gate } from './reasons.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /**
- * A member's data format. If the member reports no format, this is the newest format observed with its image, or with
- * any image if it has no pod.
+ * A member's data format. If the member reports none, the newest format observed with its image is assumed. A member
+ * without a pod has no image, so the formats of all images are considered.
  */
 function formatOf(name: string, snapshot: PolicySnapshot): string | null {
   const reported = reportOf(name, snapshot)?.format ?? null;

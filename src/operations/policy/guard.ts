@@ -163,9 +163,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store the data history, against which the member is checked when it comes back. Skip a history that shows a
-      // loss: only the controller records losses, because the guard may have reused a query that is older than the
-      // history.
+      // Store the data history, so that the member can be checked against it when it comes back. Skip a history that
+      // shows a loss. The guard may have reused a query that predates the stored history, which would look like a loss.
+      // Only the controller records losses.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };

@@ -21,7 +21,10 @@ export type PermitState = { readonly events: readonly Statement[] } & (
 
 const RELEASED: PermitState = { events: [] };
 
-/** A permit is released once its member, and each member listed in `beside`, has been healthy for the soak time or is gone for good. */
+/**
+ * Releases a permit once all its members are settled, including those listed in `beside`. A member is settled when it
+ * has been healthy for the soak time or has been removed for good.
+ */
 export function checkPermit(snapshot: PolicySnapshot): PermitState {
   const { status } = snapshot;
   const state = checkMember(focusOn(status.permit?.member, snapshot));

@@ -83,9 +83,7 @@ export class PolicyReader {
     return policy !== null && sets.some(({ metadata }) => metadata.name === name) ? this.at(policy, sets, name) : null;
   }
 
-  /**
-   * The snapshot about the StatefulSet with this name, or, without a name, about the set that the policy works on next.
-   */
+  /** Reads the snapshot for the named StatefulSet. The default is the set that the policy works on next. */
   async at(policy: DataPolicy, objects: readonly KubeObject[], name?: string): Promise<PolicyTarget> {
     const { client, clock } = this.#options;
     const sets = objects as unknown as readonly StatefulSet[];

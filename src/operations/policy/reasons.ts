@@ -56,7 +56,7 @@ export const health = reasons({
   MemberNotQueried: (p: Member) => `${p.member} has not been queried yet`,
 });
 
-/** Why a member may not be updated, removed or stopped now. In the messages, "it" refers to that member. */
+/** Why a member must not be updated, removed or stopped now. In the messages, "it" refers to that member. */
 export const gate = reasons({
   NoProfile: (_: None) => 'no DataProfile matches the StatefulSet. Name one in its annotation perdure.dev/data-profile',
   ProfileNotFound: (p: { profile: string }) =>

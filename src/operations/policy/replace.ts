@@ -7,9 +7,9 @@ import { gate } from './reasons.ts';
 import { dataImage, getsNewTemplate, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
 
 /**
- * Why an update of a StatefulSet is rejected. Only irreversible changes are rejected: an image that may not read the
- * members' data, a scale-up that would start such an image, and a scale-down that deletes every volume. The gates deal
- * with all other changes.
+ * Why an update of a StatefulSet is rejected. Only irreversible changes are rejected: an image that might be unable to
+ * read the members' data, a scale-up that would start such an image, and a scale-down that deletes every volume. The
+ * gates deal with all other changes.
  */
 export async function whyChangeRejected(
   before: KubeObject,

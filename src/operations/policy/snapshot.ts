@@ -29,8 +29,8 @@ export interface ObjectSnapshot {
   /** The time of the newest verified backup. Read only if the policy requires one. */
   readonly verifiedUntil?: number | undefined;
   /**
-   * Why a pod's claims may not outlive the pod, by pod name. Read only for a pod that is to be evicted, updated or
-   * removed.
+   * Why a pod's claims could disappear along with the pod, by pod name. Read only for a pod that is to be evicted,
+   * updated or removed.
    */
   readonly claimsAtRisk?: Readonly<Record<string, Reason>>;
   /** Milliseconds since the epoch. */
@@ -71,7 +71,7 @@ export function whyUnavailable({ name: member, pod }: Member, { facts, now }: Ob
   return isAvailable(pod, facts.minReadySeconds, now) ? null : health.MemberNotReady({ member });
 }
 
-/** Null if a member is available, and is healthy by its own verdict or else has caught up with the leader. */
+/** Returns null if a member's pod is available and its report passes `whyNotHealthy`. */
 export function whyUnhealthy(of: Member, snapshot: PolicySnapshot): Reason | null {
   const { name: member } = of;
   const { data, spec } = snapshot;

@@ -150,8 +150,8 @@ export function judgeWithoutQuery(
   const own = permitOf(pod, snapshot);
   if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
   const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
-  // A fresh permit from the controller needs no new query, because the controller has just queried the members. A
-  // permit from an eviction does not count, so a retried eviction is judged again.
+  // Allow the stop without a new query if the controller has just granted the permit, because it queried the members
+  // then. A permit from an eviction does not count, so a retried eviction is judged again.
   if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {

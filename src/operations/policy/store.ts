@@ -19,8 +19,8 @@ export class OutdatedCrd extends Error {
 }
 
 /**
- * Stores a status, and removes the override annotation if it was used. Both writes carry the resourceVersion that was read, so of two
- * concurrent approvals one gets a Conflict.
+ * Removes the override annotation if it was used, and then stores the status. Both writes carry a resourceVersion. If
+ * two approvals race, one of them gets a Conflict.
  */
 export async function storeStatus(
   client: Client,

@@ -64,8 +64,8 @@ async function whyPending(context: Context, { metadata, status }: BackupSchedule
 }
 
 /**
- * Waits for a new backup and its restore test, and first requests them unless the schedule `isNew`. Earlier runs prove
- * nothing: the store or the database may have been replaced since.
+ * Requests a backup and its restore test, and then waits for both. A newly created schedule already carries that
+ * request. Earlier runs prove nothing, because the store or the database may have been replaced since.
  */
 export async function firstBackup(
   context: Context,

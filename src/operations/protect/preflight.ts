@@ -31,7 +31,11 @@ function whyUnserved(status: OperatorStatus, namespace: string): string | null {
     : `the operator does not serve namespace ${namespace}. Add it to the operator's value namespaces`;
 }
 
-/** Returns what could not be checked. @throws OperationError if no operator serves the namespace, unless this is a dry run */
+/**
+ * Checks that an operator serves the namespace, and returns any gaps in protection. In a dry run, a missing operator is
+ * reported as a gap instead of an error.
+ * @throws OperationError if no operator serves the namespace
+ */
 export async function checkOperator(
   context: Context,
   { namespace, dryRun }: ProtectOptions,
@@ -86,7 +90,11 @@ async function checkStoreClaim(context: Context, set: StatefulSet, claim: string
     );
 }
 
-/** Returns what could not be checked. @throws OperationError if the Jobs of a schedule are known to lack something, or would do harm */
+/**
+ * Checks the Secrets, the store claim and the image that a schedule's Jobs will use. Returns the checks that could not
+ * be made.
+ * @throws OperationError if a check fails
+ */
 export async function checkJobs(
   context: Context,
   set: StatefulSet,

@@ -131,7 +131,7 @@ export class BackupSchedules {
     }
   }
 
-  /** The state of an active run's Job, which is created first if it has never existed. */
+  /** Returns the state of an active run's Job. Creates the Job if it has never existed. */
   async #jobOf(schedule: BackupSchedule, task: Task): Promise<JobState | undefined> {
     const { client, jobImage, jobPackage } = this.#options;
     const { namespace = '' } = schedule.metadata;

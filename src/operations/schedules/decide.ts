@@ -154,8 +154,8 @@ function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): v
   const { active, requested, lastScheduleTime, succeeded = 0, failed = 0 } = draft.task(task);
   if (spec[task] === undefined || active !== undefined) return;
   if (lastScheduleTime === undefined) draft.change(task, { lastScheduleTime: rfc3339(now) });
-  // Delay a test while a backup runs: that backup's retention does not know of the test, and could delete the backup
-  // that the test reads.
+  // Delay a test while a backup Job runs. That Job does not know of the test, so it could prune the backup that the
+  // test reads.
   if (task === 'test' && spec.retention !== undefined && draft.task('backup').active !== undefined) return;
   const { count, last } = timesDue(spec, task, lastScheduleTime === undefined ? now : parseTime(lastScheduleTime), now);
   if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });

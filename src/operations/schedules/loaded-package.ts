@@ -11,8 +11,8 @@ export function partNames(reference: string): readonly string[] {
 }
 
 /**
- * A command line that begins with `perdure`, as a container's `command`. With a reference, it needs only Node.js, a ServiceAccount
- * token and a writable `$TMPDIR`.
+ * Turns a `perdure` command line into a container's `command`. If a package reference is given, the command first loads
+ * Perdure from ConfigMaps. The container then needs only Node.js, a ServiceAccount token and a writable `$TMPDIR`.
  */
 export function containerCommand(words: readonly string[], reference: string | undefined): readonly string[] {
   const all = reference === undefined ? words : ['node', '--eval', LOADER, '--', reference, ...words.slice(1)];

@@ -27,7 +27,7 @@ export function timeAfter(spec: ScheduleSpec, task: Task, after: number): number
   return schedule === undefined ? null : nextTime(parseSchedule(schedule), after, spec.timeZone);
 }
 
-/** How many of a task's scheduled times have passed since `after`, and the latest of those times. */
+/** Counts a task's scheduled times in the interval (`after`, `now`], and returns the latest of them too. */
 export function timesDue(spec: ScheduleSpec, task: Task, after: number, now: number): { count: number; last: number } {
   let [count, last] = [0, after];
   for (let next = timeAfter(spec, task, last); next !== null && next <= now; next = timeAfter(spec, task, last)) {

@@ -9,9 +9,7 @@ import type { Members } from '../types.ts';
 import type { ViewContext } from './context.ts';
 
 const QUERY_EVERY_MS = 5000;
-/**
- * The longer interval for repeating queries that get no answer, for example because the user may not exec into pods.
- */
+/** Unanswered queries are repeated at this longer interval. The user might lack the permission to exec into pods. */
 const UNANSWERED_EVERY_MS = 60_000;
 const MAX_MEMBERS = 200;
 

@@ -15,7 +15,10 @@ const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings
 /** Only `perdure up` creates this role, so it identifies a cluster with the built-in controller. */
 const BUILT_IN_ROLE = 'system:perdure:view-datapolicies';
 
-/** Where the operator's code comes from. Set `image`, or `baseImage`, or `baseImage` with `push`. */
+/**
+ * Where the operator's code comes from. There are three choices: `image` alone, `baseImage` alone, and `baseImage` with
+ * `push`.
+ */
 export interface ImageSource {
   /** An image that has Perdure. With `push`: the name by which the nodes pull the pushed image. */
   readonly image?: string | undefined;

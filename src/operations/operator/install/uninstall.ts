@@ -50,8 +50,8 @@ async function readFacts(context: Context, namespace: string): Promise<Uninstall
 }
 
 /**
- * Waits until the operator's pods have stopped. A pod that is past its grace period counts as stopped, because on a
- * dead node it would never be removed, and it has already lost its permissions.
+ * Waits until the operator's pods have stopped. A pod that is past its grace period counts as stopped, because a pod on
+ * a dead node would never be removed. This is safe because the operator's permissions have already been revoked.
  */
 const untilStopped = (context: Context, options: UninstallOptions, namespace: string): Promise<void> =>
   waitUntil({ context, options }, 'the operator has stopped', async () => {

@@ -44,7 +44,10 @@ export const claimOrphaned = cause({
 const deletion = (namespace: string, name: string): Fix =>
   fix('delete the claim', kubectl(namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`));
 
-/** A bound, unused claim that is named like a member's, although no StatefulSet creates it: its StatefulSet was deleted. */
+/**
+ * Detects a claim left behind by a deleted StatefulSet. Such a claim is bound but unused, and its name ends in an
+ * ordinal.
+ */
 function withoutSet(claim: PersistentVolumeClaim, world: World): Found | null {
   const { namespace = '', name = '' } = claim.metadata;
   if (!/.-\d+$/.test(name) || claim.status.phase !== 'Bound') return null;

@@ -21,7 +21,7 @@ import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
 const MAX_EXPLAINED = 3;
 
-/** The volume is tied to a zone or node that is lost, cordoned or deleted. */
+/** The volume is tied to particular nodes, for example those of one zone. All of them are lost, cordoned or deleted. */
 export const claimPlace = cause({
   id: 'claim-place',
   kind: 'PersistentVolumeClaim',

@@ -22,7 +22,8 @@ export const crashLoop = cause({
       if (exit === null || exit.reason === 'OOMKilled' || killedByProbe(pod, spec.name, world)) continue;
       if (neverStarted(exit) || failedPostStart(pod, status, world) !== undefined) continue;
       if (exit.exitCode === 0 && (pod.spec.restartPolicy ?? 'Always') !== 'Always') continue;
-      // A failed postStart hook may still be the cause, because a kubelet drops events when a pod has many.
+      // Mention an earlier postStart failure, because the hook may still be the cause. The event for its latest failure
+      // can be missing: a kubelet drops events when a pod has many.
       const hook = containerEvent(pod, spec.name, 'FailedPostStartHook', world);
       const params = {
         container: spec.name,

@@ -159,7 +159,10 @@ const memberSilent = cause({
   },
 });
 
-/** Evaluated for a StatefulSet when `why` is asked about it, one of its pods or its namespace. */
+/**
+ * These causes are evaluated for a StatefulSet that is the subject of `why`. They are also evaluated if the subject is
+ * the set's namespace or one of its pods.
+ */
 export const DATA_CAUSES: readonly Cause[] = [
   severalLeaders,
   noLeader,

@@ -14,7 +14,10 @@ import { removalReason } from '../messages.ts';
  */
 const MIN_QUIET_MS = 180_000;
 
-/** One event for each pod with this name that a kubelet evicted or rejected under the current template, newest first. */
+/**
+ * The kubelets' eviction and rejection events for a member, newest first, with one event per pod. Events from before
+ * the current template was created are ignored.
+ */
 function removalsOf(member: string, facts: SetFacts, world: World): readonly TimedEvent[] {
   const since = parseTime((revisionNamed(facts, facts.updateRevision, world) ?? facts.set).metadata.creationTimestamp);
   return onePerPod(

@@ -21,7 +21,7 @@ const REASONS = [
 /** With these waiting reasons the kubelet never contacts a registry, so adding pull credentials would not help. */
 const NEVER_PULLED: readonly string[] = ['InvalidImageName', 'ErrImageNeverPull'];
 
-/** What a Perdure node reports when it may not contact the registry. */
+/** What a Perdure node reports when it is not allowed to contact the registry. */
 const LOCAL_ONLY = /in the local store/;
 
 /** A container's image cannot be pulled. */

@@ -72,7 +72,10 @@ function destinationsOf(pod: Pod, mentions: ReadonlySet<string>, world: World) {
   return [...peers, ...backends];
 }
 
-/** A port that the pod does not mention, such as a metrics port, counts only if every port is denied. */
+/**
+ * Finds a destination that NetworkPolicies keep the pod from reaching. One denied port is enough if the pod mentions
+ * that port. Otherwise all ports must be denied, so that a blocked metrics port is not blamed.
+ */
 function deniedDestination(pod: Pod, world: World) {
   const policies = world.observed.networkPolicies;
   const mentions = mentionsOf(pod, world);

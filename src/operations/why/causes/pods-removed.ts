@@ -19,7 +19,10 @@ const WINDOW_MS = 180_000;
 /** A member counts as being recreated in a loop once it has had this many pods within the time window. */
 const LOOP_PODS = 3;
 
-/** Kubelets have recently evicted or rejected a pod's predecessors, or pods of a workload other than a StatefulSet. */
+/**
+ * Kubelets have recently evicted or rejected pods. For a workload, this covers its pods. For a single pod, it covers
+ * that pod's predecessors too. StatefulSets have their own cause, `evicted-repeatedly`.
+ */
 export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
   id: 'pods-removed',
   applies(object: KubeObject, world, subject) {

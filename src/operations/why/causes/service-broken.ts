@@ -15,8 +15,8 @@ const matches = ({ spec }: Service, labels: Readonly<Record<string, string>> = {
   Object.entries(spec.selector ?? {}).every(([key, value]) => labels[key] === value);
 
 /**
- * Whether a Service that selects no pod is evidently meant for these pods: the Service has their StatefulSet's name or
- * their port, and fits no other workload.
+ * Whether a Service selects no pod, but is evidently meant for these pods. It must share the StatefulSet's name or
+ * target one of the pods' ports. It must also fit no other workload.
  */
 function isMeantFor(service: Service, set: StatefulSet, pods: readonly Pod[], world: World): boolean {
   const { name = '', namespace } = service.metadata;

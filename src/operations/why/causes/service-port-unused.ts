@@ -23,7 +23,10 @@ export function knownPorts(pod: Pod, world: World): readonly number[] {
   return declared.length > 0 || isClientPort ? [...declared, ...(database?.peerPorts ?? [])] : [];
 }
 
-/** A port need not be declared, so a probe or a setting that names it counts too. */
+/**
+ * Whether the pod might listen on this port. Containers need not declare their ports, so a mention in a probe or a
+ * setting counts too.
+ */
 function mayListenOn(port: number, pod: Pod, world: World): boolean {
   const known = knownPorts(pod, world);
   if (known.length === 0 || known.includes(port)) return true;

@@ -56,7 +56,7 @@ export const volumeAttach = cause({
   },
 });
 
-/** Another pod is using the volume on a healthy node, and is not about to stop. */
+/** Another pod on a healthy node is using the volume, and is not about to stop. */
 function heldByPod(pod: Pod, claim: PersistentVolumeClaim | undefined, volume: Volume, world: World): Found | null {
   const holders = (claim === undefined ? [] : usersOf(claim, world)).filter(
     (other) => other.spec.nodeName !== pod.spec.nodeName && isLive(other, world),
