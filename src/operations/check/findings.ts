@@ -109,8 +109,8 @@ export const findingsWithChecks = (subject: Subject, world: World): readonly Fin
 const MAX_RISKS = 3;
 
 /**
- * The result of `why`, including every warning from `check`. Unless the set is stuck, risks from `check` are added
- * until three risks are shown. Notes from `check` are omitted.
+ * The result of `why`, including every warning from `check`. Risks from `check` are added until three risks are shown.
+ * A stuck StatefulSet gets no added risks. Notes from `check` are omitted.
  */
 export function explainWithChecks(subject: Subject, observed: Observed, now: number): Chain {
   const chain = explain(subject, observed, now, warningsOf);

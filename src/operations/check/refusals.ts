@@ -18,8 +18,7 @@ export function misspelling({ object }: Manifest): string | null {
   const intended = KINDS.find(({ kind }) => kind.toLowerCase() === object.kind.toLowerCase());
   const unknown = `there is no kind ${object.kind} in ${object.apiVersion}`;
   if (intended === undefined) return object.apiVersion === 'apps/v1' ? unknown : null;
-  // If only the version in the apiVersion differs, it need not be a typo, because an older cluster may serve that
-  // version.
+  // A different version of the right API group is not always a typo. An older cluster may serve that version.
   const isOtherVersion =
     intended.kind === object.kind && intended.group !== '' && object.apiVersion.startsWith(`${intended.group}/`);
   if (isOtherVersion && intended !== statefulSet) return null;

@@ -36,7 +36,9 @@ interface Declaration extends Metadata {
    * caveat.
    */
   readonly overriddenBy?: readonly (keyof typeof OVERRIDES)[];
-  /** The check predicts that pods do not start, so a Ready pod of the current template disproves it. */
+  /**
+   * Set if the check predicts that pods fail to start. A Ready pod of the current template disproves the prediction.
+   */
   readonly predictsStartFailure?: true;
   find(target: Target): Result | null;
 }
@@ -48,7 +50,10 @@ function currentPods({ set, world }: Target): readonly Pod[] {
   return members.flatMap(({ pod }) => (pod !== null && revisionLabel(pod) === updateRevision ? pod : []));
 }
 
-/** Annotations and labels that request injection. Service meshes add a proxy and leave the other containers alone. */
+/**
+ * Annotations and labels that request injection. Service meshes are excluded, because they add a proxy and leave the
+ * other containers alone.
+ */
 const INJECTOR = /^(?!.*(istio|linkerd|kuma|consul)).*(inject|vault\.security\.banzaicloud\.io)/;
 
 export function operatorCaveat({ metadata }: StatefulSet): Caveat | undefined {

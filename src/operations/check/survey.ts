@@ -21,8 +21,8 @@ export interface CheckFinding {
   /** CamelCase, and stable across releases. One check may have several. */
   readonly reason: string;
   /**
-   * The values that appear in the message `says`. If they include the key `caveat`, the finding is unconfirmed and its
-   * severity has been lowered.
+   * The values that appear in the message. An unconfirmed finding also has the key `caveat`, and its severity has been
+   * lowered.
    */
   readonly params: Params;
   /** The message. Its wording may change. */

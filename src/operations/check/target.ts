@@ -44,7 +44,10 @@ export const allContainers = ({ spec }: Target): readonly Container[] => [
   ...spec.containers,
 ];
 
-/** The objects of one kind in the StatefulSet's namespace, from the extra objects that are listed only for checks. */
+/**
+ * The objects of one kind in the StatefulSet's namespace. They come from `observed.beside`, which holds the extra
+ * objects that are listed only for checks.
+ */
 export const neighbors = (
   { world, namespace }: Pick<Target, 'world' | 'namespace'>,
   kind: string,

@@ -54,9 +54,9 @@ export interface BackupProfile {
    */
   readonly verbatim?: boolean;
   /**
-   * Prints how much data the database holds. It runs after `save`, with the `{state}` that `survey` printed, and again
-   * after a restore, without `{state}`. `{checksums}` is `true` if checksums of the values are wanted even where they
-   * are costly.
+   * Prints how much data the database holds. It first runs after `save`, with the `{state}` that `survey` printed. It
+   * runs again after a restore, without `{state}`. `{checksums}` is `true` to request checksums of the values, even
+   * costly ones.
    */
   readonly count?: Command;
   /** Loads the output of `save` onto new volumes, at the `{locations}` that the survey reported. */
@@ -99,6 +99,9 @@ export interface BackupProfile {
   readonly namesPeers?: (line: string) => boolean;
   /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;
-  /** ConfigMaps and Endpoints with the members' labels and one of these annotations hold the leader state. */
+  /**
+   * The annotations that mark a ConfigMap or Endpoints object as holding the leader state. The object must also have
+   * the members' labels.
+   */
   readonly stateAnnotations?: readonly string[];
 }

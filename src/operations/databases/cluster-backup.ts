@@ -1,4 +1,5 @@
-// The backup of a database that has no single leader to copy, or that is restored through its running servers.
+// The interface for backup drivers. A database needs a driver if it has no single leader to copy. It also needs one if
+// it is restored through its running servers.
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile, Command } from './backup-profile.ts';
@@ -102,8 +103,9 @@ export interface BackupDriver<Index = unknown> {
   /** True if members may become Ready only after `restore`. `restore` then starts as soon as their containers run. */
   readonly restoresUnready?: boolean;
   /**
-   * Runs once all members have started, and returns when the database serves the data. It runs again after an interruption, when
-   * clients may have written. Before it writes, it must prove that the members have not joined another cluster, such as the source.
+   * Runs once all members have started, and returns when the database serves the data. Before it writes, it must prove
+   * that the members have not joined another cluster, such as the source. It runs again after an interruption. Clients
+   * may have written to the database by then.
    */
   restore(access: RestoreAccess<Index>): Promise<void>;
   /** Reads all data of the restored database. `checksums` is true if the backup recorded checksums. */

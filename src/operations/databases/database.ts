@@ -79,8 +79,8 @@ interface Storage {
   /** The database is often deployed as a cache, with no volume on purpose. */
   readonly oftenEphemeral?: true;
   /**
-   * True if a member may store no data at all, because an environment variable or configuration file can give it a role
-   * that needs none.
+   * True if a member can have a role that stores no data. An environment variable or a configuration file sets the
+   * role.
    */
   readonly optional?: true;
 }
@@ -94,8 +94,8 @@ export interface DirectorySettings {
   /** Matches a configuration file. */
   readonly file?: RegExp;
   /**
-   * By default, variables take precedence over files. `file-only`: the image writes its variables and defaults into a
-   * configuration file, unless such a file is mounted.
+   * By default, variables take precedence over files. With `file-only`, a mounted configuration file disables the
+   * variables and the image's defaults. The image uses those only to generate a file when none is mounted.
    */
   readonly precedence?: 'file-first' | 'file-only';
 }

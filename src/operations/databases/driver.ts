@@ -71,7 +71,7 @@ export const outside = (why: string): Report => ({ identity: null, writes: null,
 
 /** The subject of an action. Everything here is stored in the policy's status, so it survives a restart of the operator. */
 export interface Task {
-  /** The pod's name. It may not be running, and for `afterLeave` it is gone. Empty for `afterRollout`. */
+  /** The pod's name. The pod might be down, and for `afterLeave` it is gone. The name is empty for `afterRollout`. */
   readonly member: string;
   /** The member's ID in the database, as reported before the first step. */
   readonly id?: string;

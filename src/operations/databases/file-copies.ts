@@ -66,8 +66,8 @@ export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefin
 }
 
 /**
- * Whether a database that starts on copied files, under other addresses, could connect to the source database. Only a
- * database's own backup is isolated on restore.
+ * Whether a database that starts on copied files could connect to its source, even from new addresses. A restore does
+ * not isolate such a copy. It isolates only a database's own backup.
  */
 export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
   ownBackupOf(profile) !== undefined ||

@@ -16,7 +16,10 @@ export function databaseOf(set: StatefulSet): { readonly database: Database; rea
 }
 
 export interface ImageMatch extends KnownImage {
-  /** False if only the name matches, as in `registry.example/team/postgres`: a mirror, or a build with other defaults. */
+  /**
+   * False if only the name matches, as in `registry.example/team/postgres`. Such an image might be a plain mirror, but
+   * it might also have other defaults.
+   */
   readonly exact: boolean;
 }
 

@@ -1,6 +1,8 @@
 import { type Reason, reason } from '../base/reason.ts';
 
-/** The oldest and newest major version that a profile was written for, by the first word of its name. */
+/**
+ * The oldest and newest major version that a profile was written for. The key is the first word of the profile's name.
+ */
 const MAJORS = new Map<string, readonly [number, number]>([
   ['cassandra', [4, 5]],
   ['elasticsearch', [7, 8]],

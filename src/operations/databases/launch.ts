@@ -9,7 +9,10 @@ const INTERPRETER = /^((ba|da|a|z|k)?sh|python\d?|env|tini|dumb-init|sleep|tail)
 const PREFIX = /^(?:(?:then|else|do|exec|env|-i|\w+=\S*|(?:gosu|su-exec) \S+)\s+)*/;
 /** Shell commands whose effect on paths and settings cannot be read from the script. */
 const INDIRECT = /^(source|\.|eval|cd|ln|mount|sed|envsubst)$|\.(sh|py)$/;
-/** An argument that is a variable, other than the value of an option. It may expand to any options. */
+/**
+ * Matches a variable that is passed as an argument, and so could expand to any options. A variable that is an option's
+ * value does not match.
+ */
 const VARIABLE_ARGUMENTS = /(?<!\s-\S+)\s+"?\$|\[@\]|\$@/;
 
 const fileName = (word = ''): string => word.slice(word.lastIndexOf('/') + 1);

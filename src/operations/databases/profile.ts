@@ -117,9 +117,9 @@ export interface DataProfile {
   /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */
   readonly detect?: (session: Session) => Promise<string | undefined>;
   /**
-   * True if the members report `healthy`, `mayStop` and `mayLeave`, and roles are only for display. Otherwise these
-   * verdicts are computed from roles and positions, and a verdict that a member does report can block a disruption but
-   * never allow it.
+   * True if the members report `healthy`, `mayStop` and `mayLeave`. Roles are then only for display. If false, these
+   * verdicts are computed from roles and positions. A member's own verdict can then block a disruption, but never allow
+   * it.
    */
   readonly verdicts?: boolean;
   /** How long a query may take. Default: 5. */

@@ -34,7 +34,10 @@ export function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): bool
   return new RegExp(pattern).test(JSON.stringify(spec.template.spec));
 }
 
-/** The other StatefulSets of the same database cluster: they share a Service or a ConfigMap, or one refers to the other. */
+/**
+ * The other StatefulSets of the same database cluster. Two sets belong together if they share a Service or a ConfigMap.
+ * They also belong together if one refers to the other.
+ */
 export function partnersOf(set: StatefulSet, world: World): readonly StatefulSet[] {
   const name = databaseOf(set)?.database.name;
   if (name === undefined) return [];

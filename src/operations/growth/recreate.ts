@@ -23,8 +23,8 @@ export async function unfinished({ client, home }: GrowthContext): Promise<Reado
   const notes = await client
     .get<KubeObject>({ ...CONFIG_MAPS, namespace: home }, RECREATING)
     .catch(nullIfMissing)
-    // Treat Forbidden as an empty list. Unless growth is enabled in the chart, the operator may not read this
-    // ConfigMap, and has never recreated a StatefulSet.
+    // Treat Forbidden as an empty list. The chart grants access to this ConfigMap only if growth is enabled. Without
+    // growth, the operator has never recreated a StatefulSet.
     .catch(unlessForbidden);
   return new Map(Object.entries<string>(notes?.data ?? {}).map(([key, command]) => [key.replace('_', '/'), command]));
 }

@@ -29,7 +29,10 @@ function overridesOf({
 export const hasPassword = ({ passwordFile, passwordVariable, secret }: Connection): boolean =>
   (passwordFile ?? passwordVariable ?? secret) !== undefined;
 
-/** A command of a profile, with the variables that the profile discovers in the container's command line and the policy's overrides. */
+/**
+ * Adds environment variables to a profile's command. The profile discovers values in the container's command line. The
+ * policy's connection settings override those values.
+ */
 export function commandIn(
   container: Container | undefined,
   { discover = {}, connection = {} }: DataProfile,

@@ -51,8 +51,8 @@ export function confines(
 }
 
 /**
- * Restricts a mover pod to the nodes where the member could run: nodes that are not cordoned, and that keep it apart
- * from the other members. The mover prefers `node`, the member's own node.
+ * Restricts a mover pod to the nodes where the member could run. Such a node is not cordoned, and satisfies the
+ * member's affinity rules. The mover prefers `node`, the member's own node.
  */
 export function placedLike(
   mover: KubeObject,
@@ -118,8 +118,9 @@ export function spreadAgainst(
 }
 
 /**
- * Whether required pod anti-affinity excludes a member from every node of the destination. `others` are the namespace's
- * other pods, so terms that name namespaces or label keys are left to the scheduler.
+ * Whether required pod anti-affinity excludes a member from every node of the destination. `others` holds only the
+ * other pods of this namespace. Terms that name namespaces or label keys are not evaluated here, and are left to the
+ * scheduler.
  */
 export function isKeptApart(
   { spec: { template } }: StatefulSet,

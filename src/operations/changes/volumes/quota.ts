@@ -37,7 +37,7 @@ export async function checkQuota({ context, options: { namespace } }: Run, deman
   if (why !== undefined) refuse(why);
 }
 
-/** @throws OperationError unless these claims can get volumes beside those that exist */
+/** @throws OperationError if these claims cannot get new volumes while the old volumes still exist */
 export async function checkNewClaims(run: Run, claims: readonly KubeObject[]): Promise<void> {
   const {
     context,

@@ -20,8 +20,8 @@ interface Exchange {
 }
 
 /**
- * The gate for rolling back a member that was never healthy on its new volumes. Those volumes are kept, so their state
- * does not block the restart.
+ * The gate for rolling back a member that was never healthy on its new volumes. The rollback keeps the new volumes, so
+ * no data is lost. The state of that data therefore does not block the restart.
  */
 export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>

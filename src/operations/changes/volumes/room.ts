@@ -20,8 +20,8 @@ export const whyTooFull = (claim: string, used: number, room: number): string | 
     : undefined;
 
 /**
- * Checks in the member that its data fits the claim, so that planning can refuse early. If the data cannot be measured
- * there, the mover checks later.
+ * Checks that the member's data fits the new claim. The data is measured in the member's pod, so that planning can
+ * refuse early. If that measurement fails, the mover checks later.
  * @throws OperationError
  */
 export async function checkFits({ context: { client, clock } }: Run, pod: Pod, claim: KubeObject): Promise<void> {

@@ -10,8 +10,8 @@ import { messageOf } from './message.ts';
 const LEVEL: Readonly<Record<CheckSeverity, string>> = { warning: 'error', risk: 'warning', note: 'note' };
 
 /**
- * SARIF 2.1.0, with every property that GitHub code scanning requires. `placeOf` must return real files only. Other findings
- * get the path `NAMESPACE/KIND/NAME`, because GitHub rejects a result without a physical location.
+ * SARIF 2.1.0, with every property that GitHub code scanning requires. `placeOf` must return real files only. GitHub
+ * rejects a result without a physical location, so a finding that has no file gets the path `NAMESPACE/KIND/NAME`.
  */
 export function sarifReport(report: Report, version: string): string {
   const rules = [...new Map(report.findings.map((finding) => [finding.check, finding])).values()];

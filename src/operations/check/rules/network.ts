@@ -24,8 +24,8 @@ function endpointOf({ metadata, spec }: StatefulSet, index: number): Endpoint {
 }
 
 /**
- * The NetworkPolicies that block connections between the members, on every port, or on one of the database's peer
- * ports.
+ * Finds the NetworkPolicies that block connections between the members. It first looks for a block on all ports, and
+ * then tries each of the database's peer ports.
  */
 function peerDenial(target: Target) {
   const { set, world, replicas, database } = target;
@@ -83,8 +83,8 @@ export const networkPolicyBlocks = check({
     const { policies, port } = peers;
     const needsPeers = database !== null && (database.votes || database.hasLeader || database.peerPorts !== undefined);
     const usesPort = port === undefined || main.ports?.some(({ containerPort }) => containerPort === port);
-    // Lower the severity if all pods are Ready. The network plugin may not enforce the NetworkPolicy, or a
-    // plugin-specific policy may allow the traffic.
+    // Lower the severity if all pods are Ready, because the traffic seems to get through. The network plugin might
+    // ignore NetworkPolicies. A plugin-specific policy might also allow the traffic.
     const seemsToWork = !world.observed.written && setFacts(set, world).ready === replicas;
     return {
       severity: needsPeers && usesPort && !seemsToWork ? 'warning' : 'risk',

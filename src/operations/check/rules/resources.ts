@@ -124,8 +124,8 @@ export const quantityUnit = check({
           .filter(({ resource, quantity }) => isImplausible(resource, quantity)),
       ),
     );
-    // A huge CPU request or a tiny memory limit keeps the pod from starting. A tiny request or a huge limit merely has
-    // no effect.
+    // A huge CPU request keeps the pod from starting, and so does a tiny memory limit. The other mistakes merely make
+    // the setting useless.
     const fatal = mistakes.find(({ field, resource }) => field === (resource === 'cpu' ? 'requests' : 'limits'));
     const mistake = fatal ?? mistakes[0];
     if (mistake === undefined) return null;

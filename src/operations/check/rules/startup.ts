@@ -94,7 +94,8 @@ export const readOnlyRoot = check({
     const { database, main, image, set, world } = target;
     if (database === null || !main.securityContext?.readOnlyRootFilesystem) return null;
     const settings = settingsOf(main, set, world);
-    // A mount inside the directory also counts, because it provides the only file that the server would write there.
+    // A mount inside the directory also counts if it is at a configuration path. Such a mount supplies the only file
+    // that the server would write there.
     const isMounted = (path: string) =>
       mountHolding(path, main) !== undefined ||
       main.volumeMounts?.some(
@@ -276,8 +277,8 @@ export const configKeyMissing = check({
  */
 const MAX_NAME_LENGTH = 52;
 /**
- * Names of this length or more almost always fail, because the revision hash is shorter than 8 characters for only
- * about one template in 400.
+ * Names of this length or more almost always fail. They leave room for a revision hash of at most 7 characters, and
+ * only about one template in 400 has such a short hash.
  */
 const HOPELESS_NAME_LENGTH = 55;
 

@@ -59,7 +59,10 @@ function whyUnhealthy(member: Member, cluster: Cluster): Reason | null {
   return hasOddSchema(member, cluster) ? WHY.CassandraSchemaDiffers({ nodes: [name] }) : null;
 }
 
-/** Any two nodes may share a token range, so every other node must be up and normal in the view of every other member. */
+/**
+ * Returns a reason if the ring cannot spare this member. Any two nodes may share a token range, so all remaining nodes
+ * must be up and normal. Each remaining member must confirm that.
+ */
 export function whyOthersNeed(member: Member, cluster: Cluster): Reason | null {
   const peers = peersOf(member, cluster);
   const id = entryOf(member, member)?.id;

@@ -131,7 +131,8 @@ export function localOf(response: unknown): { readonly id: string; readonly vers
 }
 
 /**
- * The level whose value of a setting is in effect, and that value. A transient setting overrides a persistent setting.
+ * Returns a setting's effective value, and the level at which it is set. A transient setting overrides a persistent
+ * setting.
  */
 export function settingIn(
   { settings }: ClusterState,

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# $1 is the revision before the copy. A key that was created by then and still exists is in the snapshot, and has the
-# same value there unless it was modified since. $2 asks for a checksum of those values. Leases expire, so keys with a
-# lease are not counted.
+# Counts the keys that the snapshot must contain. $1 is the revision before the snapshot. If a key was created by then
+# and still exists, it is in the snapshot. If it has not been modified since, it has the same value there. $2 asks for a
+# checksum of those unmodified values. Leases expire, so keys with a lease are not counted.
 if [ -n "$2" ]; then only=false since=Mod; else only=true since=Create; fi
 report=$({ etcdctl get '' --from-key --keys-only=$only --write-out=fields && echo end; } |
   LC_ALL=C awk -v before="$1" -v hash="${2:+sha256sum}" -v since="\"${since}Revision\"" -v OFS='\t' '

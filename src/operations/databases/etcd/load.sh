@@ -27,7 +27,8 @@ for each in $pods; do
   cluster=$cluster$(printf '%s\n' "$peer" | tr ',' '\n' | sed "s|^|,$name=|; s|$pod|$each|g" | tr -d '\n')
 done
 
-# The data directory may be the root of its volume, but the restore tool needs a directory that does not exist yet.
+# Restore into a subdirectory, because the restore tool needs a directory that does not exist yet. The data directory
+# may be the root of its volume, which always exists.
 mkdir -p "$data"
 work=$data/.perdure-restore
 rm -rf "$work" "$data/member"

@@ -16,7 +16,10 @@ import {
   whyQuorumNeeds,
 } from './verdicts.ts';
 
-/** A follower counts as lagging if, after this many queries, it has not reached the position that the leader first reported. */
+/**
+ * How many more times a follower is queried while it is behind the position that the leader first reported. If it is
+ * still behind after that, it counts as lagging.
+ */
 const MAX_REQUERIES = 8;
 
 async function survey(session: Session) {

@@ -47,9 +47,9 @@ export function whyQuorumNeeds(member: string, cluster: Cluster, purpose: 'resta
 }
 
 /**
- * A pod's entry in etcd's member list. Null if the pod has no entry, and undefined if that is unknown. A start script
- * may add a removed member again under a new ID, so entries are also matched by name if members are named after their
- * pods.
+ * A pod's entry in etcd's member list. Null if the pod has no entry, and undefined if that is unknown. Entries are
+ * matched by ID first, and then by the pod's name. The name is needed because a start script may add a removed member
+ * again under a new ID.
  */
 export function entryOf(member: string, { statuses, entries }: Cluster, known?: string): Entry | null | undefined {
   const id = statuses.get(member)?.id ?? known;

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Prints the wsrep status of a running server, or else the state that the server saved when it stopped. $1 is the data directory, if
-# the command line names it.
+# Prints the wsrep status of a running server. For a stopped server, prints the state in grastate.dat. $1 is the data
+# directory, if the server's command line names it.
 if answer=$(query 2>&1); then printf '%s\n' "$answer"; exit 0; fi
 directory=${1:-$(my_print_defaults --mysqld 2>/dev/null | sed -n 's/^--datadir=//p' | tail -n 1)}
 : "${directory:=/var/lib/mysql}"

@@ -156,8 +156,8 @@ export const cancelDrain: Action = onNode(
 );
 
 /**
- * Kafka places new replicas on a registered broker even while the broker is down. So the replicas of topics that were
- * created since the drain must be moved too.
+ * Empties the removed broker once more, and then unregisters it. Topics created since the drain may have replicas
+ * there, because Kafka uses a registered broker even while it is down.
  */
 export const afterLeave: Action = onNode(
   async (subject, task) => {

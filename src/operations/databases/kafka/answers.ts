@@ -16,8 +16,8 @@ export interface Node {
   readonly joinsQuorum: boolean;
   readonly epoch: number | null;
   /**
-   * The seconds since the node's metadata log last grew. An active controller appends records at a fixed interval, so
-   * this field is null unless a record is overdue.
+   * The seconds since the node's metadata log last grew. An active controller appends a record at a fixed interval.
+   * This field is null until that record is overdue.
    */
   readonly stalledSeconds: number | null;
   readonly version: string | null;

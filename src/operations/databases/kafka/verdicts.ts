@@ -29,8 +29,8 @@ export function isCaughtUp(cluster: Cluster, id: number): boolean {
 }
 
 /**
- * The partition's `min.insync.replicas`. If the reported value may be one broker's static setting, another broker's
- * could be higher, so the highest is used.
+ * The partition's `min.insync.replicas`. The reported value might be just the static setting of the broker that
+ * answered. If it equals any broker's static setting, the highest of those settings is used.
  */
 function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
   const configured = [...nodes.values()].filter((node) => node.isBroker).map((node) => node.minInSync);
@@ -117,7 +117,7 @@ function writesOf(id: number, cluster: Cluster): Writes {
 export function whyQuorumNeeds(id: number, cluster: Cluster, voters: number): Reason | null {
   const caughtUp = cluster.quorum.filter((each) => each.votes && each.id !== id && isCaughtUp(cluster, each.id)).length;
   // Never require more caught-up voters than there are other voters. A quorum of one or two voters loses its majority
-  // in any restart, so that wait would never end.
+  // in any restart, so waiting for a majority would never end.
   const others = cluster.quorum.filter((each) => each.votes).length - 1;
   const needed = Math.floor(voters / 2) + 1;
   return caughtUp >= Math.min(needed, others) ? null : WHY.KafkaQuorumAtRisk({ voters, caughtUp, needed });

@@ -111,8 +111,8 @@ export function drain(observed: Observed, task: Task): Plan {
 }
 
 /**
- * Adds the saved entry back to the configuration. The entry first gets priority 0, which MongoDB requires in a replica
- * set with an arbiter.
+ * Adds the saved entry back to the configuration with priority 0. A later step restores its priority. MongoDB requires
+ * these two steps in a replica set with an arbiter.
  */
 export function cancelDrain(observed: Observed, task: Task): Plan {
   if (task.state === undefined) return DONE;

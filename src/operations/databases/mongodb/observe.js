@@ -38,8 +38,8 @@ function writeLock(admin) {
   }
 }
 
-// Returns the default write concern. A shard does not report the cluster's default, so "majority" is assumed, which the
-// shard's migrations and transactions need.
+// Returns the default write concern. A shard does not report the cluster's default. Its migrations and transactions
+// need "majority", so that value is assumed.
 function defaultW(admin) {
   try {
     return admin.runCommand({ getDefaultRWConcern: 1 }).defaultWriteConcern?.w;

@@ -68,8 +68,9 @@ export function replicaSetOf(answers: readonly Answer[], peers: readonly Peer[],
 }
 
 /**
- * A pod's entry in the replica set configuration; null if it has no entry, and undefined if that is unknown. A pod that
- * does not report its name is looked up by `id`, or by the DNS name that its siblings' names imply.
+ * A pod's entry in the replica set configuration. Null if it has no entry, and undefined if that is unknown. If the pod
+ * does not report its host name, `id` is used instead. If `id` is missing too, the host name is inferred from the other
+ * pods' DNS names.
  */
 export function memberFor(
   pod: string,

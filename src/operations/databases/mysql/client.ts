@@ -11,8 +11,8 @@ export type Flavor = 'mysql' | 'mariadb';
 export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
 
 /**
- * A member that answered twice. Members are not queried at the same instant, so one member's earlier state is always
- * compared with another member's later state.
+ * A member's first and latest answers. Members are not queried at the same instant, so one member's earlier state is
+ * always compared with another member's later state.
  */
 export interface Sample {
   readonly peer: Peer;

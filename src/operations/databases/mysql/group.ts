@@ -44,7 +44,10 @@ export function groupOf(samples: readonly Sample[]): Group | Reason {
 export const lagOf = ({ now }: Sample, { online }: Group): number =>
   sizeOf(subtract(union(...online.map(({ before }) => before.applied)), now.applied));
 
-/** Returns a reason if the other members would not form a majority while this member is down, or after it has left. */
+/**
+ * Returns a reason if the other members would not form a majority without this member. By default, the member is only
+ * down and still counts towards the group's size. If `left` is true, it no longer counts.
+ */
 export function whyNeeded(sample: Sample, { view }: Group, left = false): Reason | null {
   if (entryOf(sample, view) === undefined) return null;
   const remaining = view.filter(({ id, state }) => state === 'ONLINE' && id !== sample.now.id).length;

@@ -7,7 +7,9 @@ import { derive } from './replication.ts';
 
 const switchover = (post: object) => ({ http: { port: 8008, path: 'switchover', post } });
 
-/** The policy's connection settings may be those of the REST API, so the login that the pod provides is tried first. */
+/**
+ * Tries the pod's own PostgreSQL login first, because the policy's credentials might be meant for Patroni's REST API.
+ */
 const ASK_POSTGRES = `ask() { login "$1"; printf '%s\\n' "$answer"; }
 unset PERDURE_PORT PERDURE_TLS PERDURE_TLS_CA PERDURE_TLS_CERT
 (unset PERDURE_USERNAME PERDURE_PASSWORD PERDURE_PASSWORD_FILE PERDURE_PASSWORD_VARIABLE; ask "$1") || ask "$1"`;

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# A table that is corrupt, locked or dropped meanwhile is listed as unread, so errors do not stop a session.
+# The session continues after an error, so that the other tables are still counted. A corrupt, locked or newly dropped
+# table is listed as unread.
 all=$(databases)
 for database in $all; do
   printf '%s\n' "$COUNT_SQL" | sql -d "$database" -v ON_ERROR_STOP=0 -v before="$STATE" -v checksums="$CHECKSUMS"

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# last_commit_by TIMELINE TIME: if the WAL drops a database or tablespace, prints the position of the last commit by
-# that time. Recovery must stop at that position. Recovery to a time would run until the first later commit, and a DROP
-# deletes its files before it commits.
+# last_commit_by TIMELINE TIME: prints the position of the last commit up to TIME. It prints nothing unless the WAL
+# drops a database or tablespace. Such a DROP deletes its files before it commits. Recovery to a time runs until the
+# first later commit, so it could replay that deletion. Stopping at the printed position avoids this.
 last_commit_by() {
   until=$2
   set -- "pg_wal/$(printf %08X "$1")"????????????????

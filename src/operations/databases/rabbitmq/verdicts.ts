@@ -23,7 +23,7 @@ export function whyUnhealthy(broker: Broker, cluster: Cluster): Reason | undefin
   if (broker.maintenance) return why.InMaintenance({});
   for (const group of replicated(broker.node, cluster)) {
     const replica = replicaOn(broker.node, group)!;
-    // Do not count two cases against this node: a new replica, which does not vote until it has caught up, and a Raft
+    // A new replica does not vote until it has caught up, and does not make this node unhealthy. Neither does a Raft
     // group that has no leader.
     if (replica.voter === false || isInSync(replica, cluster)) continue;
     if (!group.replicas.some(({ state }) => state === 'leader') && replica.state !== 'recover') continue;

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Runs after the copy; $1 is the replication offset from before the copy. Each key that was created since then added at
-# least 7 bytes to the offset, which bounds how many of the current keys the copy may lack. A restored server is counted
-# without an offset.
+# Runs after the copy. $1 is the replication offset from before the copy. Each new key adds at least 7 bytes to the
+# offset. The growth of the offset therefore limits how many of the current keys the copy can lack. A restored server is
+# counted without an offset.
 before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
 # checksum DATABASE: prints its name, how many keys were read, and their checksum. Prints nothing if a script cannot read them all.
 checksum() {

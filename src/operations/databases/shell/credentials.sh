@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# secret NAME...: sets $secret to the first of these variables that is set, itself or through NAME_FILE.
+# secret NAME...: sets $secret to the first value found. For each NAME, it tries that variable, and then the file that
+# NAME_FILE points to.
 secret() {
   secret='' secret_file=''
   for secret_name; do

@@ -82,7 +82,10 @@ async function askAdminServer(session: Session, member: Peer): Promise<Server> {
   return { mode, serves: true, voters, version: /^[\d.]+/.exec(String(version))?.[0] };
 }
 
-/** The AdminServer is used where the client port needs TLS or a login, or exec into the pod is not allowed. */
+/**
+ * Queries the client port, and falls back to the AdminServer. The fallback is needed if the client port requires TLS or
+ * a login. It is also needed if exec into the pod is forbidden.
+ */
 export async function ask(session: Session, member: Peer): Promise<Server> {
   const server = await askClientPort(session, member).catch((error: Error) =>
     askAdminServer(session, member).catch(() => Promise.reject(error)),

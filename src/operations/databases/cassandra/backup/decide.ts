@@ -51,8 +51,9 @@ export const valuesOf = (layout: string, key: string): readonly string[] =>
 
 /**
  * Returns a reason if the seeds could lead a restored copy to the source cluster. The copy has the source's host IDs,
- * so its nodes would replace the source's nodes on contact. A restore rewrites only the names of the StatefulSets' own
- * Services. The node's own address is also accepted, because the images use that as the default seed.
+ * so its nodes would replace the source's nodes on contact. Seeds that use the StatefulSets' own Services are safe,
+ * because a restore rewrites those names. It rewrites no other names. The node's own address is also accepted, because
+ * the images use it as the default seed.
  */
 export function whySeedsUnsafe(layout: string, address: string, sets: readonly StatefulSet[]): string | null {
   const seeds = valuesOf(layout, 'seeds').flatMap((each) => each.match(/[^\s,]+/g) ?? []);
@@ -119,7 +120,7 @@ export const objectName = (table: string, position: number): string => `${table}
 
 /**
  * Lists the tables that a restored node serves, according to `nodetool tablestats`. A table without SSTables is marked
- * as unread, because its data may either have expired or not have been loaded.
+ * as unread, because expired data looks the same as data that was never loaded.
  */
 export function servedBy(node: SavedNode, position: number, stats: string): readonly CountRow[] {
   const sstables = new Map<string, number>();

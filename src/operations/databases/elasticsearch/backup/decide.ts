@@ -5,7 +5,10 @@ import type { ClusterState } from '../state.ts';
 
 /** This StatefulSet annotation names a registered repository that keeps the snapshots. */
 export const REPOSITORY_ANNOTATION = 'perdure.dev/snapshot-repository';
-/** With its security plugin, OpenSearch refuses to restore this index and the global state for a password login. */
+/**
+ * OpenSearch's security plugin does not let a user who logs in with a password restore this index. The same applies to
+ * the global state.
+ */
 export const SECURITY_INDEX = '.opendistro_security';
 
 export interface Repository {

@@ -64,14 +64,14 @@ interface Explanation {
 }
 
 /**
- * Returns null once all primary shards have started, a reason if a primary shard can never start, and undefined while
- * the restore is in progress.
+ * Returns undefined while the restore is in progress, and null once all primary shards have started. If a primary shard
+ * can never start, returns the reason.
  */
 async function outcome({ warn }: Access, api: Api): Promise<string | null | undefined> {
   const state = stateOf(await api.getAll(STATE_PATHS));
   const { level, value } = settingIn(state, ALLOCATION);
-  // Reset the allocation setting. A snapshot that was taken during a rollout restores a restricted value, which nothing
-  // else would reset.
+  // A rollout restricts shard allocation, and a snapshot taken meanwhile includes that setting. Reset the restored
+  // setting here, because nothing else would.
   if (value !== null && value !== 'all') {
     await api.call('PUT', '_cluster/settings', { [level]: { [ALLOCATION]: null } });
     warn(`${ALLOCATION} was ${value} in the snapshot, and has been reset`);

@@ -36,8 +36,8 @@ export interface Membership {
 const LIST_ALL = 'List all its StatefulSets in one DataPolicy';
 
 /**
- * Returns a reason if the members' roles rule out a backup. If a controller or ZooKeeper is not part of the backup,
- * restored brokers would join that original instance.
+ * Returns a reason if the members' roles rule out a backup. A controller outside the backup rules it out, because the
+ * restored brokers would join that controller. The same applies to ZooKeeper.
  */
 export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | null {
   if (nodes.some(({ usesZooKeeper }) => usesZooKeeper))

@@ -14,8 +14,8 @@ function scan(collection) {
   return result();
 }
 
-// Returns a function that gives the maximum number of documents that a collection may have gained, or undefined if the
-// collection was not written to.
+// Returns a function that gives the maximum number of documents that a collection may have gained. That function
+// returns undefined for a collection that had no writes.
 function changesInOplog() {
   const operations = { $cond: [{ $isArray: '$o.applyOps' }, '$o.applyOps', [{ op: '$op', ns: '$ns' }]] };
   const pipeline = [

@@ -3,8 +3,8 @@
 dump() {
   [ "$1" != login ] || set -- "$@" --username="$username" --authenticationDatabase=admin
   shift
-  # MongoDB's tools have no option to skip just the host name check. That check would fail, because certificates do not
-  # name the loopback address.
+  # Certificates do not name the loopback address, so the host name check would fail. MongoDB's tools cannot skip just
+  # that check, so --tlsInsecure turns off all verification.
   [ "$tls" != true ] || set -- "$@" --ssl --tlsInsecure ${certificate:+--sslPEMKeyFile="$certificate"}
   # Without a terminal, mongodump reads the password from stdin.
   printf '%s\n' "$password" | mongodump --host=127.0.0.1 --port="$port" "$@"

@@ -13,8 +13,8 @@ if (hello.setName) {
   for (const name of ['defaultReadConcern', 'defaultWriteConcern'])
     if (concerns[`${name}Source`] === 'global') settings.concerns = { ...settings.concerns, [name]: concerns[name] };
   oplogMegabytes = Math.ceil(Number(local.runCommand({ collStats: 'oplog.rs' }).maxSize) / 2 ** 20);
-  // mongodump copies the oplog from the last existing entry, and fails if that entry is a rename or changes a user or the compatibility
-  // version. A no-op entry moves the start past such a change.
+  // mongodump starts copying the oplog at the last existing entry. It fails on three kinds of entry: a rename, a change
+  // to a user, and a change to the compatibility version. Appending a no-op moves the start past such an entry.
   const last = oplog.find({}, { op: 1, ns: 1 }).sort({ $natural: -1 }).limit(1).next();
   if (last.op === 'c' || last.ns.startsWith('admin.'))
     try {

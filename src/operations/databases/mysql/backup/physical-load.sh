@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new GTID
-# history, which consists of one purged transaction. The members can therefore replicate from each other, while an empty
-# replica is refused instead of silently missing the data.
+# history, so that the members can replicate from each other. That history consists of one purged transaction. An empty
+# replica cannot fetch a purged transaction, so it is refused instead of silently missing the data.
 : >"$work/results"
 case $version in
   *MariaDB*)
@@ -17,8 +17,8 @@ case $version in
     reset="${binlog:+RESET MASTER; SET GLOBAL gtid_binlog_state = $first;} SET GLOBAL gtid_slave_pos = $first;" ;;
   *)
     mkdir "$datadir/.perdure"
-    # Unpack into a subdirectory. tar sets the mode and time of the top directory, which this user may not be allowed to
-    # do on the root of a volume.
+    # Unpack into a subdirectory, because tar sets the mode and time of the top directory. On the root of a volume, this
+    # user might lack permission for that.
     tar -C "$datadir/.perdure" --no-same-owner -xf -
     mv "$datadir/.perdure"/* "$datadir"
     rmdir "$datadir/.perdure"

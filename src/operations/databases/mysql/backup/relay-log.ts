@@ -16,8 +16,8 @@ import {
 
 const MAGIC = Buffer.from('fe62696e', 'hex');
 /**
- * The same server ID as in temporary-server.sh. The source's IDs are not kept, because a restored replica would skip
- * the events written by the source member that had the same ID.
+ * Every replayed event gets this server ID, which temporary-server.sh also uses. A replica skips events that carry its
+ * own ID. The source's IDs cannot be kept, because a restored replica may have one of them.
  */
 const SERVER_ID = 4294967294;
 /**

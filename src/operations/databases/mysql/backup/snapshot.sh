@@ -25,8 +25,8 @@ begin_snapshot() {
         echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
   esac
 }
-# Prints the counters of account changes. Accounts are dumped before the snapshot begins, so an account change between
-# the two would be missing from both the dump and the replayed log.
+# Prints the counters of account changes. The accounts are dumped first, and the snapshot begins later. An account
+# change in between would be missing from both the dump and the replayed log.
 account_changes() { sql -e "SHOW GLOBAL STATUS WHERE Variable_name RLIKE '^Com_((create|alter|drop|rename)_(user|role)|grant|revoke|set_password)'"; }
 [ "$attempts" = plain ] || accounts_before=$(account_changes)
 record_snapshot() {

@@ -38,8 +38,8 @@ export function definitionsIn(text: string): Definitions {
 export const isLink = ({ component }: JsonRecord): boolean => /^(shovel|federation-upstream)/.test(String(component));
 
 /**
- * The definitions to restore. They exclude shovels and federation links, the installation's identity, and objects with
- * server-generated names, which an import skips.
+ * The definitions to restore. Shovels, federation links and the installation's identity are left out. Objects with
+ * server-generated names are left out too, because an import skips them.
  */
 export function restorable(all: Definitions): Definitions {
   const isDeclared = ({ name }: JsonRecord): boolean => !String(name).startsWith('amq.');

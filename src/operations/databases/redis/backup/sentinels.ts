@@ -28,8 +28,9 @@ function memberAt(host: string, heard: readonly Heard[]): string | undefined {
 }
 
 /**
- * Checks `master` against the Sentinels' announcements. The result is empty if no Sentinel watches the members, or if a
- * majority of the Sentinels names this master. Only announcements with the highest configuration epoch count.
+ * Checks `master` against the Sentinels' announcements. Only announcements with the highest configuration epoch count.
+ * The result is empty if a majority of the Sentinels names this master. It is also empty if no Sentinel watches the
+ * members.
  */
 export function judgeMaster(master: string, heard: readonly Heard[]): { refusal?: string; warning?: string } {
   const hellos = heard

@@ -133,9 +133,10 @@ export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | 
 }
 
 /**
- * The next Sentinel to reset so that it forgets `id`, or why none may be reset now; undefined if all have forgotten it.
- * A reset also makes the Sentinel forget the replicas, and it can rediscover them only from a running master. Without
- * an ID, any peer that is down is forgotten.
+ * Chooses the next Sentinel to reset, so that it forgets the peer with this `id`. Without an ID, any peer that is down
+ * is forgotten. Returns undefined once all Sentinels have forgotten the peer. If the reset must wait, returns only the
+ * reason. A reset must wait while a master is down: it also erases the list of replicas, which only a running master
+ * can supply again.
  */
 export function nextReset(
   id: string | undefined,
