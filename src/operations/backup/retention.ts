@@ -12,7 +12,10 @@ export const byAge = (backups: readonly Backup[]): Backup[] =>
 export const newestBefore = (backups: readonly Backup[], moment: string): Backup | undefined =>
   byAge(backups).find(({ status }) => parseTime(status.endedAt ?? status.holdsUntil) <= parseTime(moment));
 
-/** Whether a backup's bytes were verified from source to store (never in format 1) and its latest test did not fail. */
+/**
+ * Whether a backup is good. Its bytes must have been verified from source to store, which format 1 does not support.
+ * Its latest restore test must not have failed.
+ */
 export const hasPassed = ({ status }: Backup): boolean =>
   status.source !== undefined && (status.readBack === true || status.verifiedAt !== undefined) && !status.testFailedAt;
 

@@ -14,10 +14,11 @@ import { runningPods } from './workload.ts';
 import { writeBackup } from './write.ts';
 
 /**
- * Why claims are saved. `backup`: a backup of one workload, which must have a claim. `part`: a part of an application's
- * backup, so the workload need not have a claim. `replica`: only the manifests are saved, because the workload copies
- * its data from another part. `safety-copy`: preserves the files that a restore replaces, whichever database wrote
- * them.
+ * Why claims are saved.
+ * - `backup`: a backup of one workload. The workload must have a claim.
+ * - `part`: a part of an application's backup. The workload need not have a claim.
+ * - `replica`: the workload copies its data from another part. Only its manifests are saved.
+ * - `safety-copy`: preserves the files that a restore replaces, whichever database wrote them.
  */
 type Purpose = 'backup' | 'part' | 'replica' | 'safety-copy';
 

@@ -39,8 +39,8 @@ async function surveySource(context: Context, source: Source): Promise<Surveyed>
 type Copied = { readonly data: StoredFile; readonly messages?: string } & Pick<BackupStatus, 'databaseFiles'>;
 
 /**
- * Copies a database with restic directly from its volumes if possible, and otherwise streams it through this process.
- * `onFixed` may be called early, as soon as no further write can enter the backup.
+ * Copies a database. If possible, restic reads the volumes directly. Otherwise the data streams through this process. A
+ * restic copy calls `onFixed` as soon as no further write can enter the backup.
  */
 async function copyDatabase(
   context: Context,
@@ -128,8 +128,8 @@ async function destinationFor(
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
   const { name, holdsUntil, options } = order;
   const { set, leader } = given;
-  // Marking the log commits a transaction. The first mark therefore comes before the survey, and the second after the
-  // count, so that the marks do not make an idle database appear to have had writes.
+  // The log is marked twice, and each mark commits a transaction. A transaction between the survey and the count would
+  // make an idle database look busy. So the first mark comes before the survey, and the second comes after the count.
   const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);

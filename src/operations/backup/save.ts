@@ -55,7 +55,7 @@ export interface SaveOrder {
   readonly savedClaims?: ReadonlyMap<string, string | null>;
 }
 
-/** The current time, rounded up to a second so that the backup holds no later write. */
+/** The backup's end time. It is rounded up to a whole second, so that no write in the backup is later. */
 export const endOf = ({ clock }: Context): string => rfc3339(clock.now() + 999);
 
 export async function readManifests(
@@ -80,7 +80,10 @@ export async function readManifests(
   return { ...found, manifests: [...manifests, ...records], withSecrets };
 }
 
-/** For the inventory, maps each volume name to the reason why some of its claims are missing, or to null. */
+/**
+ * Builds the inventory's map of copied volumes. Each value says why some of the volume's claims are missing. Null means
+ * that none is missing.
+ */
 export function copiedVolumes(saved: readonly Pick<SavedVolume, 'volume'>[], omitted: readonly Omission[]) {
   const reasons = (volume: string): string[] =>
     omitted.filter(({ name }) => name === volume).map(({ reason }) => reason);
@@ -90,7 +93,10 @@ export function copiedVolumes(saved: readonly Pick<SavedVolume, 'volume'>[], omi
   ]);
 }
 
-/** For the inventory, maps each volume whose claim is in another part to the reason why files are missing, or to null. */
+/**
+ * Builds the inventory's entries for volumes that another part has saved. Each value says why files are missing. Null
+ * means that none is missing.
+ */
 export const savedElsewhere = (volumes: readonly Volume[], { savedClaims }: SaveOrder) =>
   volumes.flatMap(({ name, persistentVolumeClaim: claim }) => {
     const reason = savedClaims?.get(claim?.claimName ?? '');

@@ -6,8 +6,10 @@ import { type Params, type Reason, reason } from './reason.ts';
 export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'datapolicies' };
 
 /**
- * A one-time override on a DataPolicy. Its value names a pod that may bypass the gates, a StatefulSet whose next change
- * may bypass them, or an action to abandon.
+ * A one-time override on a DataPolicy. Its value names one of these:
+ * - a pod, which may then bypass the gates
+ * - a StatefulSet, whose next change may then bypass the gates
+ * - an action, which is then abandoned
  */
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 
@@ -191,7 +193,7 @@ export interface TimelineEntry extends StoredReason {
 export const HEALTH_STATES = ['healthy', 'degraded', 'failing', 'unknown'] as const;
 export type DataHealth = (typeof HEALTH_STATES)[number];
 
-/** The assessment of the database, as of the query that last changed it. */
+/** The assessment of the database's health. It dates from the last query that gave a different result. */
 export interface HealthStatus {
   readonly state: DataHealth;
   readonly problems: readonly (Reason & {

@@ -174,8 +174,8 @@ export interface MemberFacts extends SafetyFacts {
   /** The member is replaying its log or copying data, and a restart would make it start over. */
   readonly recovering?: DatabaseVerdict;
   /**
-   * The other members would keep all data available and writable while this member restarts, after the profile's
-   * `beforeStop`.
+   * The other members would keep all data available and writable while this member restarts. This assumes that the
+   * profile's `beforeStop` runs first.
    */
   readonly mayStop?: DatabaseVerdict;
   /**
@@ -201,7 +201,7 @@ export interface MemberFacts extends SafetyFacts {
   readonly at: number;
   /** Why the query failed. */
   readonly silent?: string;
-  /** The server's own port or socket refused the connection, or its supervisor reports the server as stopped. */
+  /** Set if the server is known to be down: it refused a direct connection, or its supervisor reports it as stopped. */
   readonly listening?: false;
 }
 

@@ -29,8 +29,10 @@ export interface ChangeOptions {
    */
   readonly trustRoles?: boolean | undefined;
   /**
-   * Restarts a member even if it may fail to come back, may come back with another image or other settings, or may lose
-   * the state at which its replication was paused.
+   * Restarts a member despite these risks:
+   * - It may fail to come back.
+   * - Its image or settings may change.
+   * - Its paused replication may lose the state at which it was paused.
    */
   readonly acceptRisks?: boolean | undefined;
 }

@@ -33,8 +33,10 @@ export interface ListedVolume {
   readonly storageClass: string | null;
   readonly size: string;
   /**
-   * `Orphaned`: the claim's member was removed by a scale-down. `Kept`, `Filling`: an operation has kept the claim, or
-   * is filling it. `Released`: the volume's claim is gone.
+   * - `Orphaned`: a scale-down removed the claim's member.
+   * - `Kept`: an operation has taken the claim out of service and kept it.
+   * - `Filling`: an operation is filling the claim.
+   * - `Released`: the volume's claim is gone.
    */
   readonly state:
     | 'InUse'

@@ -34,7 +34,10 @@ export interface RebuildOptions extends ChangeOptions {
   readonly discard?: boolean | undefined;
 }
 
-/** DataPolicy refusals about the member's data or other broken replicas. `judgeRebuild` has already checked both. */
+/**
+ * The DataPolicy refusals that a rebuild may override. They concern this member's data and the health of other
+ * replicas. `judgeRebuild` has already checked both.
+ */
 const ANSWERED = [
   ...['IdentityDiffers', 'AheadOfLeader', 'SoleCopies', 'MemberPositionUnknown', 'MemberRecovering', 'FactUnknown'],
   ...[

@@ -27,7 +27,7 @@ export interface Change {
   readonly command: string;
   /** The change repairs a broken member, so it does not wait for a member that an interrupted change left down. */
   readonly isRepair?: boolean;
-  /** Like `isRepair`, but only if the interrupted change was a different command, which this change may be undoing. */
+  /** The change may undo an interrupted change. It counts as `isRepair` if the two commands differ. */
   readonly mayUndo?: boolean;
   /**
    * Plans the change without modifying anything. `earlier` is the final state of an interrupted run of the same

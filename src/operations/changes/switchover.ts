@@ -50,7 +50,7 @@ function whyUnsupported({ profile, data }: PolicySnapshot): string {
   return `this ${name} set takes its roles from its own configuration, so clients would not follow a new leader, and the old one would lead again after a restart${remedy}`;
 }
 
-/** Null if `to` already leads. @throws OperationError */
+/** Returns null if the requested member is already the leader. @throws OperationError */
 function choose(snapshot: PolicySnapshot, to: string | undefined): Choice | null {
   const { profile, data, status } = snapshot;
   if (profile === undefined) refuse(withoutProfile(snapshot).message);

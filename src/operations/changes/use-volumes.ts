@@ -37,8 +37,8 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
 }
 
 /**
- * Starts a workload, or one member, on kept volumes. The present volumes are kept in turn, and `kept` names them. After an
- * interruption, the same call finishes the swap.
+ * Starts a workload, or one member, on kept volumes. The volumes that leave service are kept too, and the result's
+ * `kept` field names them. After an interruption, the same call finishes the swap.
  * @throws OperationError
  */
 export async function useVolumes(options: VolumesOptions, context: OperationContext): Promise<UsedVolumes> {

@@ -25,7 +25,10 @@ interface Wanted {
   readonly sizes: Sizes;
 }
 
-/** The ordinal of `db-1`, or of `1`. @throws OperationError if the backup has no such member */
+/**
+ * Returns a member's ordinal. The member is given by name (`db-1`) or by ordinal (`1`).
+ * @throws OperationError if the backup has no such member
+ */
 export function ordinalIn({ spec, status }: Backup, member: string): number {
   const saved = [...new Set((status.volumes ?? []).flatMap(({ ordinal }) => ordinal ?? []))];
   const found = saved.find((ordinal) => [`${ordinal}`, `${spec.statefulSet}-${ordinal}`].includes(member));

@@ -90,7 +90,7 @@ export class Execution {
     }
   }
 
-  /** Once a real restore has created its workload, clients may write to it, so it is never deleted. */
+  /** Whether clients may have written to the restored workload. Such a workload is never deleted. */
   async #mayHaveClients(): Promise<boolean> {
     const { context, target, journal } = this.#run;
     if (target.test) return false;
@@ -119,7 +119,7 @@ export class Execution {
         .catch((error: Error) => context.warn(`namespace ${target.namespace} is left behind: ${error.message}`));
   }
 
-  /** The address of the backup that an in-place restore took of the workload that it stopped or replaced. */
+  /** The address of the safety copy: a backup of the data from before this in-place restore. */
   get safetyCopy(): string | undefined {
     const { safetyCopy, replaced } = this.#run.journal.state;
     return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);

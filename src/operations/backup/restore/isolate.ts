@@ -1,5 +1,5 @@
-// The isolation steps of a restore test. They run before any of the workload's containers start, and before its
-// database starts.
+// The steps that isolate a restore test. `isolate` runs before any container of the workload starts.
+// `stopBackgroundWork` runs before the database starts.
 import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo } from '../../base/context.ts';
@@ -90,8 +90,8 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
 }
 
 /**
- * If the test's NetworkPolicy is not known to be enforced, reduces the test: either the database runs without the
- * addresses of other hosts, or only its files are checked.
+ * Reduces the test unless its NetworkPolicy is known to be enforced. With a database-native backup, the database starts
+ * without the addresses of other hosts. With a volume backup, only the files are checked.
  */
 export async function isolate(run: Run): Promise<void> {
   const { context, target } = run;

@@ -25,8 +25,8 @@ function egressPolicy(name: string, podSelector: object | null, egress: readonly
 export const needsApi = (profile: DataProfile | undefined): boolean => profile?.backup?.stateAnnotations !== undefined;
 
 /**
- * The NetworkPolicies of a restore test. Its pods may reach only each other, DNS and, if they need it, the API server.
- * Mover pods count as outsiders, and probe.ts relies on that to test enforcement.
+ * The NetworkPolicies of a restore test. The test's pods can reach each other and DNS. They can also reach the API
+ * server if the database needs it. They cannot reach mover pods, which probe.ts uses to test enforcement.
  */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };

@@ -55,7 +55,7 @@ async function provideNamed(run: Run, claim: KubeObject): Promise<void> {
     );
 }
 
-/** Creates the missing claims that the pod template names, other than the claims that hold the database's data. */
+/** Creates any missing claim that the pod template names. Claims for the database's data are skipped. */
 export async function provideOtherClaims(run: Run): Promise<void> {
   const { context, target, journal } = run;
   for (const claim of target.storage.otherClaims) {
@@ -103,7 +103,7 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
   await loader.run(commands.load, values, input).catch(failed);
 }
 
-/** Loads the members after the first, one at a time, because their loader pods share a name. */
+/** Loads every member except the first. Their loader pods share a name, so they are loaded one at a time. */
 export async function loadOthers(run: DatabaseRun): Promise<void> {
   const { target } = run;
   const members = membersOf(run);

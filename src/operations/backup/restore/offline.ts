@@ -20,8 +20,8 @@ export const SERVICE_DOMAIN = /\.([a-z0-9-]+)\.svc(?:\.[a-z0-9.-]*[a-z])?(?![\w-
 const LOOKS_UP = /\b(getent +a?hosts|nslookup|dig +[+"$]|wait_for_dns_lookup|peer-finder)/;
 
 /**
- * A pattern for the source's namespace after a dot in a host name. If a Service has the same name as the namespace, `db-0.shop` is
- * a pod behind that Service, and does not match.
+ * A pattern that matches the source's namespace in a host name, such as `shop` in `db.shop`. A Service may also be
+ * named `shop`. In that case `db-0.shop` names a pod behind the Service, and does not match.
  */
 export function namespacePattern(namespace: string, objects: readonly KubeObject[]): string {
   const isAlsoService = objects.some(({ kind, metadata }) => kind === 'Service' && metadata.name === namespace);

@@ -61,7 +61,8 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
 }
 
 /**
- * Saves a running database, stops the workload, and copies its claims. If that fails, the workload is started again.
+ * Backs up the database if it is running. Then stops the workload and copies its claims. If the copy fails, the
+ * workload is started again.
  */
 export async function stopAndCopy(run: Run): Promise<void> {
   const { context, target, stored, journal, undoes } = run;

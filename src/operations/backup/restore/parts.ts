@@ -1,4 +1,5 @@
-// Splits the restore of an application, or of a cluster with several StatefulSets, into one restore for each workload.
+// Splits a restore into one restore per workload. An application can have several workloads, and so can a database
+// cluster.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -12,7 +13,8 @@ import type { Request } from './plan.ts';
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
 
 /**
- * Objects to omit from a copy, because they would take the source's traffic, repeat its jobs or describe its release.
+ * Whether an object is omitted from a copy. These objects would take the source's traffic or repeat its jobs. Release
+ * records are omitted too, because they describe the source.
  */
 const belongsToSource = (object: KubeObject): boolean =>
   ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);

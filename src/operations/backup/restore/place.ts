@@ -22,8 +22,8 @@ import { type Target, TEST_LABEL } from './target.ts';
 /** The label on a namespace that a restore test creates. Its value is the name of the tested StatefulSet. */
 export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
 /**
- * Other workloads may depend on objects of these kinds. Like cluster-scoped objects, they are left as they are if they
- * exist.
+ * A restore never overwrites objects of these kinds, because other workloads may depend on them. The same applies to
+ * cluster-scoped objects.
  */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy', 'StatefulSet'];
 export const FIELD_MANAGER = 'perdure-restore';
@@ -121,7 +121,10 @@ export async function changedObjects(context: Context, target: Target): Promise<
   return changed;
 }
 
-/** A dry run of the workload and of the objects that `prepare` replaces. @throws OperationError if the API rejects one */
+/**
+ * Submits the workload and the objects that `prepare` replaces as a dry run.
+ * @throws OperationError if the API server rejects any of them
+ */
 export async function checkAccepted(context: Context, target: Target): Promise<void> {
   const { client } = context;
   const { namespace, set } = target;
@@ -169,7 +172,8 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
       const text = `${object.kind} ${name} was rejected: ${(error as Error).message}`;
-      // Only warn, so that a user who cannot grant permissions can restore where an administrator has granted them.
+      // The user may lack the right to create RBAC objects. Only warn, because an administrator may already have
+      // granted the permissions that the workload needs.
       if (isShared && isStatus(error, 'Forbidden')) warn(text);
       else throw new OperationError(text);
     }

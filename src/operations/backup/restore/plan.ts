@@ -47,7 +47,10 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   readonly verify?: boolean | undefined;
   /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
   readonly overwrite?: boolean | undefined;
-  /** If false, the volumes that `inPlace` keeps are not also saved to the store. Overwritten volumes are always saved. */
+  /**
+   * An in-place restore keeps the old volumes, and also backs them up to the store. False skips that backup. Volumes
+   * that have to be overwritten are always backed up.
+   */
   readonly safetyCopy?: boolean | undefined;
 }
 

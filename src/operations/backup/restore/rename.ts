@@ -9,7 +9,7 @@ import { isWorkload } from '../workload.ts';
 /** The kinds that are renamed. All other kinds are shared with the source, or cluster-scoped. */
 const RENAMED =
   /^(StatefulSet|Deployment|Service|ConfigMap|Secret|PersistentVolumeClaim|PodDisruptionBudget|NetworkPolicy|DataPolicy)$/;
-/** The fields of a pod template or DataPolicy that refer to another object: its kind, and the field that has its name. */
+/** The pod template and DataPolicy fields that refer to another object. Each maps to `[kind, name field]`. */
 const REFERENCES: Readonly<Record<string, readonly [string, string]>> = {
   configMap: ['ConfigMap', 'name'],
   configMapRef: ['ConfigMap', 'name'],
@@ -26,10 +26,7 @@ interface Renamed {
   readonly objects: readonly KubeObject[];
   /** The new names, keyed by `KIND/NAME`. */
   readonly names: ReadonlyMap<string, string>;
-  /**
-   * The places that still contain one of the source's names, where it is unclear whether the name is used as an
-   * address.
-   */
+  /** The places that still contain a name from the source. The name may or may not be an address there. */
   readonly mentions: readonly string[];
 }
 

@@ -63,8 +63,10 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
 }
 
 /**
- * Restores a workload or an application from a backup, and checks its data. It overwrites only with `inPlace`. A failure or
- * cancellation deletes what was created, unless the workload has already started; the same call then resumes, as it does after a crash.
+ * Restores a workload or an application from a backup, and checks its data. Existing data is replaced only with
+ * `inPlace`.
+ * If the restore fails or is cancelled before the workload starts, the objects that it created are deleted. Once the
+ * workload has started, they are kept. Repeat the call to resume such a restore, or a restore that crashed.
  * @example const { verified, checks } = await restore({ backup: 's3://backups/shop/db', test: true }, { client });
  * @throws OperationError; CheckFailed if the restored data is wrong
  */

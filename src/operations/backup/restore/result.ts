@@ -10,11 +10,17 @@ export interface RestoreResult {
   readonly path: string;
   readonly namespace: string;
   readonly startedAt: string;
-  /** The recovery time: from `startedAt` to the database's first answer, or until all pods are Ready. */
+  /**
+   * The recovery time, measured from `startedAt`. For a database-native backup, it ends when the database first
+   * answers. For a volume backup, it ends when all pods are Ready.
+   */
   readonly rtoSeconds: number;
   /** `rtoSeconds`, rounded. */
   readonly seconds: number;
-  /** The window of lost writes: from `holdsUntil` to `startedAt`, or to the target time of a point-in-time recovery. */
+  /**
+   * The period whose writes are lost. It runs from `holdsUntil` to `startedAt`. In a point-in-time recovery, it ends at
+   * the target time instead.
+   */
   readonly rpoSeconds: number;
   /** Every write that was acknowledged by this time is in the restored data. */
   readonly holdsUntil: string;

@@ -16,8 +16,8 @@ import type { Target } from './target.ts';
 const GONE_MS = 2 * 60_000;
 const CONTROLLERS = ['statefulsets', 'deployments', 'replicasets'];
 /**
- * Resources that are deleted first, and awaited: a member needs its RBAC objects until it has stopped, and a new
- * restore needs these names.
+ * A rollback deletes these resources first, and waits until they are gone. A member needs its RBAC objects until it has
+ * stopped. A new restore also needs the names to be free.
  */
 const WORKLOAD = [...CONTROLLERS, 'pods', 'persistentvolumeclaims'];
 
@@ -83,8 +83,8 @@ export async function rollBack(context: Context, target: Target, { token, create
 }
 
 /**
- * Notes the namespaces that earlier tests of this StatefulSet created. The returned function deletes the namespaces
- * whose test has shown no activity since then, and so must have been killed.
+ * Records the namespaces of this StatefulSet's earlier tests. A running test keeps updating its journal, so an
+ * unchanged journal means that the test was killed. The returned function deletes the namespaces of the killed tests.
  */
 export async function watchAbandonedTests(context: Context, target: Target): Promise<() => Promise<void>> {
   const { client, clock } = context;

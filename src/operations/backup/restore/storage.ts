@@ -43,7 +43,9 @@ export const firstMember = (set: StatefulSet): string => `${set.metadata.name}-$
 const claimOf = (metadata: object, spec: object | undefined): KubeObject =>
   ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }) as KubeObject;
 
-/** A member's claims as the StatefulSet controller would create them, but with the size and metadata of those that were backed up. */
+/**
+ * Builds a member's claims as the StatefulSet controller would. The backup's claim sizes and metadata are then applied.
+ */
 function claimsOf(set: StatefulSet, ordinal: number, sizes: Readonly<Record<string, string>>, recorded: ClaimMetadata) {
   return (set.spec.volumeClaimTemplates ?? []).map(({ metadata, spec }) => {
     const asked = spec?.resources?.requests?.storage;
@@ -69,8 +71,8 @@ export const memberClaims = (
 ): readonly KubeObject[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
 /**
- * The pods that a restore loads: the first member, or all members if they cannot copy from the first. A restore test
- * loads all members only if the backup uses a driver.
+ * The pods that a restore loads. By default, this is only the first member. A backup driver needs all members. Outside
+ * a test, all members are also loaded if they cannot copy their data from the first.
  */
 export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined, test: boolean): readonly string[] {
   const needsAll = isClusterBackup(commands) || (commands?.loadsEveryMember && !test);
@@ -102,7 +104,7 @@ interface Described {
 
 /**
  * The volumes that hold the data. If the backup does not record them, they are guessed from the database's writable
- * mounts: volumeClaimTemplates, or else named claims, or else ephemeral volumes.
+ * mounts. The order of preference is volumeClaimTemplates, named claims, ephemeral volumes.
  */
 function dataVolumes({ set, profile, backup: { spec, status }, volumes }: Described): readonly string[] {
   if (spec.method !== undefined) return volumes.map(({ saved }) => saved.volume);

@@ -5,8 +5,8 @@ import type { RestoreState } from './state.ts';
 import { discardStaged } from './swap-in.ts';
 
 /**
- * Runs `work` under the lock that restores take. If `work` succeeds, any abandoned restore is ended, and the volumes
- * that it prepared are deleted.
+ * Runs `work` while holding the workload's restore lock. If `work` succeeds, the journal and staged volumes of any
+ * abandoned restore are deleted.
  */
 export async function withSwapLock<T>(
   given: Context,

@@ -46,7 +46,10 @@ export interface RetentionRules {
    * backup.
    */
   readonly keepForMs?: number | undefined;
-  /** A time in RFC 3339: `keep` and `keepForMs` spare the backups that a restore to this time or later needs. */
+  /**
+   * A time in RFC 3339. Retention keeps enough backups to restore to this time or later, even beyond `keep` and
+   * `keepForMs`.
+   */
   readonly keepSince?: string | undefined;
   /**
    * The names of backups after which the user deliberately deleted or replaced data. The normal retention rules then
@@ -104,8 +107,8 @@ const hasLog = ({ backup }: Candidate): boolean => backup.status.log !== undefin
 const isApplication = ({ backup }: Candidate): boolean => backup.spec.method === 'application';
 
 /**
- * Returns the earlier of two times, so that both clocks agree that it has passed. The first is the new backup's
- * timestamp. The second is the API server's time or, if that is unknown, the previous backup's timestamp.
+ * Returns a time that has passed according to two clocks: the earlier of the new backup's timestamp and the API
+ * server's time. If the API server's time is unknown, the previous backup's timestamp stands in for it.
  */
 function agreedTime({ taken, others, clusterTime }: RetentionFacts): number {
   const second = clusterTime ?? Math.max(...others.map(timeOf).filter((time) => time < timeOf(taken)));
@@ -153,7 +156,7 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
   const reasonFor = (older: Candidate, successors: readonly Candidate[]): RetentionReason => {
     if (!successors.includes(taken)) return 'Changed';
     if (successors.length < keep) return 'WithinCount';
-    // A restore to the start of the period needs a backup from before that time, onto which the log can be replayed.
+    // A restore to the start of the period needs an earlier backup as the base for replaying the log.
     const needsLog = hasLog(older) && hasLog(taken);
     if (!successors.some((each) => timeOf(each) <= since && (hasLog(each) || !needsLog))) return 'WithinPeriod';
     if (isVerified(older) && !successors.some(isVerified)) return 'LastVerified';

@@ -37,8 +37,9 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // Mark the backups as accepted from oldest to newest. The backup that the user named is thus marked last, so after an
-  // interruption the user can accept it again.
+  // The user names one backup, which also accepts the earlier backups of the same data. Once the named backup is
+  // marked, naming it again has no effect. Mark it last, so that repeating an interrupted command still marks the
+  // earlier backups.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

@@ -37,8 +37,8 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
 }
 
 /**
- * Reads the settings that the SDK ignores or that the store also needs, from the same places as the AWS CLI. An empty
- * variable counts as unset.
+ * Reads AWS settings from the same places as the AWS CLI. The SDK ignores some of these settings, and the store itself
+ * needs the others. An empty variable counts as unset.
  */
 export function awsSettings(env: Environment, home: string, readIfThere: (path: string) => string | null): AwsSettings {
   const profile = env.AWS_PROFILE || 'default';

@@ -29,7 +29,11 @@ const LOOPBACK = /^\w+:(https?:\/\/)?(localhost|127\.[\d.]+|\[::1\])([:/]|$)/;
 
 const backendOf = (repository: string): string => /^(\w+):/.exec(repository)?.[1] ?? 'local';
 
-/** @throws OperationError if restic would prompt, contact a metadata service unasked, or have a password in its address */
+/**
+ * Checks that restic will neither prompt for a password nor contact a metadata service unasked. Also rejects a
+ * repository address that contains a password.
+ * @throws OperationError
+ */
 export function checkSettings(repository: string, env: Environment): void {
   if (/^\w+:\w+:\/\/[^/@]*:[^/@]*@/.test(repository))
     throw new OperationError(

@@ -54,8 +54,8 @@ export class ResticStore implements BackupStore, Repository {
   #exists = false;
   #canLock = true;
   /**
-   * The reason why a listing of snapshots was incomplete. A later successful listing does not clear this field, because
-   * a caller may still act on the incomplete listing.
+   * Why a listing of snapshots was incomplete. The field is never cleared, because a caller may still be using that
+   * listing.
    */
   #unlisted: string | undefined;
 

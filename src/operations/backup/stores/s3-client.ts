@@ -100,7 +100,7 @@ export class Bucket {
   }
 }
 
-/** On Node 20 the SDK warns about its own future releases, which a user of Perdure can do nothing about. */
+/** Creates a client without the SDK's warning about future support for Node 20. Users cannot act on that warning. */
 function quietClient(config: S3ClientConfig): S3Client {
   const before = process.env[QUIET];
   process.env[QUIET] = 'true';

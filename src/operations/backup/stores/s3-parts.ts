@@ -7,9 +7,9 @@ const GROWTH_MIB = 16;
 const PARTS_PER_STEP = 120;
 
 /**
- * Chooses the size of each part of an upload. Some stores, such as R2, need parts of equal size, so one size is chosen
- * that fits the expected bytes with room to spare. Parts grow only if the upload turns out much larger, so that 1.7 TB
- * always fit.
+ * Chooses the size of each part of an upload. Some stores, such as R2, need parts of equal size. One size is therefore
+ * chosen, with room for more than the expected bytes. If the upload turns out much larger, later parts grow. With that
+ * growth, any upload of up to 1.7 TB fits.
  */
 export function partSizes(expectedBytes = 0): (index: number) => number {
   const wantedMib = Math.ceil((1.5 * expectedBytes) / EQUAL_PARTS / MIB) || 0;

@@ -65,7 +65,7 @@ export interface MoverAccess {
 export interface Draft {
   /** `expectedBytes` is a rough estimate, if there is one. */
   write(file: string, content: AsyncIterable<Buffer>, expectedBytes?: number): Promise<void>;
-  /** Reads back what was written. @throws AccessDenied if the credentials may only write */
+  /** Reads back what was written. @throws AccessDenied if the credentials are write-only */
   read(file: string): AsyncIterable<Buffer>;
   finish(description: string): Promise<void>;
   discard(): Promise<void>;

@@ -21,8 +21,8 @@ const annotationsOf = ({ metadata }: KubeObject, except: RegExp): Record<string,
   );
 
 /**
- * Whether an owner reference points to a workload or pod, as those added by a StatefulSet's claim retention policy do.
- * A swap deletes the objects that such references point to.
+ * Whether an owner reference points to a workload or pod. A StatefulSet's claim retention policy adds such references.
+ * A swap must drop them, because it deletes those owners.
  */
 export const isWorkloadOwner = ({ kind }: { readonly kind: string }): boolean =>
   ['StatefulSet', 'Deployment', 'Pod'].includes(kind);
@@ -60,8 +60,8 @@ export function bindingOf(claim: KubeObject, volume: KubeObject | null): Binding
   const { capacity, persistentVolumeReclaimPolicy } = volume.spec;
   const reclaimPolicy = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? persistentVolumeReclaimPolicy;
   const { resources } = claim.spec;
-  // Request no more than the volume's capacity. After an unfinished expansion the claim requests more, and could not
-  // bind the volume again.
+  // Cap the request at the volume's capacity. An unfinished expansion leaves a larger request, which would keep the new
+  // claim from binding the volume.
   const [storage] = [resources.requests.storage, capacity.storage].sort(compareQuantity);
   return {
     claim: { ...claim, spec: { ...claim.spec, resources: { ...resources, requests: { storage } } } },

@@ -88,8 +88,8 @@ async function reserve(context: Context, namespace: string, bindings: readonly B
     for (const each of claims)
       if (each.spec.volumeName === volume.name && !(isSettled && each === holder)) obsolete.add(each);
     if (isSettled) continue;
-    // Reserve the volume before deleting any claim, so that a claim recreated by a controller binds it, not an empty
-    // volume.
+    // Reserve the volume before deleting any claim. If a controller recreates the claim, the claim then binds this
+    // volume instead of an empty volume.
     const claimRef = { namespace, name, uid: null, resourceVersion: null };
     await context.client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef } });
   }

@@ -121,8 +121,8 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   if (records.length > 0 && current !== null && current.metadata.uid === outgoing.workloadUid)
     outgoing = { ...outgoing, leaderRecords: records.map(({ object }) => detached(object)) };
   if (!deepEqual(outgoing, swap.outgoing)) await updateSet(context, outgoing);
-  // Delete the workload so that it is recreated with a new UID. It then never appends to the archived log of the
-  // previous data.
+  // Delete the workload so that it is recreated with a new UID. Archived logs are keyed by that UID, so the new data
+  // never appends to the log of the previous data.
   if (current !== null) await deleteWorkload(context, namespace, current);
   for (const { target, object } of records) await context.client.delete(target, nameOf(object)).catch(nullIfMissing);
   const keepStopped = async (): Promise<void> => {
@@ -182,8 +182,8 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
 }
 
 /**
- * Puts a volume set into service, with the workload and configuration that it ran with, and returns the set that is
- * kept in its place. `reason` is recorded with the kept set. The caller holds the workload's lock.
+ * Puts a volume set into service, together with its recorded workload and configuration. Returns the outgoing volume
+ * set if that set is kept. `reason` is recorded with the outgoing set. The caller must hold the workload's lock.
  */
 export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;

@@ -46,8 +46,8 @@ export interface VolumeSet {
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
   /**
-   * The volumeClaimTemplates that hold a replicated database. When this volume set enters service, no member may keep a
-   * claim of these templates from another volume set.
+   * The volumeClaimTemplates that hold a replicated database. When this volume set enters service, all existing claims
+   * of these templates leave service.
    */
   readonly templates: readonly string[];
   /** The ConfigMaps, Secrets and Services that are overwritten when this volume set is replaced. */

@@ -4,8 +4,8 @@ import type { Member } from './member.ts';
 import { CommandFailed } from './transfer.ts';
 
 /**
- * zstd runs on one thread, which takes 4 MiB of the database's memory limit, whereas two threads take 21 MiB. gzip is
- * not used in the container, because it is slower than the connection on incompressible data.
+ * The compressor counts against the database's memory limit. zstd takes 4 MiB with one thread, but 21 MiB with two. The
+ * container does not compress with gzip, which is slower than the connection on incompressible data.
  */
 export const ZSTD = 'zstd -1 -qc --single-thread';
 

@@ -73,7 +73,7 @@ class Stderr extends Writable {
 
 export type Secrets = Readonly<Record<string, string>>;
 
-/** The command that reads a `requestFor` from its stdin, and runs it. */
+/** The command that reads a request from stdin and runs it. `requestFor` builds the request. */
 export const BOOTSTRAP: readonly string[] = ['sh', '-c', compact(bootstrap), 'perdure'];
 
 export function requestFor(script: string, args: readonly string[], secrets: Secrets): Buffer {

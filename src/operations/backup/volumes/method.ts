@@ -31,7 +31,7 @@ interface Wanted {
   readonly requiresSnapshot: boolean;
 }
 
-/** Why the claims of one member must not be copied now; null if they may. */
+/** Why a member's claims must not be copied now. Null if the copy is allowed. */
 export function refusalOf(
   claims: readonly ClaimState[],
   { rule, hasPreHook, requiresSnapshot }: Wanted,

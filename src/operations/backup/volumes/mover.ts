@@ -21,11 +21,11 @@ export const PENDING_MS = 40_000;
 
 export interface MoverOptions {
   /**
-   * The image of the mover pods. It needs `sh`, and GNU tar or restic. Default: `debian:12-slim`, or `restic/restic`
-   * for a repository that pods reach.
+   * The image of the mover pods, which must have `sh`. If pods can reach a restic repository, the image needs restic
+   * (default: `restic/restic`). Otherwise it needs GNU tar (default: `debian:12-slim`).
    */
   readonly moverImage?: string | undefined;
-  /** How long a pod may be unschedulable, or lack its image or volume. Default: 40 s. */
+  /** How long to wait for a pod that is stuck on scheduling, its image or a volume. Default: 40 s. */
   readonly pendingTimeoutMs?: number | undefined;
 }
 

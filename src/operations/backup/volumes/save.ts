@@ -50,8 +50,8 @@ const restartsOf = ({ metadata, status }: Pod): string =>
   `${metadata.uid} ${(status.containerStatuses ?? []).map(({ restartCount }) => restartCount)}`;
 
 /**
- * Checks that the pods did not change during the copy. The copy is consistent only because hooks ran in those pods, or
- * because no pod was using the claims.
+ * Checks that nothing disturbed the copy. An unused claim must still be unused. A pod that ran a pre hook must not have
+ * restarted, because a restart undoes the hook.
  */
 function checkUndisturbed(pods: readonly Pod[], claims: readonly Claim[], hooked: Pod | undefined): void {
   const started = claims.find((each) => each.users.length === 0 && usersOf(each.name, pods).length > 0);

@@ -91,8 +91,8 @@ export async function claimFromSnapshot(run: Recorded, { metadata, spec, status 
 }
 
 /**
- * Where a clone of this claim can be provisioned: drivers such as TopoLVM clone only beside the source. If the user may
- * not read the PersistentVolume, the clone is placed on `node`, where the claim is in use.
+ * Where a clone of this claim can be provisioned. Drivers such as TopoLVM clone only beside the source. `node` is the
+ * node that uses the claim. It is the fallback if the user is not allowed to read the PersistentVolume.
  */
 export async function cloneTopology(
   { client }: Context,

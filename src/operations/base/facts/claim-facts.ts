@@ -10,7 +10,7 @@ import { claimsOfMember, type Member, type SetFacts } from './set-facts.ts';
 const createdAt = (object: { readonly metadata: { readonly creationTimestamp?: string } }): number =>
   parseTime(object.metadata.creationTimestamp);
 
-/** The maximum time between the creation of a claim and the creation of the pod that the claim is for. */
+/** A claim and its pod count as created together if their creation times are at most this far apart. */
 const TOGETHER_MS = 10_000;
 
 /**
@@ -34,8 +34,8 @@ function replicasWrittenAt(set: StatefulSet): number {
 const SHORTEST_ABSENCE_MS = 3000;
 
 /**
- * When the StatefulSet deleted this pod's predecessor. NaN if unknown, or if another client also deleted pods with this name
- * (there are more creations than the StatefulSet's own deletions explain).
+ * When the StatefulSet deleted this pod's predecessor, or NaN if unknown. The events may show more creations than the
+ * StatefulSet's own deletions explain. Another client has then deleted the pod too, and the result is NaN.
  */
 function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod, world: World): number {
   const about = world
@@ -48,9 +48,9 @@ function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod,
 }
 
 /**
- * When a scale-down removed the member, before its current pod was created; NaN if there is no record of one. A rollout
- * also deletes pods, but from the highest ordinal down. So a rollout is ruled out if an older pod with a lower ordinal
- * has the same revision.
+ * When a scale-down removed the member's previous pod. NaN if no scale-down is on record.
+ * A rollout also deletes pods, but updates the higher ordinals first. The deletion was therefore not part of a rollout
+ * if a lower ordinal already had this pod's revision.
  */
 function scaledAwayAt(facts: SetFacts, { name, ordinal, pod }: Member, world: World): number {
   if (pod === null) return Number.NaN;
@@ -153,8 +153,8 @@ function createdBefore({ set, namespace, name }: SetFacts, claim: PersistentVolu
 }
 
 /**
- * Whether a claim was created with data (from a snapshot, another claim or an existing volume), or was recreated on
- * purpose by a volume swap.
+ * Whether a claim was recreated on purpose. That is true after a volume swap. It is also true if the claim started with
+ * data from a snapshot, another claim or an existing volume.
  */
 function isRestored(claim: PersistentVolumeClaim, world: World): boolean {
   const { dataSource, dataSourceRef, volumeName } = claim.spec;
@@ -168,8 +168,10 @@ function isRestored(claim: PersistentVolumeClaim, world: World): boolean {
 }
 
 /**
- * Claims that were deleted and recreated: the previous volume still exists, the StatefulSet has created the claim before, or a
- * higher ordinal has an older claim from the same template.
+ * Finds the claims that were deleted and recreated. Any of these signs is enough:
+ * - The previous volume still exists.
+ * - The StatefulSet has created the claim before.
+ * - A higher ordinal has an older claim from the same template.
  */
 export function recreatedClaims(facts: SetFacts, world: World): readonly RecreatedClaim[] {
   const templates = facts.set.spec.volumeClaimTemplates ?? [];

@@ -57,8 +57,8 @@ export function onePerPod(events: readonly TimedEvent[]): readonly TimedEvent[] 
 }
 
 /**
- * Finds the pods that a kubelet recently evicted or rejected, and returns one event for each, newest first. The search
- * covers the pods of a workload or, if the subject is a pod, all pods that have had its name.
+ * Finds a workload's pods that a kubelet recently evicted or rejected. Returns one event for each, newest first. If the
+ * subject is a pod, the search covers all pods that have had its name.
  */
 export function recentRemovals(workload: Subject, world: World): readonly TimedEvent[] {
   const createdAt = workload.kind === 'Pod' ? 0 : parseTime(world.find(workload)?.metadata.creationTimestamp);

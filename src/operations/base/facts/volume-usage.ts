@@ -77,8 +77,8 @@ export function shortageOf(claim: PersistentVolumeClaim, world: World): Shortage
   if (writers.length === 0) return null;
   const measured = usage === undefined ? null : measuredShortage(usage, claim);
   if (measured?.kind === 'full') return measured;
-  // A kubelet's figures can be a minute old, and a program may delete the file it failed to write, so also check the
-  // containers' logs.
+  // Also check the containers' logs, because the kubelet's figures can miss a full volume. The figures can be a minute
+  // old, and a program may free space again by deleting a half-written file.
   for (const { pod, view, mountPath } of writers) {
     if (view.status?.ready === true) continue;
     const line = lastOutput(pod, view, world).findLast((each) => NO_SPACE.test(each) && mayConcern(each, mountPath));

@@ -92,7 +92,7 @@ export function replicaCounts({ kind }: Subject, { spec, status = {} }: KubeObje
       };
 }
 
-/** Milliseconds since an object was last written, other than its status, according to managedFields; NaN if unknown. */
+/** Milliseconds since the last write in an object's managedFields. Status writes do not count. NaN if unknown. */
 export function sinceSpecWrite({ metadata }: KubeObject, world: World): number {
   const ages = (metadata.managedFields ?? [])
     .filter(({ subresource }) => subresource !== 'status')

@@ -185,7 +185,7 @@ export const creating = (seconds: number, waiting: object = { reason: 'Container
   },
 });
 
-/** A pod of the ordinal that the scheduler has refused with this message. */
+/** An unschedulable pod. `message` is the scheduler's explanation. */
 export const refused = (ordinal: number, message: string, part: object = {}): Pod => {
   const { nodeName: _, ...spec } = pod(ordinal).spec;
   const made = pod(ordinal, {
@@ -360,7 +360,10 @@ export const revision = (name: string, number: number, seconds: number): Objects
   revision: number,
 });
 
-/** The world with `parts` added or replacing the objects of the same name, and with the objects named in `without` removed. */
+/**
+ * Returns a copy of the world. The objects named in `without` are removed. The objects in `parts` are added, and
+ * replace any objects of the same name.
+ */
 export function changed(base: Observed, parts: Partial<Objects>, without: readonly string[] = []): Observed {
   const result: Record<string, unknown> = { ...base };
   for (const list of Object.keys(NOTHING_OBSERVED).filter((key) => key !== 'unseen') as (keyof Objects)[]) {

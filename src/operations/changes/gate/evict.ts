@@ -82,7 +82,8 @@ export async function planStops(
 ): Promise<Work> {
   const [first] = members;
   if (first === undefined) return { steps: [] };
-  // If the first member is unhealthy, check only that member, because it would block all the others.
+  // If the first member is unhealthy, check only that member. The checks of the others would fail until it has
+  // recovered.
   const checked = whyNotBack(first, planned.snapshot) === null ? members : [first];
   let view = await look(run, { member: first.name });
   for (const { name } of checked)
@@ -157,8 +158,8 @@ export async function evictMember(
     const { spec, facts } = view.snapshot;
     // If `soak` had to wait, the cluster state that was read before is outdated, so check again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
-    // Ignore the other members' crashes during a repair, which overrides refusals and may be the cure for those
-    // crashes.
+    // A change that may override refusals (`answers`) is treated as a repair. It ignores the other members' crashes,
+    // because it may be the cure for them.
     const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;

@@ -22,7 +22,7 @@ const patchMetadata = (
 
 export const hold = (run: Run, pod: Pod): Promise<unknown> => patchMetadata(run, pod, { finalizers: [HOLD_FINALIZER] });
 
-/** The pod of the disrupted member that the journal records, if our finalizer holds that pod. */
+/** Returns the disrupted member's pod, as recorded in the journal. Null unless our finalizer holds that pod. */
 export async function heldPod(run: Run): Promise<Pod | null> {
   const { disruption } = run.journal.state;
   const pod = disruption && (await podNamed(run, disruption.member));

@@ -88,7 +88,8 @@ export const judgeRestart: Judge = (member, snapshot) => {
 };
 
 /**
- * Orders restarts: members that are down first, as they block the others, and leaders last, so leadership moves once.
+ * Orders the restarts. Members that are down go first, because they block the others. Leaders go last, so that
+ * leadership moves only once.
  */
 export function restartOrder(members: readonly Member[], snapshot: PolicySnapshot): readonly Member[] {
   const rank = (member: Member): number =>

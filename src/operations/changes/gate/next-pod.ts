@@ -53,8 +53,8 @@ export async function podRejection(
     metadata: { ...metadata, name },
     spec: { ...spec, volumes: volumesOf(set, name) },
   };
-  // Name and quota conflicts are expected: names are checked after admission, and a quota counts this pod in addition
-  // to the pod that it replaces.
+  // Ignore name and quota conflicts, which arise because the old pod still exists. The name is checked after admission,
+  // so a name conflict hides no rejection.
   const error = await context.client.create(pods, pod as KubeObject, { dryRun: true }).catch((each: unknown) => each);
   return isRejection(error) && !error.message.includes('exceeded quota')
     ? `a new pod would be rejected: ${error.message}`

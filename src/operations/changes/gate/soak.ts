@@ -34,7 +34,7 @@ export function whyUnsteady({ name, pod }: Member, now: number): string | null {
   return isLooping ? `${name} has crashed repeatedly, most recently within the last minute` : null;
 }
 
-/** The time until every member that this change restarted has stayed up long enough. */
+/** How much longer the restarted members must be watched. */
 async function remainingMs(run: Run, soakMs: number): Promise<number> {
   const { clock } = run.context;
   let end = 0;

@@ -23,7 +23,10 @@ import { expectInSecret } from './steps.ts';
  */
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
-/** The login that the safety checks need once the database has dropped the password in the containers' environment. */
+/**
+ * The login for the safety checks. They need it once the database rejects the old password, which the containers still
+ * have in their environment.
+ */
 export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
   isAdmin && ENGINES.get(profile)?.overlap === 'none'
     ? { username: user, secret: { name: recordName(secret), passwordKey: 'new' } }

@@ -44,7 +44,8 @@ async function addOnLeaders(run: Run, rotation: Rotation): Promise<void> {
     'accepts a login',
     (each) => each.accepts === 'old' || acceptsNew(each),
   );
-  // Skip servers that have the new password: in MySQL, adding it twice would displace the old one.
+  // Skip servers that already have the new password. MySQL keeps only two passwords, so adding the new password twice
+  // would drop the old password.
   for (const { name, call } of servers.filter(({ isWritable, accepts }) => isWritable && accepts === 'old')) {
     await call('add');
     const report = parseReport(await call('inspect'));

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Rotation } from './record.ts';
 import { decoded } from './sources.ts';
 
-/** The other keys of a Secret that have the account's old password in a connection URL, with their new values. */
+/** Replaces the account's old password in the Secret's connection URLs. Returns only the changed entries. */
 export function rewrittenUrls(
   object: KubeObject,
   { user, old, new: next, secret }: Omit<Rotation, 'urls'>,

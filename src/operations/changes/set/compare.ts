@@ -75,7 +75,7 @@ function placeOf(path: string, container: Container, set: StatefulSet): string |
   );
 }
 
-/** The paths that are on a claim today, and that the new manifest mounts from elsewhere or not at all. */
+/** The container paths at which the members would no longer find their claims' files under the new manifest. */
 export function displacedPaths(live: StatefulSet, wanted: StatefulSet): readonly string[] {
   const found = new Set<string>();
   const { containers } = wanted.spec.template.spec;

@@ -38,7 +38,10 @@ export async function admitted(run: Run, manifest: KubeObject): Promise<KubeObje
   return { ...manifest, spec };
 }
 
-/** @throws OperationError if the StatefulSet may not be deleted */
+/**
+ * Returns the permissions needed to recreate the StatefulSet.
+ * @throws OperationError if a dry run of its deletion is rejected
+ */
 export async function permissionsToReplace(run: Run): Promise<readonly Permission[]> {
   const { namespace, name } = run.options;
   await run.context.client
@@ -143,8 +146,8 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
   const before = detached({ ...live, metadata: { ...live.metadata, annotations } });
   const after = change(before);
   await journal.save({ replacing: { uid, before } });
-  // Remove the claims' owner references first. The garbage collector could miss an owner reference that was just added,
-  // and would then delete that claim.
+  // Remove the claims' owner references before the StatefulSet is deleted. The garbage collector normally removes them
+  // in an orphaning deletion, but can miss a reference that was just added. It would then delete that claim.
   await disownClaims(context, namespace, live);
   await waitUntil(run, `sts/${name} can be deleted`, async () => {
     const latest = await liveSet(run);

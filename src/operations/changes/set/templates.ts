@@ -8,9 +8,7 @@ import type { View } from '../gate/view.ts';
 import { type Storage, withStorage } from '../volumes/plan-moves.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './replace.ts';
 
-/**
- * Gives volumeClaimTemplates the class or size that their claims get, so that new members get the same class or size.
- */
+/** Plans setting the new class or size in the volumeClaimTemplates, so that new members match the existing claims. */
 export async function planTemplates(
   run: Run,
   { set, snapshot }: View,

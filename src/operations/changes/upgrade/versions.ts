@@ -8,15 +8,15 @@ export interface ReleaseRules {
    * series 8.4.
    */
   readonly parts: 1 | 2;
-  /** The series that an upgrade may not skip. */
+  /** The series that an upgrade must not skip. */
   readonly stops?: readonly string[];
   /** The data stays in the former series' format until the upgrade is finalized. */
   readonly defersFormat?: boolean;
   /** The previous upgrade must be finalized before the next can start. */
   readonly needsOwnFormat?: boolean;
   /**
-   * `series` is the first release series in which every member reports a data format. `advice` tells the user what to
-   * do first about an older member that reports no format.
+   * `series` is the first release series in which every member reports a data format. An older member that reports no
+   * format blocks the upgrade. `advice` then tells the user what to do.
    */
   readonly formatSince?: { readonly series: string; readonly advice: string };
   /** Whether even a patch upgrade is irreversible. */
@@ -87,7 +87,7 @@ export function versionIn(image: string): string {
 export const isFormatOf = (series: string | undefined, format: string | null): boolean =>
   format !== null && format.replace(/-IV\d+$/, '') === series;
 
-/** Returns the reason why a member may not be upgraded to this version. */
+/** Returns the reason why a member cannot be upgraded to this version. */
 export function whyNoPath(
   { name, version, format }: Pick<MemberFacts, 'name' | 'version' | 'format'>,
   to: string,

@@ -121,7 +121,7 @@ export async function copyLive(context: Context, copy: Copy): Promise<void> {
   }
 }
 
-/** A hash of a volume's listing, or also of its contents. */
+/** A hash of a volume's file listing. If `ofContents` is true, the hash also covers the files' contents. */
 export const digestOf = (side: Side, ofContents: boolean): Promise<string> =>
   side.mover.text(command(side, 'digest', ofContents ? 'contents' : 'listing'));
 

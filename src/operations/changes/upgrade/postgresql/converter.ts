@@ -84,7 +84,10 @@ function podFor(
   );
 }
 
-/** Starts the pod, and returns the function that converts its volumes and deletes it. @throws OperationError */
+/**
+ * Starts the converter pod. The returned function converts the volumes, and then deletes the pod.
+ * @throws OperationError
+ */
 export async function startConverter(
   run: Recorded,
   conversion: Conversion,

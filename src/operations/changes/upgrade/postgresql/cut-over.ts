@@ -25,7 +25,7 @@ import { type Conversion, startConverter } from './converter.ts';
 interface CutOver {
   readonly planned: View;
   readonly conversion: Conversion;
-  /** The primary's claims, in the order of the conversion's volumes, and the replicas' claims. */
+  /** `claims` belong to the primary, in the order of `conversion.volumes`. `emptyClaims` belong to the replicas. */
   readonly claims: readonly KubeObject[];
   readonly emptyClaims: readonly KubeObject[];
   upgraded(set: StatefulSet): StatefulSet;
@@ -115,7 +115,10 @@ export async function cutOver(
   });
 }
 
-/** Starts the new version if the journal's cut-over is committed, and otherwise the old version on the old volumes. */
+/**
+ * Finishes or undoes the cut-over in the journal. If it is committed, the new version starts. Otherwise the old version
+ * starts on the old volumes.
+ */
 export async function settleCutOver({ context, options: { namespace, name }, journal }: Run): Promise<void> {
   const { cutOver, created, token } = journal.state;
   if (cutOver === undefined) return;
