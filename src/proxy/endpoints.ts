@@ -45,8 +45,9 @@ function endpointOf(from: SliceEndpoint, port: number): Endpoint {
 }
 
 /**
- * Collects the endpoints of a Service port from its EndpointSlices, matching on port name and protocol and removing
- * duplicates. `here` returns whether a node runs real pods; endpoints on simulated nodes are unreachable and skipped.
+ * Collects the distinct endpoints of a Service port from its EndpointSlices. Ports are matched by name and protocol.
+ * Endpoints on simulated nodes are skipped because they are unreachable. The `here` callback returns false for those
+ * nodes.
  */
 export function endpointsOf(
   wanted: { readonly name: string; readonly protocol: string },

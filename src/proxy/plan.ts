@@ -52,7 +52,7 @@ export function isProxied(service: KubeObject): boolean {
   return !NOT_OURS.some((label) => service.metadata.labels?.[label] !== undefined);
 }
 
-/** The cluster IPs of a Service that cannot be served, because they were allocated from an earlier Service range. */
+/** Returns the Service's cluster IPs that were allocated from an earlier Service range. The proxy cannot serve them. */
 export function strayAddresses(service: KubeObject, world: ProxyWorld): readonly string[] {
   return isProxied(service) ? addressesOf(service).filter((address) => !world.serves(address)) : [];
 }

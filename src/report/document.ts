@@ -12,7 +12,7 @@ function printable(_: string, value: unknown): unknown {
     : value;
 }
 
-/** JSON in which control characters, and those that reorder text on screen, are replaced by a visible mark. */
+/** Serializes a value as JSON. A visible mark replaces each control character and each character that reorders text. */
 export const printableJson = (value: unknown): string => JSON.stringify(value, printable);
 
 /** A self-contained file. `title` and `main` are HTML elements. */

@@ -10,8 +10,8 @@ const byCount = (reasons: Iterable<string>): string => {
 };
 
 /**
- * The end of the failure message for a pod that a filter rejected for all nodes. Upstream prints this text instead of
- * the preemption result if that filter runs before its DynamicResources plugin.
+ * The end of the failure message when a filter rejects a pod for all nodes. Upstream prints this text instead of the
+ * preemption result if the filter runs before the DynamicResources plugin.
  */
 const REFUSED_TAIL = 'not found';
 

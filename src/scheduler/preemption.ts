@@ -24,8 +24,8 @@ const startOf = (pod: PodInfo): number =>
 const byImportance = (a: PodInfo, b: PodInfo): number => b.priority - a.priority || startOf(a) - startOf(b);
 
 /**
- * Yields copies of the affinity terms in which the pods in `gone` no longer count as having the term. All of those pods
- * must be on `node`.
+ * Yields a copy of each affinity term, with the pods in `gone` removed from its carriers. All of those pods must be on
+ * `node`.
  */
 function* stayingTerms(
   terms: Iterable<PlacedTerm>,

@@ -169,8 +169,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Requeues a pod that `plugins` rejected, or that hit an error if `plugins` is empty. `since` is the value of
-   * `mark()` when the pod was popped.
+   * Requeues a pod after a failed attempt. `plugins` names the filters that rejected the pod, and is empty after an
+   * error. `since` is the value of `mark()` when the pod was popped.
    */
   failed(item: Queued, plugins: ReadonlySet<string>, since: number): void {
     if (this.#pods.get(item.info.key) !== item) return;

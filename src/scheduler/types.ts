@@ -75,7 +75,10 @@ export interface World {
    * affinity.
    */
   drawing(labels: Readonly<Record<string, string>>): Iterable<PlacedTerm>;
-  /** A copy of the node with its nominated pods of equal or higher priority added, or null if there are none. */
+  /**
+   * Returns a copy of the node that includes the pods nominated to it. Pods with a lower priority than `pod` are left
+   * out. Returns null if there is no pod to add.
+   */
   withNominated(node: NodeInfo, pod: PodInfo): NodeInfo | null;
   /** Claim keys by PV name, for PVs that are reserved for a claim but not bound yet. */
   readonly assumedVolumes: ReadonlyMap<string, string>;

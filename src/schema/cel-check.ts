@@ -2,7 +2,10 @@ import { admissionEnvironment } from './cel/admission.ts';
 import type { Environment } from './cel/check.ts';
 import { compile } from './cel/index.ts';
 
-/** Returns why a CEL expression does not compile or is not of type `result`, or null. The default environment is for admission policies. */
+/**
+ * Checks that a CEL expression compiles and has the type that `result` names. Returns the error message, or null if the
+ * expression is valid. The default environment is that of admission policies.
+ */
 export function celProblem(
   expression: string,
   result: string,

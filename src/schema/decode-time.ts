@@ -24,8 +24,8 @@ const ELEMENTS: readonly Element[] = [
 ];
 
 /**
- * Go's error message for an invalid time (package time, ParseError): the layout element that failed and the remaining input, or the part
- * that is out of range.
+ * Returns Go's error message for an invalid time (package time, ParseError). For a syntax error, the message names the
+ * layout element and the remaining input. For a range error, it names the part that is out of range.
  */
 export function goTimeError(value: string, layout: string): string {
   const head = `parsing time ${JSON.stringify(value)}`;

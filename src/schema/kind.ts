@@ -71,7 +71,10 @@ export interface UpdateStrategy {
    * the kind's `metadataOnUpdate` for other endpoints.
    */
   readonly metadataOnUpdate?: KindDefinition['metadataOnUpdate'];
-  /** Copies from `old` the fields that this endpoint may not change, and increments the generation if the kind has one. */
+  /**
+   * Restores from `old` the fields that this endpoint is not allowed to change. Also increments the generation if the
+   * kind has one.
+   */
   prepare?(draft: Draft, old: KubeObject, context: StrategyContext): void;
   validate?(object: KubeObject, old: KubeObject, errors: FieldErrors, context: StrategyContext): void;
   warnings?(object: KubeObject, old: KubeObject, context: StrategyContext): readonly string[];
@@ -172,10 +175,7 @@ export interface KindDefinition {
   readonly secondVersion?: SecondVersion;
   /** For graceful deletion (Pod): the grace period in seconds for this request; 0 removes the object immediately. */
   readonly graceSeconds?: (object: KubeObject, requested: number | undefined) => number;
-  /**
-   * Returns a warning for the client if Perdure ignores all or part of a newly created object, or null if the whole
-   * object takes effect.
-   */
+  /** Returns a warning for the client if Perdure ignores any part of a newly created object. Returns null otherwise. */
   readonly ignored?: (
     object: KubeObject,
     list: (resource: string, group: string) => readonly KubeObject[],

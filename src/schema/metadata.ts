@@ -12,8 +12,8 @@ const IMMUTABLE = 'field is immutable';
 type Texts = Readonly<Record<string, string>>;
 
 /**
- * A generateName prefix may end in a dash, but a name may not. As upstream does, replace such an ending with a letter
- * before validation.
+ * A trailing dash is valid in a generateName prefix but not in a name. As upstream does, replace such an ending with a
+ * letter before validation.
  */
 function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, Math.max(0, name.length - 2))}a` : name;

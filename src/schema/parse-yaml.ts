@@ -25,7 +25,10 @@ async function yamlModule(): Promise<YamlModule> {
   return loaded;
 }
 
-/** False for the YAML 1.1 tags that upstream's library does not support, or parses differently (see `OWN_TAGS`). */
+/**
+ * Whether to keep the library's handling of a YAML 1.1 tag. A tag is dropped if upstream does not support it. It is
+ * also dropped if upstream parses it differently, and `OWN_TAGS` then supplies the replacement.
+ */
 function supportedTag({ tag }: { readonly tag: string }): boolean {
   return !/:(int|float|timestamp|binary|set|omap|pairs)$/.test(tag);
 }
@@ -33,7 +36,9 @@ function supportedTag({ tag }: { readonly tag: string }): boolean {
 const withoutMarks = (text: string): string => text.replace(/[-+_]/g, '');
 const signed = (text: string, value: number): number => (text.startsWith('-') ? -value : value);
 
-/** Parses numbers and `!!binary` (to a string) as upstream's library does (its `resolve.go`). */
+/**
+ * Parses numbers as upstream's YAML library does (`resolve.go`). Also decodes `!!binary` to a string, as upstream does.
+ */
 const OWN_TAGS: ScalarTag[] = [
   {
     tag: 'tag:yaml.org,2002:int',

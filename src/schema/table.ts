@@ -122,8 +122,8 @@ function tableRow(
 }
 
 /**
- * Builds a Table (apimachinery metav1.Table). `metadata` is the list's metadata, or holds a single object's resourceVersion. If it is
- * omitted, a one-object table uses that object's resourceVersion.
+ * Builds a Table (apimachinery metav1.Table). For a list, pass the list's metadata. For a single object, the metadata
+ * holds only the object's resourceVersion and can be omitted.
  */
 export function toTable(
   kind: TableKind,

@@ -43,7 +43,7 @@ const LIST_NAMES: Readonly<Record<keyof Observed['unseen'], string>> = {
   members: 'the state of the members',
 };
 
-/** The StatefulSets whose data bears on a subject. */
+/** Returns the StatefulSets whose data is examined when the subject is explained. */
 export function setsAbout(subject: Subject, world: World): readonly StatefulSet[] {
   const { kind, namespace, name } = subject;
   if (kind === 'Namespace') return world.observed.statefulSets.filter(({ metadata }) => metadata.namespace === name);

@@ -35,8 +35,8 @@ export const canRecreate = (set: StatefulSet, world: World): boolean =>
   isIdle(set, world) && !controllerOf(set) && !set.metadata.finalizers?.length;
 
 /**
- * Changes immutable fields, and restarts no pod. Where `perdure recreate` would refuse or restart pods, kubectl
- * commands are suggested instead.
+ * Returns commands that change immutable fields without restarting any pod. They normally use `perdure recreate`. They
+ * use kubectl instead if `perdure recreate` would restart pods or reject the change.
  */
 export function recreateSet(set: StatefulSet, spec: object, world: World): readonly string[] {
   const { namespace = '', name = '' } = set.metadata;
@@ -52,8 +52,8 @@ export function recreateSet(set: StatefulSet, spec: object, world: World): reado
 }
 
 /**
- * The command that grows a member's claim and the other members' matching claims, once the StorageClass allows
- * expansion. Undefined if the command could have other effects too.
+ * Returns the command that grows a member's claim and the matching claims of the other members. The StorageClass must
+ * allow expansion before the command is run. Returns undefined if the command could have other effects too.
  */
 export function resizeCommand(claim: PersistentVolumeClaim, size: string, world: World): string | undefined {
   const { namespace = '', name = '' } = claim.metadata;
@@ -86,7 +86,7 @@ function canProvision(claim: PersistentVolumeClaim, world: World): boolean {
   return Boolean(wasProvisioned) && provisioner !== 'kubernetes.io/no-provisioner' && !claim.metadata.deletionTimestamp;
 }
 
-/** Whether a member can be restarted on new volumes, apart from the health of the database. */
+/** Whether a member can be restarted on new volumes. The caller must also check that the database is healthy. */
 function canSwapVolumes(set: StatefulSet, member: string, world: World): boolean {
   const facts = setFacts(set, world);
   const pod = facts.members.find(({ name }) => name === member)?.pod;
@@ -123,8 +123,8 @@ export function moveFix(set: StatefulSet, pod: Pod, world: World): readonly Fix[
 }
 
 /**
- * Resyncs a replica whose only trouble is its replication link, while a healthy third member confirms the leader's
- * data. The fix never uses --discard.
+ * Offers to resync a replica whose only problem is its replication link. A healthy third member must exist to confirm
+ * the leader's data. The fix never uses --discard.
  */
 export function rebuildFix(set: StatefulSet, member: string, world: World): readonly Fix[] {
   const [data, health] = [reportsOf(set, world), dataHealthOf(set, world)];

@@ -61,7 +61,7 @@ const unique = (subjects: readonly Subject[]): Subject[] => [
   ...new Map(subjects.map((each) => [subjectKey(each), each])).values(),
 ];
 
-/** The pods of a workload that are in trouble, or were until they were deleted. */
+/** Returns a workload's troubled pods, including those that have since been deleted. */
 function troubledPods(subject: Subject, world: World): readonly Subject[] {
   const pods = podsOfSubject(subject, world).filter((pod) => isTroubled(pod, world));
   const removed =
@@ -205,7 +205,8 @@ function eventEvidence(subject: Subject, object: KubeObject | undefined, world: 
     .filter((event) => isRecentWarning(event, world));
   const isCurrent = ({ event }: TimedEvent): boolean =>
     object !== undefined && (event.involvedObject.uid ?? object.metadata.uid) === object.metadata.uid;
-  // Once the current pod has its own warnings, keep only the evictions and rejections of earlier pods with its name.
+  // Earlier pods may have had the same name. If the current pod has warnings, keep only the eviction and rejection
+  // events of those earlier pods.
   const hasOwn = all.some(isCurrent);
   const relevant = all.filter((event) => isCurrent(event) || (subject.kind === 'Pod' && (!hasOwn || isRemoval(event))));
   const merged = new Map<string, { readonly event: TimedEvent; count: number }>();

@@ -18,7 +18,7 @@ import { headline } from './headline.ts';
 const MAX_DEPTH = 7;
 const MAX_TIMELINE_ENTRIES = 8;
 
-/** Evaluates the given causes instead of `why`'s own for one object. Worst first. */
+/** Evaluates the given causes for one object, instead of the default causes. Returns the worst finding first. */
 export function applyCauses(causes: readonly Cause[], subject: Subject, world: World): readonly Finding[] {
   return evaluate(causes, subject, world, []).sort(bySeverity);
 }
@@ -48,7 +48,8 @@ function evaluate(
         subject,
       ]);
       if (finding !== null) findings.push(finding);
-      // A finding that only refers to an object earlier in the chain of causes still explains the object.
+      // `toFinding` drops a finding that only points back to an earlier object in the chain of causes. The current
+      // object still counts as explained in that case.
       isExplained ||= finding === null ? found.onlyIfExplained !== true : isUnsolved(finding);
     }
   };
@@ -64,7 +65,10 @@ const keyOf = ({ cause, subject }: Finding): string => `${cause} ${subjectKey(su
 const keysBelow = (finding: Finding): string[] =>
   finding.because.flatMap((deeper) => [keyOf(deeper), ...keysBelow(deeper)]);
 
-/** Drops a finding that is already part of an earlier chain, or that has no fix and only leads to such findings. */
+/**
+ * Drops the findings that an earlier chain already shows. Also drops a finding that has no fix, if all of its causes
+ * are already shown.
+ */
 function withoutRepeats(findings: readonly Finding[]): Finding[] {
   const shown = new Set<string>();
   return findings.filter((finding) => {
@@ -76,8 +80,8 @@ function withoutRepeats(findings: readonly Finding[]): Finding[] {
 }
 
 /**
- * Null for a finding that only refers to an object earlier in the chain of causes, or that depends on a deeper finding
- * that does not exist.
+ * Builds a finding and the chain of causes below it. Returns null if the finding only points back to earlier objects in
+ * the chain. Also returns null if `onlyIfExplained` is set and there is no deeper finding.
  */
 function toFinding(
   id: string,
@@ -116,7 +120,10 @@ function withReadOnlyFixes(finding: Finding): Finding {
   return { ...finding, ways, because: finding.because.map(withReadOnlyFixes) };
 }
 
-/** The findings about an object that was asked about, with its surroundings and the data of its StatefulSet. */
+/**
+ * Returns the findings about an object that the user asked about. They also cover related objects and the data of the
+ * object's StatefulSet.
+ */
 export function findingsOfRoot(subject: Subject, world: World): readonly Finding[] {
   const findings = findingsOf(subject, world);
   const sets = subject.kind === 'StatefulSet' || subject.kind === 'Pod' ? setsAbout(subject, world) : [];
@@ -127,7 +134,7 @@ export function findingsOfRoot(subject: Subject, world: World): readonly Finding
   ].sort(bySeverity);
 }
 
-/** Further findings about a StatefulSet, which count like the causes. */
+/** Supplies extra findings about a StatefulSet. They are treated like the findings of the built-in causes. */
 type MoreFindings = (set: StatefulSet, world: World, isStuck: boolean) => readonly Finding[];
 
 function withMore(

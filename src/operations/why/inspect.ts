@@ -100,7 +100,8 @@ export async function inspect(client: InspectClient, subject: Subject, clock: Cl
   const { roots, findings } = analyse(subject, world);
   const { pods, others, omitted } = evidenceSubjects(roots, findings, world);
   const troubled = pods.flatMap(({ namespace, name }) => world.pod(namespace, name) ?? []);
-  // A workload's template names the Secrets of its deleted pods, whose events are still quoted.
+  // The events of deleted pods are still quoted, so their Secrets must be masked. The workload's template names those
+  // Secrets.
   const workloads = pods.length > troubled.length ? others.filter(isWorkload) : [];
   const mounting = [...troubled, ...roots.flatMap((root) => podsOfSubject(root, world))];
   // Findings can quote the termination message of a pod that is omitted from the evidence, so its Secrets are read too.

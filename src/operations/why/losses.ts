@@ -63,8 +63,9 @@ export function whyNeeded(set: StatefulSet, member: string, world: World): strin
 }
 
 /**
- * What the other members could lose if the `emptied` members come back empty. Undefined only if there are no other
- * members, or if one of the other members is the leader and the database can spare the emptied members.
+ * Describes the risk to the database if the members listed in `emptied` come back without data. Returns undefined if
+ * there are no other members. Also returns undefined if another member is the leader and the database can spare the
+ * listed members.
  */
 export function threatToPeers(set: StatefulSet, emptied: readonly string[], world: World): string | undefined {
   const peers = [set, ...partnersOf(set, world)]

@@ -151,7 +151,7 @@ const FOR_CHECKS: readonly ResourceId[] = [CONFIG_MAPS, NETWORK_POLICIES, HORIZO
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
   (await tryList(client, 'statefulSets', target)).items;
 
-/** Empty for a user who may not list Leases in all namespaces. */
+/** Lists the operator's Leases. The result is empty if the user is not allowed to list Leases in all namespaces. */
 async function operatorLeases(client: Client): Promise<readonly Lease[]> {
   const { items } = await tryList(client, 'statefulSets', LEASES, { fieldSelector: `metadata.name=${OPERATOR_LEASE}` });
   return items as readonly Lease[];
@@ -174,7 +174,7 @@ export async function listForChecks(client: Client, namespace: string): Promise<
   };
 }
 
-/** Lists what `check` needs, in one namespace or (`''`) in all. */
+/** Lists the objects that `check` needs. An empty `namespace` means all namespaces. */
 export async function observeAll(client: Client, namespace: string): Promise<Observed> {
   const place = namespace === '' ? {} : { namespace };
   const lists = [
@@ -192,7 +192,10 @@ export async function observeAll(client: Client, namespace: string): Promise<Obs
   });
 }
 
-/** Events about nodes are recorded in the default namespace. A user who may not read them still has the subject's own events. */
+/**
+ * Lists the events about nodes, which are recorded in the default namespace. A denied request is not reported, because
+ * the subject's own events are listed separately.
+ */
 async function aboutNodes(client: Client): Promise<Listing> {
   const target = { ...EVENTS, namespace: 'default' };
   const { list, items } = await tryList(client, 'events', target, { fieldSelector: 'involvedObject.kind=Node' });

@@ -151,8 +151,8 @@ function egressRules(
 }
 
 /**
- * Lets policies select cluster DNS as if it were the usual CoreDNS pods. Cluster DNS shares its address with the host,
- * so a rule that selects cluster DNS opens only port 53.
+ * Lets policies select cluster DNS as if it were the usual CoreDNS pods. Such a rule opens only port 53. Opening other
+ * ports would expose the host, which has the same address as cluster DNS.
  */
 function dnsRules(
   rule: Part,

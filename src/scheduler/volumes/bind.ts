@@ -20,7 +20,9 @@ interface Waiter {
   readonly claims: readonly string[];
   readonly namespace: string;
   readonly node: NodeInfo;
-  /** The claims on which the watch has shown the selected-node annotation that this scheduler wrote. */
+  /**
+   * The scheduler sets the selected-node annotation on claims. A claim is added here once the watch shows that write.
+   */
   readonly seen: Set<string>;
   finish(error: Error | null): void;
 }

@@ -45,7 +45,7 @@ function checkFormat({ at, target, args: [values] }: Call, issues: Issue[]): voi
   if (problem !== null) issues.push({ at: values.items[problem[0]]?.at ?? at, message: problem[1] });
 }
 
-/** Checks that the items of a literal all have the same type, which the type checker does not require. */
+/** Checks that all items of a literal have the same type. The type checker alone would accept mixed types. */
 function checkItems(items: readonly Node[], optional: readonly boolean[], issues: Issue[], once = false): void {
   let first: CelType | null = null;
   for (const [i, { at, type: whole }] of items.entries()) {
@@ -91,7 +91,10 @@ export function checkLiterals(node: Node, issues: Issue[]): void {
   }
 }
 
-/** Returns why a checked expression always fails because of a literal argument, or null. */
+/**
+ * Looks for a literal argument that makes the expression fail on every run. Returns the error, or null if there is
+ * none.
+ */
 export function neverRuns(node: Node): string | null {
   for (const { name, args, target, overloads } of calls(node)) {
     const last = args.at(-1);

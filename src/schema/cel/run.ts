@@ -54,7 +54,10 @@ function fits(type: CelType, value: unknown): boolean {
   return found.kind === type.kind && (found.kind !== 'object' || found.name === type.name);
 }
 
-/** Selects the overload: at compile time if the types are known, otherwise the first that accepts the run-time values. */
+/**
+ * Selects the overload. If the types are known, the choice is made at compile time. Otherwise each call uses the first
+ * overload that accepts its values.
+ */
 function functionOf(node: Call, args: readonly Node[]): (values: readonly unknown[]) => unknown {
   const overloads = node.overloads!;
   const runs = new Set(overloads.map(({ run }) => run));

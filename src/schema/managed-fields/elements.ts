@@ -103,8 +103,8 @@ function keyElement(keys: readonly KeyField[], item: object): string {
 }
 
 /**
- * Returns the names of the list's key fields if the item cannot be identified, because every key is missing and has no
- * default. Otherwise returns null.
+ * Checks that a list item can be identified. Returns null if at least one key field is set or has a default. Otherwise
+ * returns the names of all key fields.
  */
 export function missingKeys(type: ListType, item: Readonly<Record<string, unknown>>): readonly string[] | null {
   const present = (key: KeyField): boolean => keyValue(key, item) !== undefined;

@@ -68,8 +68,8 @@ function isEntry(value: ManagedFieldsEntry): boolean {
 }
 
 /**
- * Returns the managedFields entries that a request sent, or null if they are missing or malformed. An entry that equals
- * the stored entry at the same index is not validated again.
+ * Returns the managedFields entries that a request sent. Returns null if they are missing or malformed. An entry is not
+ * validated again if it equals the stored entry at the same index.
  */
 export function requestedEntries(requested: Entries | undefined, live: Entries): Entries | null {
   if (requested === live) return live;

@@ -114,8 +114,9 @@ function itemProblem(type: ListType, item: unknown): string | null {
 }
 
 /**
- * Returns upstream's message if an applied configuration does not match the schema, or null. Unknown fields and duplicate items in
- * associative lists are errors here, because every owned field needs an unambiguous path.
+ * Checks an applied configuration against the schema. Returns upstream's error message, or null if it is valid. Every
+ * owned field needs an unambiguous path. Unknown fields are therefore errors, as are duplicate items in associative
+ * lists.
  */
 export function typingProblem(struct: StructInfo, object: Readonly<Record<string, unknown>>): string | null {
   const checker = new Checker();

@@ -32,8 +32,8 @@ function scalarError(scalar: string, go: string, value: unknown): string | null 
 }
 
 /**
- * Returns why a document does not match its structure, or null. Messages are those of the converter that upstream uses for strategic merge
- * patches. Unknown fields and nulls are not errors here.
+ * Checks a document against its structure. Returns the error message, or null if the document matches. The messages are
+ * those of upstream's converter for strategic merge patches. Unknown fields and nulls are not errors here.
  */
 export function conversionError(type: TypeRef, value: unknown): string | null {
   if (value === null || value === undefined) return null;

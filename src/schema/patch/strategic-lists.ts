@@ -43,9 +43,8 @@ function placesOf(list: List, mergeKey: string): Map<unknown, number> {
 }
 
 /**
- * Sorts the elements of a merged list. Elements that appear in `order` are sorted as in `order`. The remaining elements
- * come only from the live list, and keep their relative positions from `live` where that does not conflict with
- * `order`.
+ * Sorts the elements of a merged list. Elements that appear in `order` follow that order. The remaining elements come
+ * only from the live list. They keep their relative positions in that list as far as possible.
  */
 export function ordered(merged: List, order: List, live: List, mergeKey: string): unknown[] {
   const named: { element: unknown; rank: number; key: unknown }[] = [];

@@ -67,7 +67,7 @@ function tooMany(path: string, count: number, max: number, errors: FieldErrors):
   errors.add('tooMany', path, count, `must have at most ${max} item${max === 1 ? '' : 's'}`);
 }
 
-/** Returns the identity function for a list whose items must be unique, or null. */
+/** Returns a function that identifies the items of a list. Returns null if the list allows duplicates. */
 function identityOf(schema: Schema): ((item: unknown) => unknown) | null {
   const kind = schema['x-kubernetes-list-type'];
   if (kind !== 'map') return kind === 'set' || schema.uniqueItems === true ? (item) => item : null;

@@ -2,7 +2,7 @@ import { type BackupStore, DESCRIPTION, type Draft } from '../../operations/back
 
 /** An in-memory backup store. As in an object store, the files of a draft are visible as soon as they are written. */
 export class MemoryBackupStore implements BackupStore {
-  /** Backups are not compressed, because compression runs on other threads and virtual time would not wait for them. */
+  /** Compression is turned off. It would run on other threads, and virtual time does not wait for those threads. */
   readonly prefersPlain = true;
   /** Keyed by `NAME/FILE`. Tests may corrupt entries. */
   readonly files = new Map<string, Buffer>();

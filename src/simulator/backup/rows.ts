@@ -2,7 +2,10 @@ import type { KubeObject } from '../../schema/object.ts';
 
 const command = (name: string): readonly string[] => ['simulated', name];
 
-/** The profile of a database that is a list of rows on its container's first volume. Members with an ordinal above 0 are followers. */
+/**
+ * The profile of the simulated database. Its data is a list of rows, stored on the container's first volume. Members
+ * with an ordinal above 0 are followers.
+ */
 export const SIMULATED_PROFILE: KubeObject = {
   apiVersion: 'perdure.dev/v1alpha1',
   kind: 'DataProfile',

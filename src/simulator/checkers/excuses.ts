@@ -7,10 +7,10 @@ import { nodeKey } from './facts.ts';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 /**
- * Tracks pods that were deleted without confirmation that their processes had ended. Upstream documents that the
- * guarantee of at most one running pod per name does not hold in these cases: a user deleted the pod with grace period
- * 0 (or the pod specifies 0), the Node was deleted, or the node was declared out of service. A pod whose kubelet
- * confirmed termination is never exempt.
+ * Tracks pods that were deleted without confirmation that their processes had ended. Such a pod is exempt from the rule
+ * of one running pod per name, but only in the cases that upstream documents. These are a force delete by a user, a
+ * grace period of 0 in the pod's spec, a deleted Node, and a node declared out of service. A pod is never exempt once
+ * its kubelet has confirmed termination.
  */
 export class Excuses {
   readonly #history: ObjectHistory;

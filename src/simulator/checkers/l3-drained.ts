@@ -31,7 +31,10 @@ class Drained implements Checker {
     } else if (entry.kind === 'operation' && entry.what === DRAIN_OVER) this.#over(entry.detail);
   }
 
-  /** disruptionsAllowed of the pod's budget. 0 if it has no budget, more than one, or one with a stale status. */
+  /**
+   * Returns the disruptionsAllowed of the pod's budget. Returns 0 unless the pod has exactly one budget and its status
+   * is current.
+   */
   #allowedFor({ target, name }: Call): number {
     const pod = this.#context.history.now(podKey(target.namespace ?? '', name));
     const budgets = pod === null ? [] : this.#budgetsOf(pod);

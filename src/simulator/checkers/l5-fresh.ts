@@ -27,7 +27,7 @@ interface Named {
   readonly name: string;
 }
 
-/** A spec field without the volume mounts that admission adds to containers. */
+/** Returns the value of a spec field after removing the volume mounts that admission added. */
 function asWritten(value: unknown): unknown {
   if (!Array.isArray(value)) return value ?? null;
   return value.map((container: { readonly volumeMounts?: readonly Named[] }) => {

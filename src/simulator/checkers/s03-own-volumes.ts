@@ -110,7 +110,8 @@ class OwnVolumes implements Checker {
     for (const [index, name] of claims.entries()) {
       const key = claimKey(namespace, name);
       const now = history.now(key);
-      // The PVC may have been recreated since the node last saw it. The node then mounts the earlier PVC's volume.
+      // Prefer the volume that the node reports. If the PVC was recreated since the node last saw it, the node mounts
+      // the earlier PVC's volume.
       const volume: string | undefined = volumes?.[index] || now?.spec.volumeName;
       if (volume === undefined) continue;
       const claim = history.versions(key).findLast(({ object }) => object?.spec.volumeName === volume)?.object ?? now;

@@ -180,7 +180,10 @@ class DataKept implements Checker {
     }
   }
 
-  /** A PVC must outlive every pod that used it and was scheduled before the PVC started terminating. */
+  /**
+   * Checks that a removed PVC is no longer in use. A pod counts only if it was scheduled before the PVC started
+   * terminating.
+   */
   #stillUsed(claim: KubeObject): void {
     const { history, evaluated, violated } = this.#context;
     const { namespace = '', name = '' } = claim.metadata;

@@ -20,9 +20,9 @@ const disruptedOf = (budget: KubeObject): Readonly<Record<string, string>> => bu
 const describe = ({ metadata }: KubeObject): string => `budget ${metadata.namespace}/${metadata.name}`;
 
 /**
- * Checks evictions against PodDisruptionBudgets: the controller allows only disruptions justified by what it observed,
- * each eviction decrements disruptionsAllowed by exactly one, and every eviction of a healthy pod under a budget comes
- * with that decrement.
+ * Checks evictions against PodDisruptionBudgets. The controller must allow no more disruptions than its observations
+ * justify. A healthy pod's eviction must be charged to its budget. Each charge must decrement disruptionsAllowed by
+ * exactly one.
  */
 export class Evictions implements Checker {
   readonly #context: CheckerContext;

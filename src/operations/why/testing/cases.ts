@@ -6,7 +6,9 @@ export interface Case {
   readonly name: string;
   readonly subject: Subject;
   readonly world: Observed;
-  /** IDs of the causes from the subject down to the deepest, along the first branch that has them all. */
+  /**
+   * The expected cause IDs, from the subject down to the deepest cause. The first branch with all of them is checked.
+   */
   readonly path: readonly string[];
   readonly state: 'blocked' | 'waiting' | 'warned' | 'fine';
   /** The reason and the message of the last cause on the path. */

@@ -130,7 +130,10 @@ export function format(pattern: string, values: readonly unknown[]): string {
   return parts(pattern).map(write).join('');
 }
 
-/** Checks a format string against the argument types. Returns the argument index (-1 for the whole call) and the error, or null. */
+/**
+ * Checks a format string against the argument types. Returns null if they match. Otherwise returns the index of the
+ * offending argument and the error. An index of -1 refers to the whole call.
+ */
 export function formatProblem(pattern: string, types: readonly CelType[]): readonly [at: number, why: string] | null {
   let clauses: Clause[];
   try {

@@ -65,7 +65,7 @@ export const D3 = whenStopped(
   ({ clock }) =>
     ({ name, leaves }, { database }) => {
       if (!leaves) return null;
-      // Exempt a member that rejoined so recently that the last probe may not have seen it.
+      // Exempt a member that has just rejoined. The last probe might have missed it.
       if (clock.monotonic() - (database.rejoinedMs(name) ?? Number.NEGATIVE_INFINITY) <= JUDGED_WITHIN_MS) return null;
       if (database.dialect.votes)
         return database.voters.has(database.idOf(name)) ? 'it is still a voting member' : null;
