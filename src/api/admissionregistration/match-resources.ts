@@ -50,8 +50,8 @@ function validateResourceList(resources: readonly string[], field: string, error
   });
   if (resources.length > 1 && resources.includes('*/*'))
     errors.invalid(field, resources, "if '*/*' is present, must not specify other resources");
-  // Consider only the entries that name no subresource. Among these entries, `*` is rejected unless the last entry is
-  // `*`. For example, `['*', 'pods']` fails, but `['pods', '*']` passes.
+  // `*` is rejected if the list ends with another resource: `['*', 'pods']` fails, but `['pods', '*']` passes. This
+  // check ignores entries that name a subresource.
   const plain = resources.filter((entry) => entry !== '' && !entry.includes('/'));
   if (plain.includes('*') && plain.at(-1) !== '*')
     errors.invalid(field, resources, "if '*' is present, must not specify other resources without subresources");

@@ -58,8 +58,8 @@ function brokenAuthority({ spec }: KubeObject): string | undefined {
 }
 
 /**
- * An established CRD may keep an invalid placeholder as its caBundle, but an update may not replace a valid caBundle
- * with an invalid one.
+ * Rejects an update that replaces the valid caBundle of an established CRD with an invalid one. The check is skipped if
+ * the stored caBundle is already invalid, as a placeholder would be.
  */
 function validateAuthority(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const bundle = brokenAuthority(object);

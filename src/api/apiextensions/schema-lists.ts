@@ -5,7 +5,7 @@ import type { Json } from '../shared/json.ts';
 const LIST_TYPES = ['atomic', 'set', 'map'];
 const MAP_TYPES = ['atomic', 'granular'];
 
-/** Requires `type` to be `wanted` on a node that has a list or map extension. */
+/** Checks that a node with a list or map extension has the type that the extension requires. */
 function requireType(schema: Json, wanted: string, extension: string, field: string, errors: FieldErrors): boolean {
   if (schema.type === wanted) return true;
   const why = `must be ${wanted} if ${extension} is specified`;

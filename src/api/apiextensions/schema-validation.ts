@@ -39,8 +39,7 @@ interface Around {
   /** Whether the node is, or is inside, the `apiVersion`, `kind` or `metadata` of a resource. */
   readonly inMeta: boolean;
   /**
-   * The empty string if this node may have a default. Otherwise, the text that describes the node's location in the
-   * error message.
+   * Says where defaults are forbidden, for use in the error message. Empty if this node is allowed to have a default.
    */
   readonly noDefault: string;
 }
@@ -77,8 +76,8 @@ function validateNode(schema: Json, field: string, around: Around, errors: Field
 }
 
 /**
- * Returns the first unsupported keyword found anywhere in the schema. If there is one, the schema cannot be checked for
- * being structural.
+ * Returns the first unsupported keyword in the schema, at any depth. The structural check cannot run on a schema that
+ * has such a keyword.
  */
 function foreignKeyword(schema: Json): string | undefined {
   if (Array.isArray(schema.items)) return 'items';
@@ -100,7 +99,7 @@ const NOT_AT_ROOT =
 
 /**
  * Validates the root schema of a CRD that has a status subresource. Spec and status are then validated separately, so
- * the root may not use keywords that constrain the whole object.
+ * the root must not use keywords that constrain the whole object.
  */
 export function validateRootWithStatus(schema: Json, field: string, errors: FieldErrors): void {
   const when = 'at the root of the schema if the status subresource is enabled';

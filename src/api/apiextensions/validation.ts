@@ -138,8 +138,8 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
   const selectable = version.selectableFields === undefined ? null : once('selectableFields');
   if (selectable !== null) {
     const at = `${selectable}.selectableFields`;
-    // The schema and the selectable fields can each be shared by all versions or set per version. Upstream finds the
-    // schema for the selectable fields only if both are shared or both are per version.
+    // Upstream moves a setting to `spec` if all versions share it. It then looks for the schema only at the level where
+    // the selectable fields are.
     if (schema !== undefined && selectable === fieldOf(versions, 'schema', i))
       validateSelectable(version.selectableFields, schema, at, errors);
     else if (selectable === 'spec') errors.invalid(at, '', 'may only be set when validations.schema is included');

@@ -175,8 +175,8 @@ function templateIsFaultless(old: KubeObject): boolean {
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const spec = object.spec;
   const before = old.spec;
-  // Validate the pod template only if it or the claim templates changed. If the stored pod template is already invalid,
-  // skip the validation in any case.
+  // Skip validation of the pod template if no template (pod or claim) changed. Also skip it if the stored pod template
+  // is already invalid.
   const template =
     !(deepEqual(spec.template, before.template) && deepEqual(spec.volumeClaimTemplates, before.volumeClaimTemplates)) &&
     templateIsFaultless(old);

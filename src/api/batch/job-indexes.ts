@@ -18,7 +18,7 @@ function parseInterval(text: string, completions: number): Interval | string {
   return ends.length === 2 && first >= last ? outOfOrder(first, last) : [first, last];
 }
 
-/** Parses an index list such as `1,3-5` into intervals. For a malformed list, reports an error and returns none. */
+/** Parses an index list such as `1,3-5` into intervals. A malformed list adds an error and yields no intervals. */
 export function validateIndexes(
   text: string,
   completions: number,

@@ -100,8 +100,8 @@ const suspendedIs = (status: Json, value: string): boolean =>
   (status.conditions ?? []).some((each: Json) => each.type === 'Suspended' && each.status === value);
 
 /**
- * Validates a batch/v1 JobStatus. Checks the counts, and checks that conditions neither contradict each other nor are
- * reverted.
+ * Validates a batch/v1 JobStatus, including its counts. Conditions must not contradict each other. A terminal condition
+ * must not be reverted.
  */
 export function validateJobStatus(job: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const status = job.status ?? {};

@@ -46,9 +46,7 @@ function dayMatches([, , days, months, weekdays]: Fields, midnight: number): boo
   return days.any || weekdays.any ? day && weekday : day || weekday;
 }
 
-/**
- * Returns the first time after `after` at which the schedule fires on the given day, or null if there is no such time.
- */
+/** Returns the schedule's first firing time on the given day that is later than `after`, or null if there is none. */
 function inDay([minutes, hours]: Fields, midnight: number, after: number, zone: string): number | null {
   const offsets = new Set([midnight - DAY, midnight + 2 * DAY].map((at) => wallTime(at, zone) - at));
   let first: number | null = null;
@@ -69,9 +67,9 @@ function inDay([minutes, hours]: Fields, midnight: number, after: number, zone: 
 }
 
 /**
- * Returns the first time after `after` at which the schedule fires, which is the next minute whose wall-clock time
- * matches. Times are in milliseconds since the epoch. Returns null if the schedule does not fire within five years.
- * `zone` applies if the schedule specifies no time zone.
+ * Returns the schedule's first firing time that is later than `after`. Cron fields are matched against wall-clock time.
+ * Times are in milliseconds since the epoch. Returns null if the schedule does not fire within five years. `zone`
+ * applies if the schedule specifies no time zone.
  */
 export function nextTime(schedule: Schedule, after: number, zone = 'UTC'): number | null {
   if ('everyMs' in schedule) return Math.floor(after / 1000) * 1000 + schedule.everyMs;

@@ -22,7 +22,10 @@ interface Item {
 
 const STANDARD_TYPES: ReadonlySet<string> = new Set(['Pod', 'Container', 'PersistentVolumeClaim']);
 
-/** For Container limits only: `default` falls back to `max`, and `defaultRequest` to `default` and then to `min`. */
+/**
+ * Defaults the limits of type Container. `default` falls back to `max`. `defaultRequest` falls back to `default`, and
+ * then to `min`.
+ */
 function defaults(draft: Draft): void {
   for (const item of (draft.spec?.limits ?? []) as Item[]) {
     if (item.type !== 'Container') continue;

@@ -212,7 +212,10 @@ export class ServiceAllocator {
     taken.push(() => this.#ips.release(value));
   }
 
-  /** On create, ports with the same number but different protocols share a node port. No other ports may share one. */
+  /**
+   * Allocates node ports on create. Two ports share a node port only if they have the same number and different
+   * protocols.
+   */
   #fillNodePorts(draft: Draft, taken: (() => void)[]): void {
     const ports: ServicePort[] = draft.spec.ports ?? [];
     const byPort = new Map<number, number>();
@@ -227,7 +230,7 @@ export class ServiceAllocator {
     }
   }
 
-  /** On update, each port that lacks a node port is given its own, even if another port has the same number. */
+  /** Allocates node ports on update. Unlike on create, ports with the same number are assigned separate node ports. */
   #updateNodePorts(draft: Draft, old: KubeObject, taken: (() => void)[]): void {
     const ports: ServicePort[] = draft.spec.ports ?? [];
     const mine = ownNodePorts(old);

@@ -63,7 +63,10 @@ export function carryAllocated(draft: Draft, old: KubeObject): void {
   }
 }
 
-/** Carries over node ports by port name, unless another port in the update uses the number. */
+/**
+ * Fills in each omitted node port from the stored port of the same name. Skips a node port that the update assigns to
+ * another port.
+ */
 function carryNodePorts(ports: ServicePort[], before: readonly ServicePort[]): void {
   const now = usedNodePorts(ports);
   const taken = new Set([...usedNodePorts(before)].filter((port) => now.has(port)));

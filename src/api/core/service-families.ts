@@ -23,7 +23,7 @@ function checkPolicy({ spec }: Draft, old: Json, errors: FieldErrors): void {
   }
 }
 
-/** An update leaves the families of a PreferDualStack Service alone if no IP-related field changes. */
+/** Whether an update keeps the IP families of a PreferDualStack Service. It does if no IP-related field changes. */
 const keepsPreferredFamilies = (spec: Json, old: Json): boolean =>
   spec.ipFamilyPolicy === 'PreferDualStack' &&
   ['ipFamilyPolicy', 'type', 'clusterIP', 'clusterIPs', 'ipFamilies'].every((field) =>

@@ -60,7 +60,7 @@ export function validateClusterIpFields(object: KubeObject, errors: FieldErrors)
   }
 }
 
-/** Cluster IPs and IP families are immutable, except that a secondary IP or family may be added or removed. */
+/** Checks that the primary cluster IP and IP family are unchanged. A secondary entry can be added or removed. */
 export function validateClusterIpChange(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   if (object.spec.type === 'ExternalName' || old.spec.type === 'ExternalName') return;
   if (isHeadless(object) && isHeadless(old)) return;

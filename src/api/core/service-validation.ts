@@ -85,7 +85,7 @@ function validateAffinity(spec: Json, errors: FieldErrors): void {
   }
 }
 
-/** Rejects duplicate ports, and node ports on a ClusterIP Service. */
+/** Rejects duplicate ports. Also rejects node ports on a ClusterIP Service. */
 function validateDuplicates(spec: Json, errors: FieldErrors): void {
   const ports: readonly ServicePort[] = spec.ports ?? [];
   for (const [i, port] of ports.entries()) {

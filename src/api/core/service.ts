@@ -18,7 +18,7 @@ function headlessWarnings(spec: Json): readonly string[] {
   return out;
 }
 
-/** Warnings for fields that are deprecated, or ignored for this Service type. */
+/** Warns about deprecated fields and about fields that this Service type ignores. */
 function uselessWarnings(spec: Json): readonly string[] {
   const out: string[] = [];
   const external = spec.type === 'ExternalName';

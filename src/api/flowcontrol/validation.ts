@@ -31,8 +31,8 @@ function validateSubject(subject: Json, field: string, errors: FieldErrors): voi
 }
 
 /**
- * Validates that a list either is `["*"]` or contains no wildcard. If the list has no wildcard, its items are returned.
- * `missing` is the error message for an empty list.
+ * Checks that a list containing `*` has no other item. Returns the items, or an empty list if `*` is present. `missing`
+ * is the error message for an empty `list`.
  */
 function literalItems(
   list: Json,

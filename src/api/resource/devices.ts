@@ -91,8 +91,8 @@ export function validateDeviceSelectors(
 }
 
 /**
- * Validates a device's binding conditions and binding failure conditions (KEP-5007). A pod that uses the device is
- * bound only when all of the former are true and none of the latter is.
+ * Validates a device's binding conditions and binding failure conditions (KEP-5007). Before a pod that uses the device
+ * is bound, every binding condition must be true. A true failure condition prevents the binding.
  */
 export function validateBindingConditions(holder: Json, field: string, errors: FieldErrors): void {
   const lists = ['bindingConditions', 'bindingFailureConditions'];

@@ -149,8 +149,8 @@ export const resourceSlice = defineKind({
   update: {
     prepare(draft, old, context) {
       stampTaints(draft, context);
-      // Compute the generation before dropping the fields of disabled feature gates. Sending such a field therefore
-      // increments a ResourceSlice's generation, although it would not for other kinds.
+      // Compute the generation first, and then drop the fields of disabled feature gates. For a ResourceSlice, even a
+      // dropped field increments the generation. For other kinds it does not.
       carryGeneration(draft, old);
       dropGatedFields(SLICE_GATES, context.gates, draft, old);
     },

@@ -96,8 +96,8 @@ export function validateLabelKeys(term: Json, field: string, errors: FieldErrors
   validateKeys(match, labelSelector, `${field}.matchLabelKeys`, errors);
   validateKeys(mismatch, labelSelector, `${field}.mismatchLabelKeys`, errors);
   if (match.length === 0) return;
-  // When a pod is created, its matchLabelKeys are merged into the selector before validation. A key is therefore a
-  // conflict only if it occurs in the selector twice.
+  // When a pod is created, each of its matchLabelKeys is added to the selector before validation. One occurrence in the
+  // selector is expected. Only a second occurrence is a conflict.
   const repeated = repeats();
   for (const key in labelSelector?.matchLabels) repeated(key);
   for (const { key } of labelSelector?.matchExpressions ?? []) {

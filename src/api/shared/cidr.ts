@@ -38,7 +38,7 @@ const SPECIAL_TEXTS: readonly (readonly [readonly string[], string])[] = [
 ];
 
 /**
- * The upper half of the loopback range, used as the pod network on nodes that cannot create a real pod network. All
+ * The upper half of the loopback range. Nodes that cannot create a real pod network take pod IPs from this range. All
  * pods are then on one host.
  */
 export const LOOPBACK_PODS = '127.128.0.0/9';
@@ -57,7 +57,10 @@ const isApiEndpoint = ({ metadata }: KubeObject): boolean =>
 export const endpointIpRule = (endpoints: KubeObject): typeof validateIp =>
   isApiEndpoint(endpoints) ? validateIp : validateEndpointIp;
 
-/** An endpoint must be reachable from other hosts: no unspecified, loopback (except LOOPBACK_PODS) or link-local address. */
+/**
+ * Checks that an endpoint's IP can be reached from other hosts. Rejects unspecified, loopback and link-local addresses.
+ * Addresses in LOOPBACK_PODS are allowed.
+ */
 export function validateEndpointIp(text: string, field: string, errors: FieldErrors): void {
   validateIp(text, field, errors);
   const ip = parseIp(text);

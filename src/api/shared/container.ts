@@ -25,7 +25,7 @@ const RESTART_POLICIES: readonly string[] = ['Always', 'Never', 'OnFailure'];
 const INIT_ONLY_ALWAYS = 'may not be set for init containers without restartPolicy=Always';
 const RULES_NEED_POLICY = 'must specify restartPolicy when restart rules are used';
 const NOT_EPHEMERAL = 'cannot be set for an Ephemeral Container';
-/** The fields that an ephemeral container may not set, in the order of the Go struct. */
+/** The fields that are forbidden in an ephemeral container, in the order of the Go struct. */
 const FORBIDDEN_IN_EPHEMERAL = [
   'ports',
   'resources',
@@ -193,7 +193,7 @@ export function validateInitContainers(
   }
 }
 
-/** Validates spec.ephemeralContainers, which need a unique name and may not have ports, probes, hooks or resources. */
+/** Validates spec.ephemeralContainers. Each needs a unique name. Ports, probes, hooks and resources are forbidden. */
 export function validateEphemeralContainers(
   containers: readonly Json[],
   others: readonly Json[],

@@ -108,8 +108,9 @@ function shown(type: TypeRef, value: Json, pointer: boolean, indent: string): st
 }
 
 /**
- * Formats a core value as upstream prints its internal (unversioned) type, as indented JSON: every field, with its Go name, in that type's
- * order, and null or zero if unset. `only` restricts the output to the fields of one embedded struct.
+ * Formats a core value as indented JSON, the way upstream prints its internal (unversioned) type. Every field appears
+ * under its Go name, in the order of the Go type. An unset field prints as null or zero. If `only` names an embedded
+ * struct, just that struct's fields are printed.
  */
 export function internalForm(definitionName: string, value: Json, only?: string): string {
   const struct = structOf(definitionName);

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../schema/object.ts';
 
-/** An annotation on a Perdure node that simulates a failure until it is removed. */
+/** The annotation that makes a Perdure node simulate a failure. Removing the annotation ends the failure. */
 export const NODE_FAILURE = 'perdure.dev/failure';
 
 /**

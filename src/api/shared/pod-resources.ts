@@ -57,7 +57,7 @@ function validatePodResourceName(name: string, field: string, errors: FieldError
     errors.notSupported(field, name, ['cpu', 'hugepages-', 'memory']);
 }
 
-/** Validates spec.resources: its resource names, and that the containers fit within it. `field` is its path. */
+/** Validates the pod-level resources at the path `field`. Also checks that the containers fit within them. */
 export function validatePodResources(spec: Json, podClaims: readonly Json[], field: string, errors: FieldErrors): void {
   const { resources } = spec;
   if (spec.os?.name === 'windows') {

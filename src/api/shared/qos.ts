@@ -13,8 +13,9 @@ function sum(totals: Map<string, Quantity | string>, name: string, amount: strin
 }
 
 /**
- * The QoS class of a pod spec: Guaranteed if every container has CPU and memory limits and the total requests equal the total limits,
- * BestEffort if none has a request or limit for either, and otherwise Burstable. Pod-level resources take precedence, even if empty.
+ * Returns the QoS class of a pod spec. Guaranteed requires CPU and memory limits on every container, and total requests
+ * that equal the total limits. BestEffort means that no container specifies any CPU or memory. All other pods are
+ * Burstable. Pod-level resources take precedence, even if empty.
  */
 export function qosClass(spec: Json): 'Guaranteed' | 'Burstable' | 'BestEffort' {
   const podLevel = spec.resources !== undefined;

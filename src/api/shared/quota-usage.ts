@@ -101,8 +101,8 @@ function addPod(pod: KubeObject, usage: Usage): void {
 }
 
 /**
- * A pod counts toward quota until it has finished or its deletion grace period has passed, so that a pod on a lost node
- * does not block new pods.
+ * Whether a pod counts toward quota. A finished pod does not count. A deleted pod stops counting after its grace
+ * period, so that a pod stuck on a lost node does not block new pods.
  */
 function isCounted(pod: KubeObject, nowMs: number): boolean {
   if (FINISHED.has(pod.status?.phase ?? '')) return false;

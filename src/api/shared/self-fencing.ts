@@ -19,8 +19,9 @@ export const SELF_FENCED = 'perdure.dev/self-fenced';
 const MEMBER_NAME = /-\d+$/;
 
 /**
- * Whether two instances of a pod must never run at once. This applies to StatefulSet pods, to pods that use a PVC, and to pods that a
- * StatefulSet could adopt while their node is partitioned (no controller, and a name that ends in an ordinal).
+ * Whether a pod needs fencing, which ensures that two instances of it never run at once. StatefulSet pods and pods that
+ * use a PVC need fencing. So does a pod that has no controller and whose name ends in an ordinal, because a StatefulSet
+ * could adopt that pod while its node is partitioned.
  */
 // biome-ignore lint/suspicious/noExplicitAny: a pod as stored
 export function isFencedPod(pod: { readonly metadata: KubeObject['metadata']; readonly spec?: any }): boolean {

@@ -11,8 +11,8 @@ export function keepOld(draft: Draft, old: KubeObject, field: string): void {
 }
 
 /**
- * Sets `metadata.generation` for an update to the old value, plus one if `changed`. The client's value is ignored (apimachinery
- * pkg/api/validation/objectmeta.go). By default, `changed` means that the spec differs.
+ * Sets `metadata.generation` on update. Starts from the stored value, and adds one if `changed` is true. The client's
+ * value is ignored (apimachinery pkg/api/validation/objectmeta.go). By default, `changed` is true if the spec differs.
  */
 export function carryGeneration(draft: Draft, old: KubeObject, changed = !deepEqual(draft.spec, old.spec)): void {
   const before = old.metadata.generation;
@@ -29,7 +29,7 @@ export function takeStatusOnly(draft: Draft, old: KubeObject): void {
 
 const MAIN_ONLY = ['labels', 'annotations', 'ownerReferences', 'finalizers', 'deletionTimestamp'] as const;
 
-/** Prepares a `/status` update that may not change the spec, labels, annotations, owner references or finalizers. */
+/** Prepares a `/status` update. Keeps the stored spec and the stored metadata fields listed in MAIN_ONLY. */
 export function takeStatusAlone(draft: Draft, old: KubeObject): void {
   keepOld(draft, old, 'spec');
   for (const field of MAIN_ONLY) {

@@ -33,7 +33,10 @@ export function validateSelectedTemplate(spec: Json, errors: FieldErrors): void 
   validateServingTemplate(spec.template, 'ReplicaSet', 'spec.template', errors);
 }
 
-/** Validates status counts: `names` must be non-negative, and `parts` must not exceed status.replicas. */
+/**
+ * Validates the status counts. The fields listed in `names` must not be negative. The fields listed in `parts` must not
+ * exceed status.replicas.
+ */
 export function validateReplicaCounts(
   object: KubeObject,
   names: readonly string[],
@@ -71,7 +74,10 @@ export const replicaScale = (selector: (object: KubeObject) => string) => ({
   },
 });
 
-/** The warnings for `spec.template`, on create (`old` is null) or when the spec has changed. */
+/**
+ * Returns the warnings for `spec.template`. `old` is null on create. An update gets warnings only if it changes the
+ * generation.
+ */
 export function templateWarnings(object: KubeObject, old: KubeObject | null): readonly string[] {
   if (old !== null && object.metadata.generation === old.metadata.generation) return [];
   return podTemplateWarnings(object.spec.template, 'spec.template');

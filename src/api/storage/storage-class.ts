@@ -26,7 +26,7 @@ export function validateProvisioner(provisioner: string, field: string, errors: 
   requiredName(provisioner.toLowerCase(), qualifiedName, field, errors);
 }
 
-/** Validates the parameters of a StorageClass or VolumeAttributesClass: their count and size, and no empty key. */
+/** Validates the number and size of a StorageClass's or VolumeAttributesClass's parameters. Rejects empty keys. */
 export function validateParameters(
   parameters: Readonly<Record<string, string>> | undefined,
   errors: FieldErrors,

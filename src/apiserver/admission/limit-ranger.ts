@@ -8,8 +8,8 @@ import type { AdmissionPlugin, Attributes } from './plugin.ts';
 const ANNOTATION = 'kubernetes.io/limit-ranger';
 
 /**
- * Returns `spec.limits` of each LimitRange that applies to the request. No LimitRange applies to a terminating object,
- * or to a pod update that does not go through a subresource.
+ * Returns `spec.limits` of each LimitRange that applies to the request. Terminating objects are exempt. Pod updates are
+ * also exempt, except for resizes.
  */
 function rangesOf({ core, kind, namespace, subresource, old }: Attributes): readonly (readonly LimitItem[])[] {
   if (old !== null && kind.definition.kind === 'Pod' && subresource === '') return [];

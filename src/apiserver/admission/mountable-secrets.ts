@@ -31,7 +31,10 @@ function* secretUses(spec: Json): Generator<readonly [secret: string | undefined
 
 const namesOf = (references: readonly Json[] = []): Set<string> => new Set(references.map(({ name = '' }) => name));
 
-/** Returns why a ServiceAccount that enforces mountable secrets rejects a pod spec, or null. Like upstream, ignores projected volumes. */
+/**
+ * If the ServiceAccount enforces mountable secrets, checks that the pod uses only Secrets that the account lists.
+ * Returns the error message, or null if the pod is allowed. Like upstream, ignores projected volumes.
+ */
 export function unlistedSecretProblem(spec: Json, account: KubeObject): string | null {
   if (!TRUE.test(account.metadata.annotations?.[ENFORCE] ?? '')) return null;
   const refusal = `is not allowed because service account ${account.metadata.name} does not reference that`;

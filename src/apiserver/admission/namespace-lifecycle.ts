@@ -24,7 +24,7 @@ function refuseTerminating(attributes: Attributes): StatusError {
   return new StatusError(403, 'Forbidden', error.message, { ...error.status.details, causes });
 }
 
-/** Rejects creates in a missing or terminating namespace, and the deletion of system namespaces. */
+/** Rejects creates in a missing or terminating namespace. Also protects system namespaces from deletion. */
 export const namespaceLifecycle: AdmissionPlugin = {
   name: 'NamespaceLifecycle',
   resources: ['*'],

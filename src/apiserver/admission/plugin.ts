@@ -59,9 +59,9 @@ export interface AdmissionPlugin {
   /** Validates the final object; denies the request by throwing a StatusError. */
   validate?(attributes: Attributes): void;
   /**
-   * Checks the object against the remaining quota after all other admission has passed; denies the request by throwing
-   * a StatusError. Returns callbacks that record the usage. Call the callbacks after the store has accepted the object,
-   * in the same event loop turn as this check.
+   * Runs after all other admission has passed. Throws a StatusError if the object exceeds the remaining quota. Returns
+   * callbacks that record the usage. The caller must first submit the object to the store and then run the callbacks,
+   * all in the same event loop turn as this check.
    */
   charge?(attributes: Attributes): readonly Booking[];
 }

@@ -9,7 +9,10 @@ import type { AdmissionPlugin, Attributes } from './plugin.ts';
 const GROUP = 'rbac.authorization.k8s.io';
 const RESOURCES = ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'];
 
-/** Whether the user may bypass the escalation check, with the verb `escalate` for roles or `bind` for bindings. */
+/**
+ * Whether the user is allowed to bypass the escalation check. A role needs the verb `escalate`, and a binding needs the
+ * verb `bind`.
+ */
 function mayDo({ core, user, namespace }: Attributes, verb: string, resource: string, name: string): boolean {
   return core.rbac.authorize({
     user,

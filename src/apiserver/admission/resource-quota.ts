@@ -33,7 +33,10 @@ function listText(usage: Usage, names: readonly string[]): string {
   return names.map((name) => `${name}=${canonicalQuantity(usage[name] ?? '0')}`).join(',');
 }
 
-/** Every container must specify the compute resources that a quota limits, unless the pod sets pod-level resources. */
+/**
+ * If a quota limits a compute resource, requires every container to specify that resource. A pod with pod-level
+ * resources is exempt.
+ */
 function checkMentioned(quota: KubeObject, attributes: Attributes): void {
   if (attributes.kind.definition.plural !== 'pods' || attributes.operation !== 'CREATE') return;
   const { containers = [], initContainers = [], resources } = attributes.object!.spec ?? {};
@@ -64,8 +67,8 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // A limit that is in the quota's spec but not yet in its status is not enforced. Record the usage anyway, because the
-  // quota controller may have started its first count before this object existed.
+  // A limit is not enforced until it appears in the quota's status. Record the usage even before then. The quota
+  // controller's first count may already be running, and would miss this object.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -71,7 +71,10 @@ const namesSecret = (value: unknown): boolean =>
   value !== null &&
   Object.entries(value).some(([key, inner]) => SECRET_FIELDS.test(key) || (!FREE_MAPS.test(key) && namesSecret(inner)));
 
-/** Nodes create mirror pods, and a node must not be able to use a mirror pod to gain access to secrets or tokens. */
+/**
+ * Returns what is forbidden in a mirror pod, or null. Nodes create mirror pods, and must not gain access to secrets or
+ * tokens through them.
+ */
 function mirrorProblem({ spec }: Draft): string | null {
   if (spec.serviceAccountName) return 'reference service accounts';
   if (namesSecret(spec)) return 'reference secrets';

@@ -40,8 +40,8 @@ const LOCAL: Availability = {
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
 /**
- * The availability of an APIService whose pods are simulated and so cannot respond. If this server implements the API
- * group itself, as it does metrics.k8s.io, it continues to serve the group.
+ * The availability of an APIService whose pods are simulated and cannot respond. It applies only to API groups that
+ * this server also implements, such as metrics.k8s.io. This server keeps serving those groups.
  */
 const STAND_IN: Availability = {
   status: 'True',

@@ -128,8 +128,9 @@ export class ServiceAccountTokens {
   }
 
   /**
-   * Returns the token's user and the requested audiences that it is valid for. Returns null if the token was not issued by this server,
-   * matches no audience, has expired, or refers to deleted objects.
+   * Returns the token's user, and the subset of `audiences` that the token is valid for. Returns null for an invalid
+   * token. A valid token was issued by this server, has not expired, and matches a requested audience. The objects that
+   * it refers to must still exist.
    */
   async authenticate(
     token: string,

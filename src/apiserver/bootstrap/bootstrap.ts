@@ -6,7 +6,10 @@ import { create } from '../resources/create.ts';
 import { update } from '../resources/update.ts';
 import type { BootstrapObject } from './objects.ts';
 
-/** Creates the required objects that are missing and updates those marked `current`, all in one commit. */
+/**
+ * Creates the required objects that are missing. An existing object is updated if its `current` flag is set. All writes
+ * go into one commit.
+ */
 export async function bootstrap(core: Core, objects: readonly BootstrapObject[]): Promise<void> {
   const writes: Promise<unknown>[] = [];
   for (const { group, version, resource, namespace = '', object, current } of objects) {

@@ -8,8 +8,8 @@ export interface BootstrapObject {
   readonly namespace?: string;
   readonly object: { readonly metadata: { readonly name: string } };
   /**
-   * If true, the server overwrites a stored copy that differs from `object` at startup. Otherwise the server only
-   * creates the object if it is missing.
+   * If true, the server resets the stored object to this definition at startup. Otherwise the server leaves an existing
+   * object alone.
    */
   readonly current?: true;
 }

@@ -106,7 +106,7 @@ export class CustomResources {
     if (!deepEqual(status, crd.status)) await this.#write(entry, { ...crd, status });
   }
 
-  /** Deletes all custom resources of a terminating CRD, and removes its finalizer when the last one is gone. */
+  /** Deletes all custom resources of a terminating CRD. Once they are gone, removes the CRD's finalizer. */
   async #cleanUp(entry: Entry<KubeObject>): Promise<void> {
     const crd = entry.value;
     if (!(crd.metadata.finalizers ?? []).includes(CLEANUP_FINALIZER)) return;

@@ -134,8 +134,8 @@ function strategies(
   const checked = withoutMetadataRules(schema);
   const eachEmbedded = embeddedResources(schema);
   const check = (object: KubeObject, old: KubeObject | undefined, errors: FieldErrors): void => {
-    // Earlier Perdure releases stored embedded resources without validating them, so validate only the embedded
-    // resources that this update changes.
+    // Validate only the embedded resources that this write changes. An unchanged one may be invalid, because earlier
+    // Perdure releases stored them without validation.
     const stored = new Map<string, unknown>();
     eachEmbedded?.(old, '', (resource, path) => stored.set(path, resource));
     eachEmbedded?.(object, '', (resource, path) => {

@@ -15,8 +15,9 @@ const DEDUCED: TypeRef = {
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
 /**
- * The type for string fields whose schema has a `format`. The type is declared as `time`, whatever the format, because
- * server-side apply accepts any scalar as a time. Validation rejects non-strings later.
+ * The type for string fields whose schema has a `format`. Server-side apply should accept any scalar in such a field,
+ * and leave non-strings for validation to reject. The scalar type `time` has that effect, so it is used for every
+ * format.
  */
 const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {

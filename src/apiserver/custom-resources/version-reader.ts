@@ -49,8 +49,8 @@ export class VersionReader {
   }
 
   trust(object: KubeObject): void {
-    // Do not cache an object that still lacks its default status. A write to the main resource drops the status after
-    // defaulting, so the default must be applied when the object is read, as upstream does.
+    // A write to the main resource applies defaults and then drops the status. The stored object may therefore lack its
+    // default status. Do not cache such an object, so that `read` applies the default, as upstream does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

@@ -60,8 +60,8 @@ type Settable = Record<string, string | string[]>;
 const LARGE_BYTES = 8 * 1024;
 
 /**
- * Ends a response only after the write buffer has drained. A client that has the whole response may send its next request immediately.
- * Node.js does not read from a connection whose buffer is full, and data that arrives anyway is lost as a parse error.
+ * Ends a response only after the write buffer has drained. Otherwise the client could send its next request while the
+ * buffer is still full. Node.js pauses the connection during that time, and the request would fail with a parse error.
  */
 function endOnceDrained(response: ServerResponse, last?: Buffer): void {
   const end = (): void => void response.end(last);

@@ -10,7 +10,7 @@ export interface Flushable {
  * yet.
  */
 const FEW = 32;
-/** If a flush to more than FEW watchers takes longer than this, the next flush is delayed. */
+/** A flush that takes longer than this delays the next flush. Only flushes to more than FEW watchers are timed. */
 const CHEAP_MS = 2;
 /**
  * A delayed flush runs after a quiet period without events. That period is the previous flush's duration multiplied by
@@ -64,8 +64,8 @@ export class FlushQueue {
   #runWhenQuiet(deadline: number): void {
     this.#hasNewEvents = false;
     const now = this.#clock.monotonic();
-    // Clients need about as long to read a flush as the server needed to send it. A client that also writes may send
-    // nothing while it reads, so a lack of events during that time does not end the delay.
+    // Clients need about as long to read a flush as the server needed to send it. While they read, they may make no
+    // writes. That pause does not mean that the writes have ended, so wait at least until it is over.
     const quietAt = Math.max(now + this.#lastCostMs * QUIET_FACTOR, this.#lastEndedAt + this.#lastCostMs);
     this.#clock.setTimer(Math.min(quietAt, deadline) - now, () => {
       if (this.#hasNewEvents && this.#clock.monotonic() < deadline) this.#runWhenQuiet(deadline);

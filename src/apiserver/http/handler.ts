@@ -166,8 +166,8 @@ export class RequestHandler {
   }
 
   /**
-   * Throws 404 if the URL has a namespace although the kind is cluster-scoped, or if the URL names a namespaced object
-   * without its namespace.
+   * Throws 404 if the URL does not fit the kind's scope. The URL of a cluster-scoped kind must not have a namespace.
+   * The URL of a namespaced object must have one.
    */
   #checkScope(kind: ServedKind, info: RequestInfo): void {
     if (info.namespace === '.' || info.namespace === '..') {
@@ -184,7 +184,10 @@ export class RequestHandler {
   }
 }
 
-/** Across namespaces, a namespaced custom resource can only be listed and watched. */
+/**
+ * Whether the request does not fit a custom resource's scope. If the resource is namespaced, only list and watch work
+ * without a namespace.
+ */
 const isOutOfScope = ({ definition }: ServedKind, { namespace, verb }: RequestInfo): boolean =>
   definition.namespaced ? namespace === '' && verb !== 'list' && verb !== 'watch' : namespace !== '';
 

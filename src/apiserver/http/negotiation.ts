@@ -140,13 +140,15 @@ const PRETTY_AGENTS = ['curl', 'Wget', 'Mozilla/5.0'];
 const COMMANDS = ['kubectl', 'Helm', 'helm', 'oc', 'kustomize'];
 
 /**
- * Whether the client is a CLI that shows warnings to its user. Perdure's additional warnings, which upstream does not
- * send, would only fill the logs of other clients.
+ * Whether the client is a CLI that shows warnings to its user. Only these clients get Perdure's additional warnings,
+ * which upstream does not send. In other clients, the warnings would only fill the logs.
  */
 export const isTyped = (userAgent: string | undefined): boolean =>
   COMMANDS.some((command) => userAgent?.startsWith(command) === true);
 
-/** Whether to pretty-print: on request, or by default for curl, wget and browsers. */
+/**
+ * Whether to pretty-print the response. It is the default for curl, wget and browsers. Other clients must ask for it.
+ */
 export function wantsPretty(format: Format, pretty: string | null, userAgent: string | undefined): boolean {
   if (pretty) return format.pretty || /^(1|t|T|true|True|TRUE)$/.test(pretty);
   return format.pretty || PRETTY_AGENTS.some((agent) => userAgent?.startsWith(agent) === true);

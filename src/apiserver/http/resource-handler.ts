@@ -214,8 +214,8 @@ export class ResourceHandler {
   }
 
   /**
-   * Tells the pod's node agent that a client is about to delete the pod. Telling the agent after the delete would be
-   * too late, because the agent sees the deletion before the client gets its response.
+   * Tells the pod's node agent that a client is about to delete the pod. This must come first, because the agent's
+   * watch delivers the deletion before the delete call returns.
    */
   #announceDeletion(kind: ServedKind, { info }: ApiRequest): void {
     const { store } = this.#resources.core;

@@ -109,8 +109,8 @@ export class StreamingHandler {
   }
 
   /**
-   * Replaces a 500 error with a 404 if the pod's node does not exist. The 404 copies an upstream quirk: its message
-   * reports a missing pod, but gives the name of the node.
+   * Replaces a 500 error with a 404 if the pod's node does not exist. The message copies an upstream quirk: it reads
+   * `pods "NODE" not found`.
    */
   #missingNodeError(pod: KubeObject, error: unknown): unknown {
     const node: string = pod.spec?.nodeName ?? '';

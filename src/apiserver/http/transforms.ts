@@ -34,7 +34,10 @@ function goType(kind: ServedKind, list: boolean): string {
   return `*${group === '' || group === 'events' ? 'core' : group}.${kind.definition.kind}${suffix}`;
 }
 
-/** Rejects a request for PartialObjectMetadataList if the response is a single object, and vice versa. */
+/**
+ * Rejects a metadata format that does not fit the response. A list needs PartialObjectMetadataList. A single object
+ * needs PartialObjectMetadata.
+ */
 export function rejectFormatMismatch(kind: ServedKind, format: Format, list: boolean): void {
   if (format.transform !== (list ? 'PartialObjectMetadata' : 'PartialObjectMetadataList')) return;
   const what = list ? 'a list' : 'not a list';

@@ -33,8 +33,8 @@ function initReason(status: Json, index: number, count: number): string {
 
 interface InitSummary {
   /**
-   * The STATUS text while the pod initializes. Null once every init container has completed or, for a sidecar, has
-   * started.
+   * The STATUS text while the pod initializes. Null once all regular init containers have completed and all sidecars
+   * have started.
    */
   readonly reason: string | null;
   readonly ready: number;

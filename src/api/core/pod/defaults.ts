@@ -50,7 +50,7 @@ function alignPodIps(status: Json): void {
   else if (first) status.podIP = first;
 }
 
-/** Applies the pod spec defaults, plus the defaults that apply only to pods and not to templates. */
+/** Applies the defaults that pods share with pod templates, and then the pod-only defaults. */
 export function defaultPod(draft: Draft): void {
   draft.spec ??= {};
   const spec = draft.spec;

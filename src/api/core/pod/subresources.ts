@@ -50,7 +50,10 @@ function withStruct(info: SubresourceInfo, structName: string): SubresourceInfo 
   return Object.defineProperty({ ...info }, 'struct', { enumerable: true, get: () => structOf(structName) });
 }
 
-/** All pod subresources except status. The API server implements those that are not plain updates. */
+/**
+ * All pod subresources except status. A plain update has a `strategy` here. The other subresources have their own
+ * handlers in the API server.
+ */
 export const podSubresources: Readonly<Record<string, SubresourceInfo>> = {
   attach: { kind: 'PodAttachOptions', verbs: CONNECT_VERBS },
   binding: withStruct({ kind: 'Binding', verbs: ['create'] }, 'io.k8s.api.core.v1.Binding'),

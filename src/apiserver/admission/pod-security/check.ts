@@ -34,8 +34,8 @@ export const containersNamed = (containers: readonly Spec[]): string =>
 export const sorted = (texts: Iterable<string>): readonly string[] => [...new Set(texts)].sort(compareText);
 
 /**
- * Names the places that set a field, for a violation message: the pod, its containers, or both. Returns an empty string
- * if there are no such places.
+ * Describes where a field is set, for a violation message. An example is `pod and container "a"`. Returns an empty
+ * string if the field is set nowhere.
  */
 export function setters(pod: boolean, containers: readonly Spec[]): string {
   const out = pod ? ['pod'] : [];
