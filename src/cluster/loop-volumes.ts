@@ -85,9 +85,9 @@ export class LoopVolumes {
   }
 
   /**
-   * Remounts a volume after `crash` has shut down its file system and killed the processes that use it. No other operation
-   * runs on the volume meanwhile. If the old mount cannot be released, this call rejects, and `stage` rejects until the
-   * mount is released.
+   * Calls `crash`, which shuts down the volume's file system and kills the processes that use it. Then remounts the
+   * volume. No other operation runs on the volume meanwhile. Rejects if the old mount cannot be released. In that case,
+   * `stage` also rejects until the mount is released.
    */
   remountAfter(path: string, crash: () => Promise<unknown>): Promise<void> {
     return this.#withLock(path, async () => {
@@ -174,7 +174,7 @@ export class LoopVolumes {
     await rm(path + GROWS, { force: true });
   }
 
-  /** Deletes the volume. Rejects, with nothing deleted, while it cannot be unmounted. */
+  /** Deletes the volume. If the volume cannot be unmounted, rejects and deletes nothing. */
   remove(path: string): Promise<void> {
     return this.#withLock(path, async () => {
       for (const each of [path, `${path}.partial`]) {

@@ -25,8 +25,8 @@ const MESSAGES: Readonly<Record<State, string>> = {
 };
 
 /**
- * Simulates failures of the built-in nodes, as requested by the Node annotation `perdure.dev/failure`. Deleting a
- * failed node's Node object does not repair it: it stays down until a Node of that name exists without the annotation.
+ * Simulates failures of the built-in nodes, as requested by the Node annotation `perdure.dev/failure`. Deleting the
+ * Node object does not end a failure. The node stays down until a Node of that name exists without the annotation.
  */
 export class NodeFailures {
   readonly #o: NodeFailuresOptions;

@@ -23,7 +23,7 @@ const nodeName = (index: number): string => `node-${index + 1}`;
 
 const OWN_RUNTIME = /^perdure-/;
 
-/** Returns a warning if an earlier start created more nodes than the `count` that run now. Otherwise returns null. */
+/** Returns a warning if an earlier start created more than `count` nodes. Otherwise returns null. */
 export function leftoverNodesWarning(nodes: readonly KubeObject[], count: number): string | null {
   const own = new Set(Array.from({ length: count }, (_, index) => nodeName(index)));
   const left = nodes
@@ -75,9 +75,9 @@ async function launcher(parts: OwnNodesOptions): Promise<Launch> {
 }
 
 /**
- * Starts the agents of the built-in nodes, and watches the annotations that request node failures. Real nodes share the
- * image catalog and the pod network. Returns the watcher, which must be stopped before the agents, or null if there are
- * no nodes.
+ * Starts the agents of the built-in nodes. Real nodes share the image catalog and the pod network. Returns a watcher
+ * for the annotations that request node failures. Stop the watcher before the agents. Returns null if there are no
+ * nodes.
  */
 export async function startOwnNodes(parts: OwnNodesOptions): Promise<NodeFailures | null> {
   const { options, manager, informers, events, network, onError } = parts;

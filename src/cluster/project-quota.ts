@@ -12,7 +12,7 @@ const NUMBERS = 2 ** 32;
 const ROUNDING_BYTES = 64 * KIBIBYTE;
 
 /**
- * Returns the mount point of the file system that contains `path` if it enforces project quotas, or else null.
+ * Finds the file system that contains `path`. Returns its mount point if it enforces project quotas, otherwise null.
  * `mountinfo` is the text of `/proc/self/mountinfo` (proc(5)).
  */
 export function quotaMount(mountinfo: string, path: string): string | null {

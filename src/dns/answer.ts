@@ -37,8 +37,9 @@ function startOfAuthority(zone: Zone): Answer {
 }
 
 /**
- * Builds the reply to one request. It is authoritative for the cluster zone (RFC 1035, 2308). Other names get REFUSED,
- * so that the resolver tries its next nameserver, or NXDOMAIN if the client has no other nameserver (`alone`).
+ * Builds the reply to one request. The reply is authoritative for the cluster zone (RFC 1035, 2308). Other names get
+ * REFUSED, so that the resolver tries its next nameserver. If `alone` is true, the client has no other nameserver, and
+ * those names get NXDOMAIN instead.
  */
 export function reply(request: DecodedPacket, zone: Zone, alone = false): Packet {
   const question = request.questions?.[0];

@@ -163,8 +163,8 @@ export class Zone {
   }
 
   /**
-   * Whether `host` works for a pod in the namespace: it resolves (`name`), or it also has a ready endpoint
-   * (`connection`). Public names outside the cluster are assumed to work.
+   * Whether `host` works for a pod in the namespace. If `need` is 'name', the host only has to resolve. If it is
+   * 'connection', the host must also have a ready endpoint. Public names outside the cluster are assumed to work.
    */
   resolves(host: string, namespace: string, need: 'name' | 'connection'): boolean {
     const name = host.toLowerCase().replace(/\.$/, '');

@@ -78,8 +78,9 @@ function repeatedIn({ values }: Reading): number[] {
 }
 
 /**
- * Checks the values that were read from the members, starting at `readAtMs`. Writes that were acknowledged after that
- * time may be missing. A value counts as lost only if all members that could serve it to clients were readable.
+ * Checks the values that were read from the members. `readAtMs` is when the reading began. A write acknowledged after
+ * that time is allowed to be missing. A value counts as lost only if all members that could serve it to clients were
+ * readable.
  */
 export function checkData(
   writes: readonly Write[],

@@ -24,8 +24,8 @@ interface Streak {
 }
 
 /**
- * Decides whether the writes that client pods began since `sinceMs` succeed steadily. The decision depends on the
- * number of successes and not on their rate, so a slow host delays the result but does not change it.
+ * Decides whether the client pods' writes succeed steadily. Writes that began before `sinceMs` are ignored. The
+ * decision depends on the number of successes, not on their rate. A slow host delays the result but does not change it.
  */
 export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
   const all = writes.filter(({ writer }) => writer.via === 'service');
@@ -51,8 +51,8 @@ export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
 }
 
 /**
- * Checks the latest write by the writer inside each shard leader's pod, because a streak of client writes can miss a
- * small shard.
+ * Checks that each shard accepts writes. A streak of client writes can miss a small shard, so this function uses the
+ * writer inside each shard leader's pod. Only that writer's latest write counts.
  */
 export function whyShardFails(
   writes: readonly Write[],

@@ -12,8 +12,8 @@ export const VOLUME_EVIDENCE: Readonly<Record<string, Evidence['code']>> = {
 };
 
 /**
- * Returns the members that a volume fault targeted but may have missed, because the fault's effect was not observed on
- * at least one of their data volumes.
+ * Returns the members that a volume fault targeted but might have missed. Each has a data volume on which the fault had
+ * no observed effect.
  */
 export function withDataSpared({ kind, pods, evidence, dataVolumes }: Disruption): readonly string[] {
   const wanted = VOLUME_EVIDENCE[kind];
@@ -54,8 +54,7 @@ export function unexercisedIn(
     const failedOver = twoLeaders.length > 0 || leaders.some((leader) => !former.includes(leader));
     for (const each of result === 'inconclusive' ? [] : disruptions) {
       const { kind, pods, evidence, dataVolumes = {} } = each;
-      // Skip API operations, because they cause a clean switchover instead of a failover. Only faults have evidence,
-      // which tells the two kinds of step apart.
+      // Count only faults. API operations cause a clean switchover instead of a failover, and they have no evidence.
       if (failedOver && evidence.length > 0 && pods.some((pod) => former.includes(pod))) risks.add('failover');
       // The power cut must hit every member, because a surviving member can supply the writes that the others lose.
       const hitAll = Object.keys(dataVolumes).every((member) => pods.includes(member));

@@ -108,7 +108,7 @@ async function verify(scene: Scene, recovered: Look | undefined, before: Establi
     recovered === undefined ? 0 : Math.min(CONVERGE_MS, scene.options.thresholds.maxRecoveryMs),
   );
   let count = 0;
-  // Allow a second reading even after the deadline, because the first may overlap the last writes.
+  // Allow a second reading even after the deadline. Writes might still have been in flight during the first reading.
   const isOver = (): boolean => count >= 2 && isLate();
   let look = recovered;
   let result: ReturnType<typeof checkData> | undefined;

@@ -118,8 +118,7 @@ async function runRounds(
     });
     if (!isIntact(measured) || (round === BASELINE && measured.data.lost.length > 0))
       skipped = FINDINGS.Skipped({ after: name });
-    // Flush the new database's files from the page cache, so that they are on disk, as they would be in a long-running
-    // database.
+    // Flush the new database's files to disk. A long-running database would not have them only in the page cache.
     if (round === BASELINE) await cluster.flush();
     carried = ran.carried;
   }

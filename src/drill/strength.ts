@@ -70,7 +70,10 @@ export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: b
  */
 const OF_THE_SET_UP = ['PostgresArchiveFailing', 'DataOutsideVolume'];
 
-/** Lag is ignored, because the clients are writing. The members' values are compared afterwards. */
+/**
+ * Returns why the database is unhealthy, if it is. Replication lag is ignored, because some lag is normal while clients
+ * write. The members' values are compared afterwards.
+ */
 export function whyDataIsWeak(data: SetDataFacts, singleLeader: boolean): Reason | undefined {
   const { problems, unknown } = assessData(data, Number.POSITIVE_INFINITY);
   const problem = problems.find(

@@ -111,8 +111,8 @@ function timingFindings(
 const MAX_IDLE_MS = 10_000;
 
 /**
- * Returns the reasons why the round may have tested nothing. Writes must be in progress only before the first step,
- * because that step may stop all writes.
+ * Returns the reasons why the round might have tested nothing. Clients must have been writing before the first step.
+ * Later steps are exempt from that check, because the first step can stop all writes.
  */
 function effectFindings({ disruptions }: Measured, writes: readonly Write[]): Finding[] {
   const [first] = disruptions;

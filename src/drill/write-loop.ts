@@ -117,7 +117,10 @@ export class WriteLoop {
     return reply;
   }
 
-  /** An abandoned write can hold a connection on the server, so the timeout doubles while writes hang. */
+  /**
+   * Sends and records one write. The timeout doubles while writes hang, so that fewer writes are abandoned. Each
+   * abandoned write can hold a connection on the server.
+   */
   async #write(process: LineProcess, send: () => Promise<Reply>, value: number, extraMs = 0): Promise<Reply> {
     const { history, writer } = this.#options;
     const timeoutMs = Math.min(WRITE_TIMEOUT_MS * 2 ** this.#writeTimeouts, MAX_WRITE_TIMEOUT_MS) + extraMs;
@@ -186,8 +189,8 @@ export class WriteLoop {
   }
 
   /**
-   * Runs a stream client until the writers are suspended for reading the members. Writes that the client may have sent
-   * without reporting them are recorded as unknown.
+   * Runs a stream client until the writers are suspended. The client might have sent writes that it never reported.
+   * Those writes are recorded as unknown.
    */
   async #follow(client: StreamClient, attachment: Attachment): Promise<void> {
     const { history, writer, intervalMs, isActive, onError } = this.#options;

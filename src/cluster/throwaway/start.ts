@@ -71,7 +71,7 @@ function startServer(directory: DataDirectory, flags: readonly string[]): ChildP
 }
 
 /**
- * Starts a Perdure with real pods for fault injection, after removing the throwaway clusters of dead processes.
+ * Removes the throwaway clusters of dead processes, then starts a cluster with real pods for fault injection.
  * If this process dies without calling `stop`, the cluster removes itself.
  */
 export async function startThrowaway(options: ThrowawayOptions = {}): Promise<ThrowawayCluster> {

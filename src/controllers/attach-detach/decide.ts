@@ -75,7 +75,10 @@ export function decideAttachments(view: VolumeView, now: number): readonly Attac
   return actions;
 }
 
-/** Detaches if the node has unmounted the volume, is out of service, or has been missing or not Ready for too long. */
+/**
+ * Detaches at once if the node has unmounted the volume or is out of service. If the node is missing or not Ready,
+ * detaches after a timeout.
+ */
 function release(view: VolumeView, attachment: VolumeAttachment, now: number): AttachAction {
   const { nodeName } = attachment.spec;
   const node = view.node(nodeName);

@@ -112,7 +112,10 @@ function recognitionsOf({ spec }: SigningRequest, request: CertificateRequest): 
   return [{ subresource: 'selfnodeclient', message: `Auto approving self kubelet client certificate ${after}` }, any];
 }
 
-/** Returns the next step for a CSR, or null if there is nothing to do or another approver or signer is responsible. */
+/**
+ * Returns the next step for a CSR, or null if none is needed. Also returns null if another approver or signer is
+ * responsible.
+ */
 export function nextStep(csr: SigningRequest, request: CertificateRequest, nowMs: number): Step | null {
   const { signerName, usages = [], expirationSeconds } = csr.spec;
   const check = Object.hasOwn(SIGNERS, signerName) ? SIGNERS[signerName] : undefined;

@@ -103,7 +103,10 @@ function reviewed(cron: CronJob, jobs: readonly Job[], remarks: CronJobEvent[]):
   };
 }
 
-/** Parses the schedule. Returns null if the CronJob is suspended, or (with an event) if the schedule or time zone is invalid. */
+/**
+ * Parses the schedule. Returns null if the CronJob is suspended. An invalid schedule or time zone also gives null, and
+ * adds an event to `remarks`.
+ */
 function scheduleOf({ spec }: CronJob, remarks: CronJobEvent[]): Schedule | null {
   const { schedule, timeZone } = spec;
   const wrongZone = timeZone === undefined ? null : timeZoneError(timeZone);

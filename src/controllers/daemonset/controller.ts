@@ -122,7 +122,7 @@ class DaemonSetController {
     return waits.length === 0 ? undefined : { requeueAfterMs: Math.min(...waits) };
   }
 
-  /** Returns the first error, or null on success. */
+  /** Creates and deletes the plan's pods. Returns the first error, or null on success. */
   async #execute(set: DaemonSet, hash: string, plan: Plan, now: number): Promise<unknown> {
     for (const pod of plan.ended) this.#reportEnded(set, pod, now);
     const template = templateOf(set, hash);

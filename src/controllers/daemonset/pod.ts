@@ -23,7 +23,10 @@ const TOLERATED: readonly (readonly [string, string])[] = [
   ['unschedulable', 'NoSchedule'],
 ];
 
-/** The template's tolerations plus the standard daemon ones, which replace any time-limited toleration of the same taint. */
+/**
+ * Returns the template's tolerations plus the standard daemon tolerations. A standard toleration replaces a
+ * time-limited toleration of the same taint.
+ */
 export function tolerationsOf(spec: PodSpec): readonly Toleration[] {
   const tolerations = [...(spec.tolerations ?? [])];
   const taints = spec.hostNetwork === true ? [...TOLERATED, ['network-unavailable', 'NoSchedule'] as const] : TOLERATED;

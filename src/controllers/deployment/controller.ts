@@ -147,7 +147,7 @@ class DeploymentController {
       this.#report(deployment, answer, replicasOf(before), replicasOf(set));
       return answer;
     } catch (error) {
-      // The ReplicaSet's pods have changed, so the plan may be out of date.
+      // A conflict usually means that the ReplicaSet's status has changed. The plan was based on the old status.
       if (isStatus(error, 'Conflict')) throw new StaleCache((error as Error).message);
       throw error;
     }

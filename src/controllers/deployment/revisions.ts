@@ -7,8 +7,8 @@ type Annotations = Readonly<Record<string, string>>;
 export const REVISION = 'deployment.kubernetes.io/revision';
 const HISTORY = 'deployment.kubernetes.io/revision-history';
 /**
- * An annotation that records the Deployment's replicas when the ReplicaSet was last resized. If the Deployment now has
- * a different value, it is being scaled rather than rolled out.
+ * An annotation that records the Deployment's replica count at the ReplicaSet's last resize. If that count has changed
+ * since, the Deployment is being scaled rather than rolled out.
  */
 export const DESIRED = 'deployment.kubernetes.io/desired-replicas';
 export const MOST = 'deployment.kubernetes.io/max-replicas';

@@ -25,8 +25,7 @@ const without = (conditions: Conditions, type: string): Conditions =>
   conditions.filter((condition) => condition.type !== type);
 
 /**
- * Sets a condition. An existing condition with the same status and reason is left unchanged, unless `renew` forces an
- * update.
+ * Sets a condition. An existing condition with the same status and reason is updated only if `renew` is true.
  */
 function withCondition(conditions: Conditions, next: NewCondition, now: number, renew = false): Conditions {
   const before = find(conditions, next.type);
@@ -106,7 +105,7 @@ function countsOf(deployment: Deployment, sets: Sets): DeploymentStatus {
 }
 
 /**
- * Updates the Progressing condition when the Deployment is paused or resumed, or when its new ReplicaSet is created or
+ * Updates the Progressing condition to report a pause or a resume. Also reports that the new ReplicaSet was created or
  * found.
  */
 function announced(deployment: Deployment, { sets: { newest }, created }: Outcome, now: number): Conditions {

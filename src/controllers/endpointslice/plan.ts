@@ -20,9 +20,9 @@ interface SlicePlan {
 }
 
 /**
- * Plans the fewest writes that put the desired endpoints into slices (pkg/controller/endpointslice). Endpoints stay in their
- * current slice. New ones fill already changed slices first, then the fullest slice with room, then new slices. There is no
- * rebalancing.
+ * Plans the fewest writes that put the desired endpoints into slices (pkg/controller/endpointslice). Existing endpoints
+ * stay in their slice, so there is no rebalancing. New endpoints go first into slices that must be written anyway. The
+ * rest go into the fullest slices with room, and then into new slices.
  */
 export function planSlices(
   service: Service,

@@ -8,8 +8,8 @@ const NO_LABELS: Labels = {};
 
 /**
  * Whether a LabelSelector matches these labels. An absent selector matches nothing and `{}` matches everything
- * (metav1.LabelSelector). Each selector object is compiled once. Because stored objects are shared, a selector is
- * recompiled only when its object has a new resourceVersion.
+ * (metav1.LabelSelector). Each selector object is compiled once. Readers share stored objects, so they reuse the
+ * compiled selector until the stored object changes.
  */
 export function selects(selector: LabelSelector | undefined, labels: Labels | undefined): boolean {
   if (selector === undefined) return false;

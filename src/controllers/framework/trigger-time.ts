@@ -12,8 +12,9 @@ interface Seen {
 }
 
 /**
- * Computes the trigger time for a Service's endpoints: the earliest change since the last call, where a change is the Service's
- * creation or a pod readiness transition. The first call returns the Service's creation time.
+ * Computes the trigger time for a Service's endpoints, which is the time of the earliest change since the last call.
+ * Only the Service's creation and pod readiness transitions count as changes. The first call returns the Service's
+ * creation time.
  */
 export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();

@@ -16,7 +16,7 @@ interface WakeOptions<T extends KubeObject, D extends KubeObject> {
   readonly minReadySeconds?: (owner: T) => number;
 }
 
-/** Enqueues an owner when one of its objects is added, updated or deleted, or when an orphan matches its selector. */
+/** Enqueues an owner on every change to its objects. Also enqueues it when an orphan matches its selector. */
 export function wakeOwners<T extends KubeObject, D extends KubeObject>(options: WakeOptions<T, D>): void {
   const { owners, dependents, queue, kind, selects, minReadySeconds = () => 0 } = options;
 

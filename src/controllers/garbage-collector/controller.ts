@@ -353,7 +353,7 @@ class GarbageCollector implements Controller {
   }
 }
 
-/** Ignores the version, because an owner reference may use a different version than the watch. */
+/** Identifies a kind without its version. An owner reference may name a different version than the watch uses. */
 const kindKey = (group: string, kind: string): string => `${group}/${kind}`;
 
 const groupOf = (apiVersion: string): string =>

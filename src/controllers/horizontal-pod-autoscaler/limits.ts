@@ -96,7 +96,7 @@ function stabilized({ current, desired, behavior, now }: ScaleRequest, { recomme
 }
 
 /**
- * Returns the highest replica count that the scaling policies allow if `up` is true, and the lowest count otherwise.
+ * Returns the furthest replica count that the scaling policies allow in the given direction.
  */
 function furthest(
   rules: ScalingRules | undefined,

@@ -5,8 +5,7 @@ import type { Pod } from '../framework/objects.ts';
 /** During this period after a pod starts, its CPU usage may reflect startup, not load. */
 const CPU_INITIALIZATION_MS = 300_000;
 /**
- * If a pod's readiness last changed within this period after the pod started, the pod is treated as never having been
- * ready.
+ * A pod that is not ready counts as never having been ready if its readiness last changed this soon after startup.
  */
 const INITIAL_READINESS_MS = 30_000;
 

@@ -42,7 +42,10 @@ const LONGEST_WAIT_MS = 1000;
 const OPEN = 'job-open-pods';
 const CONTROLLER_UID = 'batch.kubernetes.io/controller-uid';
 
-/** Indexes a pod by its Job's UID while the pod is running, is uncounted, or may no longer belong to the Job. */
+/**
+ * Indexes a pod by its Job's UID. A finished pod leaves the index once it loses its tracking finalizer. The exception
+ * is a pod whose controller-uid label does not match, because the Job might have to release that pod.
+ */
 function openPodIndex(pod: Pod): readonly string[] {
   const owner = controllerOf(pod);
   if (owner?.kind !== 'Job') return [];
@@ -152,9 +155,8 @@ class JobController {
   }
 
   /**
-   * On the first pass over a Job, asks the API server whether the terminated pods that look uncounted in the cache
-   * really are uncounted. At startup the cache can be arbitrarily stale, and the previous controller instance may
-   * already have counted those pods.
+   * Runs on the first pass over a Job. Rereads the terminated pods that look uncounted in the cache. At startup the
+   * cache can be arbitrarily stale, and the previous controller instance might already have counted those pods.
    */
   async #firstSync(job: Job, open: readonly Pod[]): Promise<void> {
     const possiblyStale = open.filter((pod) => isTracked(pod) && (isFinished(pod) || isTerminating(pod)));

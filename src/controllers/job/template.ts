@@ -42,7 +42,10 @@ function failureCounts(job: Job, replaced: Pod | undefined): Record<string, stri
   };
 }
 
-/** Returns a pod factory for a Job. `index` is null if the Job is not indexed; the new pod inherits the failure count of `replaced`. */
+/**
+ * Returns a pod factory for a Job. `index` is null if the Job is not indexed. `replaced` is the failed pod from which
+ * the new pod inherits its failure count.
+ */
 export function podMaker(job: Job): (index: number | null, replaced?: Pod) => Pod {
   const plain = podOf(job, JOB, job.spec.template);
   const finalizers = [...(plain.metadata.finalizers ?? []).filter((name) => name !== TRACKING), TRACKING];

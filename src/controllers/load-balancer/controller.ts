@@ -19,8 +19,9 @@ interface BalancedService extends Service {
 }
 
 /**
- * The ingress addresses that a Service should have, or null if this controller does not manage them. The only external client of
- * a single-process cluster is the host, which can reach the cluster IP, so that IP serves as the load balancer address.
+ * Returns the ingress addresses that a Service should have, or null if this controller does not manage them. The
+ * cluster IP serves as the load balancer address. That is enough because the host is the only external client, and the
+ * host can reach cluster IPs.
  */
 function wantedIngress({ metadata, spec }: BalancedService): readonly Ingress[] | null {
   if (metadata.deletionTimestamp !== undefined) return null;

@@ -17,9 +17,10 @@ const NODE_LEASES = { ...LEASES, namespace: 'kube-node-lease' };
 const BY_NODE = 'node';
 
 /**
- * Deletes the StatefulSet pods of a self-fencing node, so that they can run elsewhere, once the node has been unresponsive for
- * longer than the deadline in its lease. Safe without synchronized clocks and with any number of controller instances: the first
- * write to the lease wins, whether by the node or a controller. See docs/self-fencing.md.
+ * Waits until a self-fencing node has been unresponsive for longer than the deadline in its lease. Then deletes the
+ * node's StatefulSet pods, so that they can run elsewhere. If the node and a controller race, the first write to the
+ * lease wins. The protocol needs no synchronized clocks, and is safe with any number of controller instances. See
+ * docs/self-fencing.md.
  */
 export function createNodeGiveUpController(options: ControllerOptions): Controller {
   const { client, informers, clock, events, hooks } = options;

@@ -78,8 +78,8 @@ export function evictionTaint(node: Node): string | null {
 }
 
 /**
- * Replaces the node's not-ready and unreachable NoExecute taints with the taint `key`, or removes them if `key` is
- * null. Returns the full list of taints, or null if no change is needed.
+ * Removes the node's not-ready and unreachable NoExecute taints. Unless `key` is null, adds a NoExecute taint with that
+ * key. Returns the full list of taints, or null if no change is needed.
  */
 export function executeTaints(node: Node, key: string | null, now: string): readonly Taint[] | null {
   const taints = node.spec.taints ?? [];

@@ -148,7 +148,10 @@ export function createPersistentVolumeController({
     }
   }
 
-  /** The provisioner deletes dynamically provisioned volumes. Statically created volumes are never deleted. */
+  /**
+   * Marks the volume Released. If it was dynamically provisioned, deleting it is left to the provisioner. Statically
+   * created volumes are never deleted.
+   */
   async function release(volume: PersistentVolume): Promise<void> {
     if (volume.status?.phase === 'Failed') return;
     const released = volume.status?.phase === 'Released' ? volume : await writer.setVolumePhase(volume, 'Released');

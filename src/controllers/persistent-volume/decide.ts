@@ -150,7 +150,7 @@ export function decideVolume(volume: PersistentVolume, claim: PersistentVolumeCl
     };
   }
   if (name === volume.metadata.name) return { kind: 'phase', phase: 'Bound' };
-  // The volume was provisioned for a claim that is bound to another volume, so it will never be used.
+  // The claim is bound to another volume. If this volume was provisioned for the claim, it will never be used.
   const spare =
     volume.metadata.annotations?.[PROVISIONED_BY] !== undefined &&
     volume.spec.persistentVolumeReclaimPolicy === 'Delete';

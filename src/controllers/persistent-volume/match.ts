@@ -29,9 +29,9 @@ function offersModes(volume: PersistentVolume, claim: PersistentVolumeClaim): bo
 }
 
 /**
- * Selects the volume for an unbound claim (pkg/controller/volume/persistentvolume). A pre-bound volume wins; otherwise the
- * available volume of the claim's class with the fewest access modes, then the smallest. `preBoundOnly` is for claims that the
- * scheduler binds.
+ * Selects the volume for an unbound claim (pkg/controller/volume/persistentvolume). A pre-bound volume wins. Otherwise
+ * the candidates are the available volumes of the claim's class. The candidate with the fewest access modes wins, and
+ * ties go to the smallest. Set `preBoundOnly` for claims that the scheduler binds.
  */
 export function bestMatch(
   claim: PersistentVolumeClaim,

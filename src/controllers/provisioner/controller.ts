@@ -119,8 +119,8 @@ class Provisioner {
     const claim = this.#claims.byKey(key);
     const requested = this.#requested.get(key);
     if (requested !== undefined && (claim === undefined || volumeNameOf(claim) !== requested.name)) {
-      // The claim is gone. If no PersistentVolume was created, for example because the backend's response was lost,
-      // nothing else would delete the requested storage.
+      // The claim is gone. Its storage can exist without a PersistentVolume, for example if the backend's response was
+      // lost. Delete such storage here, because nothing else would.
       if (!requested.known) await this.#options.backend.delete(requested.name);
       this.#requested.delete(key);
     }

@@ -29,7 +29,10 @@ export type ProvisionDecision =
     }
   /** The data source is a snapshot: read it, then decide again. */
   | { readonly kind: 'read-snapshot'; readonly name: string }
-  /** The claim cannot be provisioned now; `why` is recorded as an event. With `reschedule`, another node must be selected. */
+  /**
+   * The claim cannot be provisioned now. The `why` message is recorded as an event. If `reschedule` is true, the
+   * scheduler must select a node again.
+   */
   | { readonly kind: 'refuse'; readonly why: string; readonly reschedule: boolean };
 
 export interface ProvisionWorld {

@@ -25,7 +25,10 @@ export function createServiceAccountTokens(options: ServiceAccountTokensOptions)
   const accounts = informers.informer(SERVICE_ACCOUNTS);
   secrets.addIndex(BY_ACCOUNT, (secret) => [accountOf(secret) ?? []].flat());
 
-  /** Falls back to the API server on a cache miss: the account may have been created together with the Secret. */
+  /**
+   * Finds a ServiceAccount. After a cache miss, asks the API server, because an account that was created together with
+   * the Secret might not be cached yet.
+   */
   const findAccount = async (key: string): Promise<KubeObject | undefined> => {
     const known = accounts.byKey(key);
     if (known !== undefined) return known;

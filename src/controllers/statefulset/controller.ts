@@ -160,7 +160,10 @@ class StatefulSetController {
     this.#grower.forget(set);
   }
 
-  /** Whether the event comes from our own status write and changes nothing that a pass reads, so that no requeue is needed. */
+  /**
+   * Whether the update can be ignored. The update must come from this controller's own status write, and must change
+   * nothing that a pass reads.
+   */
   #isOwnStatusWrite(set: StatefulSet, previous: StatefulSet): boolean {
     if (!this.#writingStatus.has(keyOfSet(set))) return false;
     const [now, then] = [set.status, previous.status];

@@ -38,8 +38,8 @@ export function decide(observed: Observed, now: number): Plan {
   const batches = monotonic
     ? steps.slice(0, stopAt < 0 ? steps.length : stopAt + 1).map((step) => [step.unit])
     : slowStart(steps.map((step) => step.unit));
-  // OrderedReady: while a desired pod is missing or unavailable, no higher ordinal is created and no pod is scaled down or updated.
-  // This is where a scale-up, scale-down or rollout blocks. A scale-down can also block in removeCondemned.
+  // OrderedReady stops at the first desired pod that is missing or unavailable. No higher ordinal is created.
+  // Scale-downs and rollouts also wait here. A scale-down can wait in removeCondemned too.
   if (stopAt >= 0) {
     const stuck = stuckMember(observed, replicas, stopAt);
     // Delete the stuck pod before anything else. The fault that made the pod stuck may also make other actions fail,

@@ -31,7 +31,10 @@ export function membersOf(observed: Observed): { replicas: Slot[]; condemned: Po
   return { replicas, condemned };
 }
 
-/** A missing pod is recreated at the current revision below the partition, and at the update revision otherwise. */
+/**
+ * Returns the revision for a missing pod. Pods below the partition get the current revision. All others get the update
+ * revision.
+ */
 function revisionAt({ set, current, update }: Observed, index: number): NamedRevision {
   const { type = 'RollingUpdate', rollingUpdate } = set.spec.updateStrategy ?? {};
   const kept = rollingUpdate === undefined ? (set.status?.currentReplicas ?? 0) : (rollingUpdate.partition ?? 0);

@@ -8,8 +8,8 @@ import { HASH_LABEL, type PodTemplate, STATEFUL_SET, type StatefulSet } from './
 const NAME_PREFIX_LIMIT = 223;
 
 /**
- * Hashes the revision data, followed by the collision count in decimal, with 32-bit FNV-1 (not FNV-1a). The digits of
- * the hash are mapped to characters that are safe in names.
+ * Appends the collision count, in decimal, to the revision data. Hashes the result with 32-bit FNV-1 (not FNV-1a). Then
+ * maps the digits of the hash to characters that are safe in names.
  */
 export function revisionHash(bytes: string, collisionCount: number): string {
   return safeDigits(fnv32(bytes + String(collisionCount)));

@@ -204,8 +204,8 @@ export class MemberWriter {
 
   /**
    * Deletes the pod, using the pod's own grace period. A UID precondition protects a newer pod of the same name in case
-   * the cache is stale. Set `unchanged` to add a resourceVersion precondition if any change to the pod could invalidate
-   * the decision to delete it.
+   * the cache is stale. Setting `unchanged` adds a resourceVersion precondition. Use it when any change to the pod
+   * could invalidate the decision to delete.
    */
   async delete(set: StatefulSet, pod: Pod, unchanged = false): Promise<void> {
     const { namespace, name = '', uid, resourceVersion } = pod.metadata;

@@ -34,7 +34,10 @@ async function loginOf(session: Session, member: Peer): Promise<Login> {
 const cql = (session: Session, member: Peer, login: Login, statements: string): Promise<string> =>
   runClient(session, member, login, CQLSH, '--request-timeout=50', '-e', statements);
 
-/** cqlsh prints nothing for a successful write, and an error does not tell whether a replica applied the write. */
+/**
+ * Sends a statement followed by SHOW HOST. The extra output marks the end, because cqlsh prints nothing for a
+ * successful write. After an error the outcome is unknown, because a replica might have applied the write.
+ */
 const statement = (text: string): Exchange => ({
   send: `${text};\nSHOW HOST;\n`,
   reply(lines) {

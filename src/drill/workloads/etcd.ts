@@ -26,7 +26,7 @@ const loginOf = (session: Session, member: Peer) =>
     .then(variablesIn, (error: Error) => (NO_SHELL.test(error.message) ? {} : Promise.reject(error)));
 
 export const etcd: Workload = {
-  // Followers forward writes.
+  // Any member can acknowledge a write, because followers forward writes to the leader.
   singleLeader: false,
   // etcdctl cannot read a series of writes from its input, so each write starts a process.
   writesPerSecond: 6,

@@ -16,7 +16,9 @@ import {
 } from './shared.ts';
 import type { Exchange, SettingRule, Workload } from './workload.ts';
 
-/** The writers have an account of their own, because root may write to a read-only replica and is often limited to localhost. */
+/**
+ * The writers' own account. Root is unsuitable: it can write to a read-only replica, and is often limited to localhost.
+ */
 const USER = 'perdure_drill';
 const PASSWORD = 'Throwaway-cluster-1';
 const TABLE = 'perdure_drill.writes';

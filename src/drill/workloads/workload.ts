@@ -16,7 +16,7 @@ export interface Endpoint {
   readonly hosts: readonly string[];
   /** True if the client runs inside `member`. Such a client must write to that member only. */
   readonly isBeside: boolean;
-  /** The member that the client runs in or, for a client pod, the member from which the pod's settings were copied. */
+  /** The member that the client runs in. For a client pod, this is the member whose settings the pod copied. */
   readonly member: Peer;
   readonly login: Login;
 }
@@ -81,15 +81,15 @@ export interface Workload {
   /** How long the workload's client may take to start and connect. Default: 3 s. */
   readonly startMs?: number;
   /**
-   * If set, no writers run inside members. The client would send each write to the leader, regardless of where the
-   * client runs.
+   * If set, no writers run inside members. They would test nothing extra, because this workload's client always sends
+   * its writes to the leader.
    */
   readonly onlyClientPods?: true;
   /** The command that keeps a client pod running. It is needed for images that have no shell. */
   readonly idle?: readonly string[];
   /**
-   * Creates the objects that the writers need, such as a table, on the leader if there is one. It is retried until it
-   * succeeds.
+   * Creates the objects that the writers need, such as a table. Runs on the leader if there is one. The drill retries
+   * this call until it succeeds.
    */
   prepare(session: Session, member: Peer): Promise<Login>;
   client(endpoint: Endpoint): WorkloadClient;

@@ -36,7 +36,7 @@ const run = (session: Session, member: Peer, login: Login, ...words: readonly st
 const lastLine = (output: string): string => output.trim().split('\n').at(-1) ?? '';
 
 export const zookeeper: Workload = {
-  // Followers forward writes.
+  // Any member can acknowledge a write, because followers forward writes to the leader.
   singleLeader: false,
   writesPerSecond: 30,
   startMs: 15_000,

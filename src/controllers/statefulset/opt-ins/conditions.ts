@@ -107,8 +107,8 @@ function ordinals(pods: readonly Pod[]): string {
  */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // If `next` is undefined, conditions are disabled for the set, so the conditions that this controller wrote earlier
-  // must be removed before they go stale. Detect them by looking for the Blocked type, which no other controller sets.
+  // If `next` is undefined, conditions are disabled for the set. Conditions that this controller wrote earlier would go
+  // stale and must be removed. The Blocked type identifies them, because no other controller sets it.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||

@@ -58,7 +58,7 @@ export class SetConditions {
   }
 }
 
-/** Derives the reason that a set is blocked from a failed write. */
+/** Examines a failed write and returns why the set is blocked. Returns `unknown` if the failure gives no reason. */
 function failureOf({ observed, error, failedPod, podNamed }: Passed, { replicas }: Members): Blockage | 'unknown' {
   if (failedPod === null || isStatus(error, 'Conflict')) return 'unknown';
   const { set } = observed;

@@ -11,10 +11,10 @@ import { REVISION_LABEL } from '../types.ts';
  */
 
 /**
- * Whether the pod's status proves that the pod has never been Ready. That is so if there is no Ready condition, or if
- * the condition is not True and has not changed since the kubelet's first status report, which also sets startTime. A
- * pod that lost readiness has a later transition time. Timestamps can be too coarse to show the difference, so
- * `lostReadiness` also reports whether the controller saw the pod lose readiness.
+ * Whether the pod's status proves that the pod has never been Ready. A missing Ready condition is proof. Otherwise the
+ * condition must be unready and date from the kubelet's first status report, which also sets startTime. A pod that lost
+ * readiness has a later transition time, but timestamps can be too coarse to show that. The `lostReadiness` callback
+ * covers this case: it reports whether the controller saw the pod lose readiness.
  */
 export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): boolean {
   const ready = conditionOf(pod, 'Ready');

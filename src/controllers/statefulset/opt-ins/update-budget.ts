@@ -16,12 +16,13 @@ export interface BudgetMember {
 }
 
 /**
- * Returns the indexes of the pods to replace now, highest first, with at most `allowed` unavailable (KEP-961).
+ * Returns the indexes of the pods to replace now, highest first. `allowed` is the maxUnavailable limit (KEP-961).
  *
- * Upstream counts every unavailable pod against the budget. As a result, `allowed` broken old pods block a rollout forever
- * (Kubernetes issue 137409), and replacing a broken pod is counted twice. Here, replacing a `free` pod does not use the budget
- * for healthy pods. Two invariants hold in both cases: no healthy pod is deleted while `allowed` pods are unavailable for any
- * reason, and at most `allowed` pods are being updated.
+ * Upstream counts every unavailable pod against the budget. As a result, broken old pods can use up the budget and
+ * block a rollout forever (Kubernetes issue 137409). Upstream also counts a broken pod twice when replacing it. Here, a
+ * pod marked `free` is replaced without using the budget for healthy pods. Both methods keep two invariants. No healthy
+ * pod is deleted while the number of unavailable pods is at the limit. The number of pods being updated stays within
+ * the same limit.
  */
 export function chooseWithinBudget(members: readonly BudgetMember[], allowed: number): number[] {
   let healthyRoom = allowed - members.filter((member) => member.unavailable).length;
