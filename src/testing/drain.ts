@@ -20,7 +20,10 @@ export interface DrainOptions {
 const RETRY_MS = 5_000;
 const POLL_MS = 1_000;
 
-/** Why kubectl would refuse to evict the pod without a flag, or null. The caller has already skipped DaemonSet and mirror pods. */
+/**
+ * Returns the reason why kubectl would need a flag to evict the pod. Returns null if the options allow the eviction.
+ * The caller has already skipped DaemonSet and mirror pods.
+ */
 function whyNotEvictable(pod: KubeObject, { force = false, deleteEmptyDirData = false }: DrainOptions): string | null {
   if (isFinished(pod)) return null;
   if (!force && controllerOf(pod) === undefined)
@@ -53,7 +56,7 @@ export async function drain(client: Client, clock: Clock, node: string, options:
   if (left.length > 0) throw new Error(`drain ${node}: not done in ${options.timeoutMs} ms: ${left.join('; ')}`);
 }
 
-/** Returns null once the pod is gone or, on timeout, the reason that it remains. */
+/** Evicts the pod and returns null once it is gone. On timeout, returns the reason why the pod remains. */
 async function remove(client: Client, clock: Clock, pod: KubeObject, until: number): Promise<string | null> {
   const target: Target = { ...PODS, namespace: pod.metadata.namespace ?? '' };
   const name = pod.metadata.name ?? '';
@@ -72,7 +75,10 @@ async function remove(client: Client, clock: Clock, pod: KubeObject, until: numb
   }
 }
 
-/** Returns null if the eviction was accepted or the pod is gone, and the server's message if it was refused with 429. */
+/**
+ * Requests an eviction. Returns null if it was accepted or the pod is gone. Returns the server's message if the
+ * response is 429.
+ */
 async function evict(client: Client, target: Target, name: string): Promise<string | null> {
   const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name, namespace: target.namespace } };
   try {

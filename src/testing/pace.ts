@@ -124,7 +124,10 @@ export class Pace implements TimeFlow {
     return promise;
   }
 
-  /** Wraps a client so that its calls count as external traffic, since an operator running next to the test may use it. */
+  /**
+   * Wraps a client so that its calls count as external traffic. The test might pass the client to an operator, which
+   * needs real time to react.
+   */
   client(inner: Client): Client {
     const traffic = this.#traffic;
     return clientThrough(

@@ -47,8 +47,8 @@ function still(): Time {
 }
 
 /**
- * Creates a cluster clock that advances automatically, as external clients need. The clock starts one minute in the
- * past, and catches up with real time after the cluster has booted.
+ * Creates a clock that advances automatically, because external clients cannot advance it. The clock starts one minute
+ * in the past. It catches up with real time after the cluster has booted.
  */
 async function passing(speed: number, listen: boolean): Promise<Time> {
   if (!(speed >= 1 && speed <= Number.MAX_SAFE_INTEGER))

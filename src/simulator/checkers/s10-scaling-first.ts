@@ -79,8 +79,8 @@ function unscaled(
     const name = `${set.metadata.name}-${ordinal}`;
     const pod = pods.get(name);
     if (pod !== undefined && mayBeMember(set, pod)) continue;
-    // A missing pod may be waiting until the PVC of the previous pod at its ordinal is deleted. A Parallel set may
-    // update other pods meanwhile, but an OrderedReady set may not.
+    // A missing pod might be waiting for its predecessor's PVC to be deleted. Only a Parallel set is allowed to update
+    // other pods meanwhile.
     const heldBack = !isOrdered(set) && set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
     if (!created.has(name) && !heldBack) return `${name} is missing`;
   }

@@ -125,8 +125,9 @@ class Status implements Checker {
   }
 
   /**
-   * Returns each list of pods that the controller may have counted. One list has only the set's own pods. The others
-   * add the orphans that the set can adopt, in each state that those orphans have had since the controller saw them.
+   * Returns each list of pods that the controller might have counted. The first list has only the set's own pods. The
+   * other lists add the adoptable orphans. An orphan can change after the controller sees it, so its later states are
+   * tried too.
    */
   #membersOf(set: KubeObject, pods: readonly KubeObject[]): readonly (readonly KubeObject[])[] {
     const own = pods.filter((pod) => isMember(set, pod));

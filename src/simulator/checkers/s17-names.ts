@@ -42,7 +42,10 @@ function namesBySlices(service: KubeObject, slices: Iterable<KubeObject>): Names
   return names;
 }
 
-/** The DNS names expected from a Service's pods: the Ready ones or, with publishNotReadyAddresses, all that have an address. */
+/**
+ * Returns the DNS names expected from a Service's pods. Normally only Ready pods count. With publishNotReadyAddresses,
+ * every pod that has an address counts.
+ */
 function namesByPods(service: KubeObject, pods: Iterable<KubeObject>): Names {
   const names: Names = new Map();
   const { selector = {}, publishNotReadyAddresses = false } = service.spec;

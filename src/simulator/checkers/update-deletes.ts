@@ -13,8 +13,9 @@ export interface UpdateDelete {
 }
 
 /**
- * Returns the entry as an update delete if the pod is in range and the controller cannot have seen it as Failed or Succeeded
- * (such pods are replaced regardless of revision). Otherwise returns null.
+ * Recognizes a pod deletion that is part of a rolling update. Returns null for any other entry. Deleting a pod outside
+ * the ordinal range is a scale-down. A pod that the controller might have seen as Failed or Succeeded is excluded too,
+ * because such pods are replaced regardless of revision.
  */
 export function updateDelete(decisions: Decisions, entry: JournalEntry): UpdateDelete | null {
   if (entry.kind !== 'call' || entry.call.verb !== 'delete' || entry.call.target.resource !== 'pods') return null;

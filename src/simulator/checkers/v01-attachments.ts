@@ -83,7 +83,7 @@ class Attachments implements Checker {
     );
   }
 
-  /** The recent states of a node on which a detach decision may have been based. */
+  /** Returns the node's recent states. A detach decision might have been based on any of them. */
   #recent(node: string, atMs: number): readonly (KubeObject | null)[] {
     const versions = this.#context.history.versions(nodeKey(node));
     return versions
@@ -95,7 +95,10 @@ class Attachments implements Checker {
     return this.#recent(node, atMs).some((state) => state === null || !isReady(state));
   }
 
-  /** A force-detach is allowed if the node is out of service or self-fenced, or is unreachable and the force-detach timeout has passed. */
+  /**
+   * Whether a force-detach is allowed. It is allowed at once if the node is out of service or self-fenced. If the node
+   * is only unreachable, the force-detach timeout must have passed.
+   */
   #mayTake(podUid: string, { node, pod }: Mount, atMs: number): boolean {
     const recent = this.#recent(node, atMs);
     if (recent.some((state) => (state?.spec?.taints ?? []).some(({ key }: { key: string }) => GIVEN_UP.includes(key))))

@@ -18,8 +18,8 @@ interface Cut {
 }
 
 /**
- * Checks that a snapshot or restored volume holds its source's content from one point in time, using the storage system's record
- * of what it copied and when (kubernetes-csi/external-snapshotter).
+ * Checks that each snapshot and restored volume holds its source's content from one point in time
+ * (kubernetes-csi/external-snapshotter). The check uses the storage system's record of the copies that it made.
  */
 class Snapshots implements Checker {
   readonly #context: CheckerContext;
@@ -96,7 +96,10 @@ class Snapshots implements Checker {
     }
   }
 
-  /** Whether the PVC has the snapshot finalizer although no snapshot is in progress, which would block its deletion. */
+  /**
+   * Whether the PVC has the snapshot finalizer although no snapshot is in progress. Such a finalizer would block the
+   * PVC's deletion.
+   */
   #hasStaleFinalizer(claim: KubeObject): boolean {
     if (claim.metadata.finalizers?.includes(HELD) !== true) return false;
     const snapshots = [...this.#context.history.all(SNAPSHOTS.slice(0, -1)).values()];

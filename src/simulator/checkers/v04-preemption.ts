@@ -29,8 +29,8 @@ interface Victim {
   /** UIDs of the pods on the victim's node when it was chosen. */
   readonly present: readonly string[];
   /**
-   * True if the scheduler counted resources that the API does not show: those of a deleted pod still in its cache, or
-   * of a pod awaiting binding.
+   * True if the scheduler counted resource requests that the API does not show on the node. They can belong to a
+   * deleted pod that is still cached. They can also belong to a pod that is awaiting binding.
    */
   readonly behind: boolean;
 }
@@ -189,13 +189,14 @@ class Preemption implements Checker {
     const { namespace = '', name = '', uid } = pod.metadata;
     const own = podKey(namespace, name);
     const created = history.versions(own).find(({ object }) => object?.metadata.uid === uid)?.atMs ?? 0;
-    // Victims chosen before this pod was created were evicted for another preemptor that has since gone.
+    // Ignore victims that were chosen before this pod was created. They were evicted for another preemptor.
     const victims = (this.#victims.get(node) ?? []).filter((one) => atMs - one.atMs < CHOSEN_MS && one.atMs >= created);
     this.#victims.delete(node);
     const first = Math.min(...victims.map((victim) => victim.atMs));
     if (victims.length === 0 || history.now(nodeKey(node)) === null) return;
     evaluated();
-    // Another pod that was pending at the time may have been the preemptor, even though this one was scheduled first.
+    // Check the number of victims only if no other candidate was pending. Otherwise the victims might have been chosen
+    // for that other pod.
     const alone = [...this.#waiting].every(([key, one]) => key === own || one.atMs < first);
     if (alone) this.#fewest(pod, node, victims);
     const spared = victims.find((victim) => victim.spared);

@@ -79,7 +79,7 @@ class SurplusClaims implements Checker {
     this.#surplusAtRest();
   }
 
-  /** No surplus pod is left, so no PVC may still have a surplus pod as its owner. */
+  /** In the steady state, all surplus pods are gone. Checks that the PVCs that they owned are gone too. */
   #surplusAtRest(): void {
     const { history, evaluated, violated } = this.#context;
     for (const claim of history.all('core/persistentvolumeclaims').values()) {

@@ -22,7 +22,7 @@ function differences(context: CheckerContext, set: KubeObject): readonly string[
   const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);
   const found = shortcomings(context, set);
   if (policy === undefined) return found;
-  // A paused DataPolicy first finishes its current step, so its phase may not be Paused yet.
+  // The phase of a paused DataPolicy becomes Paused only after its current step has finished.
   const { phase = 'Settled' } = policy.status ?? {};
   if (policy.spec?.paused === true)
     return phase === 'Paused' || phase === 'Settled' ? found : [...found, `its DataPolicy is still ${phase}`];
@@ -33,8 +33,8 @@ function differences(context: CheckerContext, set: KubeObject): readonly string[
 }
 
 /**
- * Samples every StatefulSet as virtual time passes. It sets no timer, so it does not change the run. Calls `judge` for each set
- * for which `applies` was true at every sample in the last `forMs`.
+ * Samples every StatefulSet as virtual time passes. The sampler sets no timer, so it does not change the run. A set is
+ * passed to `judge` once `applies` has been true for `forMs` without interruption.
  */
 function sampler(
   context: CheckerContext,

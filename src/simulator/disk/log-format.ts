@@ -107,9 +107,11 @@ export interface RecoveredLog {
 }
 
 /**
- * Reads frames up to the first incomplete one. Batches are written one at a time, so the incomplete frame is the torn
- * tail of an unacknowledged batch. `known` returns a cached frame whose bytes are unchanged. Throws LogDamaged if
- * complete frames of this log follow, because then an acknowledged frame was destroyed.
+ * Reads frames up to the first incomplete one. Batches are written one at a time, so a crash can tear only the last
+ * frame, which is not acknowledged yet. If complete frames of this log follow, an acknowledged frame was destroyed, and
+ * LogDamaged is thrown.
+ *
+ * The `known` callback returns a cached frame if its bytes are unchanged.
  */
 export function recoverLog(
   image: Buffer,

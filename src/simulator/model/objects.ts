@@ -139,7 +139,8 @@ function makePod(state: PodState, ordinal: number, mounts: boolean): Pod {
     },
     status: {
       phase: state.phase,
-      // Timestamps have second precision, so only a pod that lost readiness is certain to have a transition after startTime.
+      // Only a pod that lost readiness gets a startTime before its Ready transition. The controller uses that gap to
+      // tell it from a pod that was never Ready.
       startTime: state.ready === 'lost' ? '2026-01-01T11:00:00Z' : transition,
       conditions: [
         {

@@ -133,7 +133,10 @@ export function allowedUnavailable({ maxUnavailable, replicas }: Setting): numbe
 /** Whether maxUnavailable applies, so that several pods may be updated at once. */
 export const isBudgeted = ({ gate, correctedCounting }: Setting): boolean => gate || correctedCounting;
 
-/** Opt-in: the pod is old, was never Ready, and is subject to a rolling update (not below the partition, not OnDelete). */
+/**
+ * Whether the stuck-rollout opt-in applies to the pod. The pod must be outdated and must never have been Ready. The set
+ * must use RollingUpdate, and the pod must be at or above the partition.
+ */
 export function isStuck(setting: Setting, { pod, index }: Member): boolean {
   if (!setting.replaceNeverReady || setting.strategy !== 'RollingUpdate' || index < (setting.partition ?? 0))
     return false;

@@ -39,10 +39,11 @@ interface WalkResult {
 }
 
 /**
- * Visits every world reachable from the initial ones through complete passes, passes interrupted after any write, and
- * kubelet and garbage collector steps in any order. Then, starting from each world, lets all components take turns.
- * Every such run must reach a steady state (L1, L6). That state must either match the spec or be a stuck state that
- * upstream also has.
+ * Visits every world that is reachable from the initial ones. A transition is a controller pass, a kubelet step or a
+ * garbage collector step. A pass can be interrupted after any write.
+ *
+ * Then, starting from each world, lets all components take turns. Every such run must reach a steady state (L1, L6).
+ * That state must either match the spec or be a stuck state that upstream also has.
  */
 export function walk(options: WalkOptions): WalkResult {
   const graph = new Graph(options);

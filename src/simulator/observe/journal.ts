@@ -56,7 +56,7 @@ export type Happening =
    * `nowMs` the time on the client's clock. Both are read either at that moment or when the client sent the request.
    */
   | { readonly kind: 'call'; readonly call: Call; readonly seen: Seen; readonly nowMs?: number }
-  /** The server responds to a write. The response may not reach the client. */
+  /** The server responds to a write. The response can still be lost on its way to the client. */
   | { readonly kind: 'answered'; readonly call: Call; readonly answer: Answer }
   /** The server starts from its disk. `kept` maps every recovered key to its revision. */
   | { readonly kind: 'opened'; readonly revision: number; readonly kept: ReadonlyMap<string, number> }

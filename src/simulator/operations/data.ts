@@ -200,9 +200,9 @@ const MAX_ROUNDS = 40;
 const WITHOUT_POLICY_EVERY = 4;
 
 /**
- * Simulates the user's repairs after faults end. Members catch up, the policy is unpaused, the image is set to one that
- * reads all formats, and the lowest ordinal becomes leader if the database has no switchover. Some runs delete the
- * policy, whatever is in progress.
+ * Simulates the user's repairs after faults end. Members catch up and the policy is unpaused. The set gets an image
+ * that reads all formats. If the database has no switchover, the lowest ordinal becomes leader. Some runs delete the
+ * policy, even in the middle of an operation.
  */
 export async function repairDatabase(world: World): Promise<void> {
   const { database, client, clock } = world;

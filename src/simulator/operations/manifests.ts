@@ -84,7 +84,10 @@ export function drawRetention(random: SeededRandom): Json {
 
 const MEMBER_CPU = '200m';
 
-/** Generates a preStop hook: a sleep within the grace period, or a command, which is not validated and may exceed it. */
+/**
+ * Generates a preStop hook. A sleep hook must fit in the grace period to pass validation. An exec hook has no such
+ * limit, so it can run for longer.
+ */
 function drawPreStop(random: SeededRandom, graceSeconds: number): Json {
   if (random.chance(0.5)) return { sleep: { seconds: random.int(0, graceSeconds) } };
   return { exec: { command: ['sleep', String(random.int(1, 40))] } };

@@ -30,9 +30,9 @@ export const DRAIN_OVER = 'drain-over';
 
 /**
  * Simulates the user's repairs after faults end, so that the cluster can converge. The user fixes bad templates and
- * uncordons nodes. The user also deletes unrecoverable PVCs, foreign pods that occupy a member's name, and pods that
- * block a rollout, as upstream requires (Kubernetes issue 67250). Meanwhile one node is drained, and refused evictions
- * are retried.
+ * uncordons nodes. The user deletes unrecoverable PVCs, and foreign pods that occupy a member's name. Pods that block a
+ * rollout are deleted too, as upstream requires (Kubernetes issue 67250). Meanwhile one node is drained, and refused
+ * evictions are retried.
  */
 export async function repair(world: World): Promise<void> {
   const names = [...world.machines.keys()];
@@ -95,13 +95,17 @@ async function repairNodes(world: World, drained: string): Promise<void> {
   }
 }
 
-/** Whether a PVC is still waiting to be restored from a snapshot, which by now is gone or will never be ready. */
+/**
+ * Whether a PVC is still waiting to be restored from a snapshot. This late in the run, the snapshot is assumed to be
+ * unusable.
+ */
 const waitsForSnapshot = ({ spec, status }: KubeObject): boolean =>
   spec.dataSource?.kind === 'VolumeSnapshot' && status?.phase !== 'Bound';
 
 /**
- * Whether a pod was scheduled based on a PVC that has since been recreated. The new PVC waits for the scheduler to select a node,
- * but the scheduler ignores pods that already have one. Upstream gets stuck in the same way.
+ * Whether a scheduled pod has an unbound PVC. This happens if the PVC is recreated after the pod was scheduled. The new
+ * PVC waits for the scheduler to select a node, but the scheduler ignores scheduled pods. Upstream gets stuck in the
+ * same way.
  */
 function hasUnboundClaim(world: World, pod: KubeObject): boolean {
   if (isReady(pod) || pod.spec?.nodeName === undefined || pod.metadata.deletionTimestamp !== undefined) return false;
@@ -135,8 +139,9 @@ async function nudge(world: World, { metadata }: KubeObject, round: number): Pro
 }
 
 /**
- * A pod in foreground deletion waits for its PVC (`whenScaled: Delete` makes it the owner), while the PVC waits for the pod that
- * uses it. Upstream breaks this cycle only for ephemeral volumes, so here a user must intervene.
+ * Whether a pod and its PVC block each other's deletion. With `whenScaled: Delete`, the pod can own the PVC. A
+ * foreground deletion of the pod then waits for the PVC, which stays while the pod uses it. Upstream breaks this cycle
+ * only for ephemeral volumes, so here a user must intervene.
  */
 function isDeadlocked(world: World, pod: KubeObject): boolean {
   const { deletionTimestamp, finalizers } = pod.metadata;

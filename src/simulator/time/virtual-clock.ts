@@ -29,7 +29,10 @@ const { nextTick } = process;
 /** If a delay exceeds a whole number of microseconds by less than this, the excess is treated as a rounding error. */
 const ROUNDING_US = 1e-4;
 
-/** Any positive delay, even a rounding error, advances time by at least 1 µs, so a deadline has passed when its timer fires. */
+/**
+ * Rounds a delay up to whole microseconds. Any positive delay becomes at least 1 µs, however small it is. Otherwise a
+ * timer could fire before its deadline.
+ */
 const wholeUs = (delayMs: number): number => (delayMs > 0 ? Math.max(1, Math.ceil(delayMs * 1000 - ROUNDING_US)) : 0);
 
 /** More consecutive events than this at one virtual instant are treated as an infinite loop. */

@@ -215,7 +215,10 @@ class WhatIf {
     await this.#runStep(describeStep(step), restMs, (stopped) => this.#perform(step, stopped), exactMs);
   }
 
-  /** Runs `act` and advances time until the cluster settles or the limit is reached, or by exactly `exactMs` if given. */
+  /**
+   * Calls `act` and advances virtual time. If `exactMs` is given, time advances by that amount. Otherwise it advances
+   * until the cluster settles or the step times out.
+   */
   async #runStep(
     title: string,
     restMs: number,
@@ -273,7 +276,7 @@ class WhatIf {
     return isSettled() ? 'at rest' : 'limit';
   }
 
-  /** How long pods may take, without any write, to start, become ready and become available. */
+  /** The longest time that can pass without an API write while pods start and become available. */
   #slownessMs(): number {
     const { startDelayMs, readyAfterMs } = this.#o;
     const ofSets = setsOf(this.#world).map(({ spec }) => {

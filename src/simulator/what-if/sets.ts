@@ -66,7 +66,10 @@ function isAsWanted(world: World, set: KubeObject): boolean {
 
 /** An object that is not in its desired state, with the explanation. */
 export interface Stuck {
-  /** `namespace/name` of a set, of a pod left by a deleted set, or of a budget that blocks a drain. */
+  /**
+   * The `namespace/name` of the stuck object. It is usually a StatefulSet. It can also be a deleted set's pod or a
+   * budget that blocks a drain.
+   */
   readonly subject: string;
   readonly chain: Chain;
 }

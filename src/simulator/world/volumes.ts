@@ -16,7 +16,7 @@ interface Stored {
   /** The size of the volume's file system. A node that mounts the volume sees this size. */
   fileSystemBytes: number;
   readonly attachedTo: Set<string>;
-  /** The volume's initial content, which was copied from the source of the clone. */
+  /** The volume's initial content. A clone starts with the content of its source, and any other volume starts empty. */
   readonly base: string;
   /** Number of writes to the volume. */
   writes: number;

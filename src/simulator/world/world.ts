@@ -76,8 +76,8 @@ interface WorldOptions {
   /** If true, a sharded database runs in one or two StatefulSets under a DataPolicy. */
   readonly sharded?: boolean;
   /**
-   * Finds the simulated database of a pod that the `database` and `sharded` options do not cover. The DataPolicy
-   * controller manages those databases too.
+   * Finds a pod's simulated database. Use it for databases that the `database` and `sharded` options do not create. The
+   * DataPolicy controller manages them too.
    */
   readonly members?: DatabaseOfPod;
 }

@@ -19,8 +19,7 @@ interface LmdbOptions {
 }
 
 /**
- * Describes a revision that is still in the history. These details identify the records to remove when the revision
- * leaves the history.
+ * A revision that is still in the history. When the revision is trimmed, these fields identify the records to delete.
  */
 interface Kept {
   readonly revision: number;
@@ -38,8 +37,8 @@ const ADDRESS_SPACE = 2 ** 34;
 /** Batches up to this size may be committed synchronously on the main thread. */
 const IN_PLACE_WRITES = 256;
 /**
- * Commits stay on the main thread only while an fsync takes less than this. The limit is about the length of one busy
- * event loop turn, whereas a commit on the writer thread takes several turns.
+ * Commits stay on the main thread only while an fsync takes less than this. The limit is about one busy event loop
+ * turn. Below it, the writer thread would be slower, because a commit there takes several turns.
  */
 const IN_PLACE_MS = 4;
 const OLDEST = 'oldest';

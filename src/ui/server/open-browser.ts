@@ -5,8 +5,9 @@ import { join } from 'node:path';
 import { OPENER } from '../../host/programs.ts';
 
 /**
- * Opens a link with `$BROWSER` or the default browser. Other users can read a command's arguments, so the browser gets a private file that
- * redirects to the link. Returns the function that removes the file.
+ * Opens a link with `$BROWSER` or the default browser. The link contains a sign-in code, and other users can read a
+ * command's arguments. The browser is therefore given a private file that redirects to the link. Returns a function
+ * that removes the file.
  */
 export function openBrowser(link: string, warn: (message: string) => void): () => void {
   const directory = mkdtempSync(join(tmpdir(), 'perdure-ui-'));

@@ -34,8 +34,9 @@ const REASONS: Readonly<Record<string, (view: View) => boolean>> = {
   'a condemned member is terminating': ({ condemned }) => condemned.some(({ pod }) => pod!.terminating),
   'two condemned members of an ordered set are unhealthy': ({ ordered, condemned, setting }) =>
     ordered && condemned.filter(({ pod }) => !isHealthy(setting, pod)).length > 1,
-  // The controller's availability check ignores the pod's phase. A pod that is Ready but not Running is thus unhealthy,
-  // yet never qualifies for deletion as the lowest unavailable pod.
+  // The controller deletes an unhealthy condemned pod only if it is the lowest unavailable pod. A pod that is Ready but
+  // not Running is unhealthy. It still counts as available, because that check ignores the phase. The controller
+  // therefore does not delete it.
   'a condemned member is Ready without running': ({ ordered, condemned, setting }) =>
     ordered && condemned.some(({ pod }) => !isHealthy(setting, pod) && !isUnavailable(setting, pod)),
   'a member is unavailable, and the update waits for it': ({ members, setting }) =>

@@ -1,7 +1,10 @@
 import { stepsOf } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
-/** S2: a pod is created only in range, only once, and only if the set has no pod at that ordinal, even a terminating one. */
+/**
+ * S2: a pass creates a pod at most once, and only at a free ordinal in the set's range. A terminating pod still
+ * occupies its ordinal.
+ */
 export const onePodPerName: Invariant = {
   id: 'S2',
   name: 'one-pod-per-name',

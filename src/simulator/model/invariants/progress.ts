@@ -25,7 +25,10 @@ function reached(view: View): readonly Member[] {
 const hasDelete = (view: View, why: 'finished' | 'condemned' | 'update', ordinal: number) =>
   deletesFor(view, why).some((step) => step.ordinal === ordinal);
 
-/** Checks that `is` holds for every member for which `must` holds. */
+/**
+ * Checks that the pass did what was required. The `must` callback selects the members that need an action. The `is`
+ * callback tells whether a member got that action.
+ */
 function obliged(
   view: View,
   members: readonly Member[],

@@ -13,12 +13,12 @@ export const databaseEvent = reasons({
   WritesResumed: (_: Record<string, never>) => 'writes resume',
 });
 
-/** Builds the event which reports that the database accepts no writes. The event has the same reason code as `why`. */
+/** Builds an event to report that the database accepts no writes. The event reuses the given reason code. */
 export const writesStopped = (why: Reason, isNew: boolean): Reason =>
   reason(why.reason, why.params, () => `writes ${isNew ? 'stop' : 'remain stopped'}: ${why.message}`);
 
 export type Request = 'evict' | 'delete' | 'update';
 
-/** Builds the event which reports that a DataPolicy refused a request. The event has the same reason code as `why`. */
+/** Builds an event to report that a DataPolicy refused a request. The event reuses the given reason code. */
 export const requestRefused = (request: Request, name: string, why: Pick<Reason, 'reason' | 'message'>): Reason =>
   reason(why.reason, { request }, (p) => `refused to ${p.request} ${name}: ${why.message}`);

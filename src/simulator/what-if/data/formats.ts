@@ -22,8 +22,8 @@ export class Formats {
   readBy = (image: string): number => this.#ofImages.get(image) ?? this.found;
 
   /**
-   * Registers an image and the data format that it reads. If `name` is new, it becomes the newest format. If `name` is
-   * undefined, a new image reads the same format as the image `before`.
+   * Registers an image and the name of the data format that it reads. An unknown format becomes the newest one. If no
+   * format is named, a new image inherits the format of the previous image (`before`).
    */
   introduce(image: string, name: string | undefined, before: string): void {
     this.#ofImages.set(before, this.readBy(before));

@@ -34,8 +34,9 @@ interface Process extends ContainerFact {
 }
 
 /**
- * Connects a simulated database to the pods of a user's StatefulSet. A member participates from when its pod is Ready until its
- * container exits or its node is partitioned. Its data lasts as long as its PVC or, without one, its pod.
+ * Connects a simulated database to the pods of a user's StatefulSet. A member joins when its pod becomes Ready. It
+ * drops out when its container exits or its node is partitioned. Its data is lost when its PVC is deleted. A member
+ * without a PVC loses its data when its pod is deleted.
  */
 export class SimulatedSet {
   readonly database: Database;

@@ -95,8 +95,8 @@ export class DataSimulation {
   }
 
   /**
-   * Implements `withoutPolicies` by deleting the policies and resetting their partitions. New sets still start with their
-   * policies, so that both runs place pods identically.
+   * Implements `withoutPolicies` by deleting the policies and resetting their partitions. A new set starts with its
+   * policy even in this mode. Its pods are then placed as in the run that keeps the policies.
    */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;

@@ -21,7 +21,7 @@ function labelsRequiredBy({ spec }: KubeObject): Record<string, string> {
   return { ...Object.fromEntries(required), ...spec.nodeSelector };
 }
 
-/** The topology keys of the pod's anti-affinity and topology spread constraints. */
+/** Returns the topology keys that the pod uses in anti-affinity terms and in spread constraints. */
 function spreadKeys({ spec }: KubeObject): string[] {
   const apart = spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
   return [...apart, ...(spec.topologySpreadConstraints ?? [])].map(({ topologyKey }) => topologyKey);

@@ -96,7 +96,7 @@ export function serviceOf(service: KubeObject): KubeObject {
   } as KubeObject;
 }
 
-/** Keeps the pod on its node, and drops fields that a client may not set on create, such as the priority. */
+/** Keeps the pod on its node. Drops the fields that a client is not allowed to set on create, such as the priority. */
 export function podOf(pod: KubeObject, uids: Uids): KubeObject {
   const { spec, ...rest } = fresh(pod, uids);
   const { priority: _p, preemptionPolicy: _q, ephemeralContainers: _e, ...kept } = spec;

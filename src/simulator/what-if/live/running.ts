@@ -7,7 +7,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { World } from '../../world/world.ts';
 import { CRASHING, NEVER_READY, type PodBehavior, pullFails, REVISION } from '../pod-behavior.ts';
 
-/** A pod that started less than this long ago and is not ready may simply still be starting. */
+/** For this long after its start, an unready pod is assumed to be still starting. */
 const STARTING_MS = 120_000;
 const PULL_FAILED = ['ErrImagePull', 'ImagePullBackOff', 'InvalidImageName'];
 

@@ -5,10 +5,7 @@ import { HistoryCard, NotesCard } from './history.tsx';
 import { MemberSource } from './members.tsx';
 import { isProblem, Problems } from './why.tsx';
 
-/**
- * Events of the old leader are considered as causes of a failover if they occurred within this time before or after the
- * failover.
- */
+/** The time window around a failover. The old leader's events in this window are possible causes. */
 const BEFORE_MS = 120_000;
 const AFTER_MS = 30_000;
 
