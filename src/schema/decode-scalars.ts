@@ -57,11 +57,8 @@ function decodeQuantity(value: unknown): string {
   return canonicalQuantity(typeof value === 'object' ? JSON.stringify(value) : String(value));
 }
 
-/**
- * The most recently decoded timestamp, cached because bodies repeat the same few timestamps. The initial `-` is a
- * placeholder.
- */
-let lastTime = '-';
+/** The most recently decoded timestamp, cached because bodies repeat the same few timestamps. */
+let lastTime: string | undefined;
 
 /** Normalizes a timestamp to whole seconds in UTC; returns null for Go's zero time. */
 function decodeTime(value: unknown): string | null {
