@@ -11,8 +11,9 @@ start
 { cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
 stop
 # The start scripts of Galera charts bootstrap an existing data directory only if this file allows it. The cluster gets a new UUID.
+# The seqno must not be -1. A start script would then run --wsrep-recover, which can exhaust memory on files that have no position.
 case $options in *--wsrep_on=*)
-  printf 'version: 2.1\nuuid: %s\nseqno: -1\nsafe_to_bootstrap: 1\n' "$(cat /proc/sys/kernel/random/uuid)" >"$datadir/grastate.dat"
+  printf 'version: 2.1\nuuid: %s\nseqno: 0\nsafe_to_bootstrap: 1\n' "$(cat /proc/sys/kernel/random/uuid)" >"$datadir/grastate.dat"
   own "$datadir/grastate.dat"
   sync ;;
 esac
