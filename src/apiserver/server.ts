@@ -55,7 +55,10 @@ export interface ApiServerOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly gates?: FeatureGates;
-  /** If false, only apply records metadata.managedFields, which make up most of an object's size. Default: true, as upstream. */
+  /**
+   * If false, only server-side apply records metadata.managedFields. That saves space, because managedFields make up
+   * most of an object's size. Default: true, as upstream.
+   */
   readonly managedFields?: boolean;
   /** The transport for webhook calls. Default: HTTPS. */
   readonly webhookPost?: Post;

@@ -62,8 +62,8 @@ function isTurnOver(): boolean {
 }
 
 /**
- * Runs one deferred callback, so that its microtasks finish before the next callback starts. If this turn's time slice
- * is used up, the callback stays at the head of the queue.
+ * Runs the next deferred callback. Running only one per call lets its microtasks finish before another callback starts.
+ * If this turn's time slice is used up, the callback stays at the head of the queue.
  */
 function serve(): void {
   if (isTurnOver()) {

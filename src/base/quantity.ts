@@ -128,7 +128,10 @@ function formatDecimal(q: Quantity): string {
   return scale > 18 ? `${unscaled * pow10(scale - 18)}E` : `${unscaled}e${scale}`;
 }
 
-/** Formats canonically: an integer with the largest possible suffix, in the original format unless that loses precision. */
+/**
+ * Formats a quantity canonically, as an integer with the largest possible suffix. Keeps the original suffix family
+ * unless that would lose precision.
+ */
 export function formatQuantity(q: Quantity): string {
   if (q.unscaled === 0n) return '0';
   if (q.format !== 'BinarySI') return formatDecimal(q);

@@ -9,9 +9,9 @@ let uncollectedBytes = 0;
 let collect: Collect | undefined;
 
 /**
- * Call this function for each chunk of a stream that may be large. Streaming hardly touches the JavaScript heap, so V8
- * would let 40 MiB or more of unreachable buffers pile up between garbage collections. This function frees those
- * buffers by periodically collecting the young generation, which is cheap.
+ * Call this function for each chunk of a stream that may be large. Streaming hardly touches the JavaScript heap, so it
+ * rarely triggers a garbage collection. 40 MiB or more of unreachable buffers could pile up. This function frees them
+ * by periodically collecting the young generation, which is cheap.
  */
 export function noteStreamed(bytes: number): void {
   uncollectedBytes += bytes;

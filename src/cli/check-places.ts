@@ -17,7 +17,8 @@ function repositoryPath(file: string): string {
 export function repositoryPlace(place: Place | undefined, fallback: string | undefined): Place | undefined {
   const stats = place && statSync(place.file, { throwIfNoEntry: false });
   if (place && stats?.isFile()) return { ...place, file: repositoryPath(place.file) };
-  // The objects of a directory were built by kustomize, so their line numbers do not refer to any file on disk.
+  // For a directory, point to the kustomization file. The objects' line numbers refer to kustomize's output, which is
+  // not on disk.
   const kustomization =
     place && stats?.isDirectory() ? KUSTOMIZATIONS.map((name) => join(place.file, name)).find(existsSync) : undefined;
   const file = kustomization ?? fallback;

@@ -63,7 +63,10 @@ export function portOf(text: string): number {
   throw new InvalidArgumentError('Expected a port from 0 to 65535.');
 }
 
-/** Keeps the old name of a renamed option working. `flags` becomes a hidden alias of the option `current`. */
+/**
+ * Keeps the old name of a renamed option working as a hidden alias. `flags` has the old spelling, and `current` is the
+ * new name.
+ */
 export function withOldSpelling(command: Command, flags: string, current: string): Command {
   const old = new Option(flags).hideHelp();
   // A Command is an EventEmitter, though its types leave out `emit`.

@@ -11,8 +11,8 @@ interface Message {
 }
 
 /**
- * Starts the same command without `--detach` in the background and shows its progress until it reports that it is ready.
- * Its later output goes to the log of the data directory.
+ * Reruns this command in the background, without `--detach`. Shows the background process's progress until it is ready.
+ * Later output goes to the log in the data directory.
  */
 export async function startDetached(directory: DataDirectory): Promise<void> {
   const log = directory.openLog();

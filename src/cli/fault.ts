@@ -7,7 +7,7 @@ import { FAULT_KINDS, validFault } from '../cluster/faults/validate.ts';
 import { type CommonOptions, dataDirectory, requireRunning, withCommon } from './common.ts';
 import { type Output, type OutputFormat, outputFor, UserError } from './output.ts';
 
-/** The exit status for a fault that was not run or not proven. */
+/** The exit status if a fault could not be injected or had no observable effect. */
 const NOT_INJECTED = 3;
 
 interface InjectOptions extends CommonOptions {

@@ -14,7 +14,10 @@ interface Source {
   readonly read: () => Uint8Array;
 }
 
-/** Reads one file, the manifests in a directory (not recursively), the output of its kustomization, or standard input. */
+/**
+ * Returns the sources for one `-f` path. `-` means standard input. A directory with a kustomization is built with
+ * kustomize. Any other directory yields its manifest files, without recursion.
+ */
 function sourcesOf(path: string): Source[] {
   if (path === '-') return [{ name: 'standard input', read: () => readFileSync(STANDARD_INPUT) }];
   let directory: boolean;

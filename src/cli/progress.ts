@@ -105,8 +105,8 @@ class Awaited {
   }
 
   /**
-   * Whether this is an awaited pod whose Ready status can be trusted. A pod with a stale status is awaited until it
-   * runs or terminates.
+   * Whether this pod is awaited and its status can be trusted. A Ready status is not trusted until `runs` confirms it.
+   * Until then the pod counts as unready, unless it terminates.
    */
   proves(pod: KubeObject, gone: boolean): boolean {
     const uid = pod.metadata.uid!;
@@ -139,8 +139,8 @@ class Awaited {
 }
 
 /**
- * Prints each pod as it becomes Ready, or why it is not, until all objects are ready, one has failed permanently, or the timeout
- * expires. Returns the objects that are not ready.
+ * Waits until all objects are ready. A permanent failure or the timeout ends the wait early. Prints each pod's
+ * progress, including the reason why it is not Ready. Returns the objects that are not ready.
  */
 export async function waitUntilReady(objects: readonly KubeObject[], wait: Wait): Promise<readonly Unready[]> {
   const { client, output, elapsedMs, timeoutMs, runs = () => true } = wait;

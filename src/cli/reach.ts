@@ -38,9 +38,9 @@ export async function reachFromPod(): Promise<Reached | null> {
 }
 
 /**
- * Connects to the cluster that the options or `$KUBECONFIG` name, else to the local Perdure, else to the cluster of
- * the pod that we run in. If there is no local cluster, a read-only command falls back to the current context of
- * kubectl, and says so. A command that writes never falls back.
+ * Connects to the cluster that the options or `$KUBECONFIG` name. The default is the running local cluster. If none is
+ * running, a command inside a pod uses the in-cluster configuration. If no local cluster exists at all, a read-only
+ * command falls back to the current context of kubectl, and says so. A command that writes never uses that fallback.
  * @throws UserError that explains how to select a cluster
  */
 export async function reach(options: ReachOptions, { reads = false } = {}): Promise<Reached> {
@@ -104,8 +104,8 @@ function dataDirOf(kubeconfigs: readonly string[]): string | undefined {
 }
 
 /**
- * Whether to use kubectl's cluster: no data directory was named, and `$KUBECONFIG` is set or the command was invoked as
- * `kubectl perdure`.
+ * Whether to use kubectl's cluster. Setting `$KUBECONFIG` selects it, and so does running `kubectl perdure`. An
+ * explicit data directory overrides both.
  */
 const isAsKubectl = ({ dataDirNamed }: ReachOptions): boolean =>
   !dataDirNamed && (Boolean(process.env.KUBECONFIG) || basename(process.argv[1] ?? '') === 'kubectl-perdure');
@@ -117,8 +117,8 @@ const isNamed = (options: ReachOptions): boolean =>
   isAsKubectl(options);
 
 /**
- * Returns the kubeconfigs to load. `--kubeconfig` takes precedence. kubectl's files are used if `--context` is given,
- * or if `KUBECONFIG` is set and `--data-dir` is not. Otherwise the data directory's kubeconfig is used.
+ * Returns the kubeconfigs to load. `--kubeconfig` takes precedence. Next come kubectl's files, if `--context` is given
+ * or `isAsKubectl` is true. The default is the data directory's kubeconfig.
  */
 function kubeconfigsOf(
   options: ReachOptions,

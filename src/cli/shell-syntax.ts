@@ -4,7 +4,10 @@ import { shellQuote } from '../operations/base/text.ts';
 export const SHELLS = ['sh', 'fish', 'powershell', 'cmd'] as const;
 export type Shell = (typeof SHELLS)[number];
 
-/** Git Bash sets `SHELL` on Windows too. Fish understands `export`, so it needs no detection. */
+/**
+ * Returns the likely shell. On Windows, `SHELL` indicates a POSIX shell such as Git Bash. Fish understands `export`, so
+ * it needs no detection.
+ */
 const usualShell = (): Shell => (isWindows && !process.env.SHELL ? 'powershell' : 'sh');
 
 /** The command that points kubectl at a kubeconfig. */

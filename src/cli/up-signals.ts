@@ -1,14 +1,18 @@
 import { leave } from '../store/backends/leave.ts';
 import type { Output } from './output.ts';
 
-/** When a login session ends, systemd sends SIGHUP right after SIGTERM. */
+/**
+ * The signals that stop the cluster. SIGHUP is included because systemd sends it right after SIGTERM when a login
+ * session ends. An unhandled SIGHUP would kill the process during shutdown.
+ */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** Under `npm start` or `npx`, one Ctrl-C arrives twice: from the terminal, and forwarded by the parent process. */
 const SAME_KEYPRESS_MS = 500;
 
 /**
  * Decides how to respond to a signal. `sinceFirstMs` is the time since the first signal, or null for the first signal
- * itself. Only a second Ctrl-C exits without waiting for the pods, because a service manager may repeat its signal.
+ * itself. A second Ctrl-C exits without waiting for the pods. Other repeated signals are ignored, because a service
+ * manager may send its signal more than once.
  */
 export function responseTo(
   signal: (typeof SIGNALS)[number],
@@ -25,7 +29,10 @@ interface Shutdown {
   stop(): Promise<void>;
 }
 
-/** Stops the cluster on a signal, and exits. Waits for startup to finish first, because pods may already exist. */
+/**
+ * Stops the cluster on a signal, and exits. If the cluster is still starting, waits for startup to finish, so that any
+ * pods already started are stopped too.
+ */
 export function stopOnSignals(starting: Promise<{ stop(): Promise<void> }>, graceMs: number, output: Output): Shutdown {
   let firstAt: number | null = null;
   let stopping: Promise<void> | null = null;

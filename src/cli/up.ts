@@ -50,7 +50,10 @@ async function applyAll(
   return applied.map(({ object }) => object);
 }
 
-/** Applies the manifests. With `--wait`, waits for them or, if there are none, for all existing workloads. */
+/**
+ * Applies the manifests. `--wait` then waits for the applied objects. Without manifests, it waits for all existing
+ * workloads.
+ */
 async function applyAndWait(
   client: Client,
   directory: DataDirectory,

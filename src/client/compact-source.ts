@@ -4,7 +4,7 @@ import type { InformerSource } from './informer.ts';
 import { Interner } from './interner.ts';
 import { listInPages } from './paged-list.ts';
 
-/** Passes the object of each event through `keep`. */
+/** Wraps watch handlers so that each event's object is replaced by `keep(object)`. */
 export const keeping = <T>(handlers: WatchHandlers<T>, keep: (object: T) => T): WatchHandlers<T> => ({
   onEvents: (events) =>
     handlers.onEvents(events.map((event) => ('object' in event ? { ...event, object: keep(event.object) } : event))),
@@ -19,8 +19,8 @@ export function compactSource(client: InformerSource): InformerSource {
   const interner = new Interner();
   const keep = <T>(object: T): T => interner.intern(object);
   return {
-    // Drop the informer's resourceVersion, which means "this revision or newer". Paging adds a limit, and with a limit
-    // the server would return exactly that revision.
+    // Drop the informer's resourceVersion. The informer means "this revision or newer", but a paged list would return
+    // exactly that revision.
     list: <T extends KubeObject>(target: Target, { resourceVersion: _, ...selection }: ListOptions = {}) =>
       listInPages<T, T>(client, target, keep, selection),
     watch: (target, options, handlers) => client.watch(target, options, keeping(handlers, keep)),

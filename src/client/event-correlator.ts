@@ -72,8 +72,8 @@ export class EventCorrelator {
     const now = this.#clock.now();
     const o = draft.involvedObject;
     const object = `${o.kind}/${o.namespace ?? ''}/${o.name ?? ''}/${o.uid ?? ''}/${o.apiVersion}`;
-    // Rate-limit each event type separately, so that an object's Normal events, such as one for each of its pods,
-    // cannot crowd out its Warning events.
+    // Rate-limit each event type separately, so that Normal events cannot crowd out Warning events. A workload, for
+    // example, gets a Normal event for each of its pods.
     if (!this.#take(`${object}/${draft.type}`, now)) return null;
     const aggregate = `${object}/${o.fieldPath ?? ''}/${draft.type}/${draft.reason}`;
     const combined = this.#combine(aggregate, draft.message, now);

@@ -41,7 +41,10 @@ interface AgentHooks {
   addRequest(request: ClientRequest, options: Destination): void;
 }
 
-/** A connection pool, direct or through a proxy. Its sockets have TCP keep-alive from the start, not only while idle. */
+/**
+ * Creates a connection pool that connects directly or through a proxy. TCP keep-alive is enabled as soon as a socket
+ * opens, rather than when it first becomes idle.
+ */
 export function createAgent(settings: AgentSettings): Agent {
   const { secure, ca, servername, insecure, proxyUrl, maxSockets = Number.POSITIVE_INFINITY } = settings;
   const pool = { keepAlive: true, keepAliveMsecs: KEEP_ALIVE_AFTER_MS, maxSockets };
@@ -113,7 +116,10 @@ function expectedName(name: string | undefined): ConnectionOptions {
   return { servername: '', checkServerIdentity: (_host, certificate) => checkServerIdentity(name, certificate) };
 }
 
-/** An agent for any number of hosts, each reached directly or through the proxy that `env` names for it. */
+/**
+ * Creates an agent for any number of hosts. The proxy variables in `env` decide which hosts are reached through a
+ * proxy.
+ */
 export function createEnvironmentAgent(settings: AgentSettings, env: Environment): Agent {
   const direct = createAgent(settings);
   const hooks = direct as unknown as AgentHooks;

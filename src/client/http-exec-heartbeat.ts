@@ -25,7 +25,7 @@ export class Heartbeat {
   #transport: Socket | undefined;
   #bytesRead = 0;
   #inputSent = 0;
-  /** The number of input bytes that were sent ahead of the latest ping that the server has answered. */
+  /** The number of input bytes that the server has read. A pong confirms all input that was sent before its ping. */
   #inputConfirmed = 0;
   /**
    * How long the server has been silent. The time is counted in ping intervals rather than read from the clock, so that

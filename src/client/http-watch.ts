@@ -9,8 +9,8 @@ import type { Transport } from './http-transport.ts';
 
 /**
  * The duration of each watch request. HTTP/1.1 has no ping, so the client asks the server to end the request after this
- * time; a request that ends on time shows that the connection is alive. Together with the grace period, this matches
- * the 45 s in which client-go detects a dead HTTP/2 connection.
+ * time. A request that ends on time shows that the connection is alive. PERIOD_MS plus GRACE_MS is 45 s, which is how
+ * long client-go takes to detect a dead HTTP/2 connection.
  */
 const PERIOD_MS = 30_000;
 const GRACE_MS = 15_000;

@@ -21,8 +21,8 @@ import type { Connection } from './kubeconfig.ts';
 import { PODS } from './resources.ts';
 
 /**
- * How long a request may go without a response. An API server responds within a minute, if only with a timeout error; a
- * pod behind its proxy may never respond.
+ * How long to wait for a response. An API server always responds within a minute, if only with a timeout error. A pod
+ * that is reached through the proxy subresource might hang forever.
  */
 const SILENCE_MS = 70_000;
 const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;

@@ -45,8 +45,8 @@ export class Interner {
   #hash = 0;
 
   /**
-   * Returns a frozen value that equals `value`. The argument is modified in place, except for its frozen parts, which
-   * are already shared.
+   * Returns a frozen equivalent of `value`. Modifies the argument in place. Frozen parts are skipped, because they are
+   * already shared.
    */
   intern<T>(value: T): T {
     if (typeof value === 'string') return this.#shared(value, hashOfText(value), value.length);

@@ -57,7 +57,10 @@ export function kubeconfigPaths(env: Environment = process.env): readonly string
   return [below(env.HOME && (!isWindows || existsSync(below(env.HOME))) ? env.HOME : homedir())];
 }
 
-/** Merges kubeconfig files. For each name, the first file's entry wins as a whole. Missing files are skipped. */
+/**
+ * Merges kubeconfig files, skipping those that are missing. If several files have an entry of the same name, only the
+ * first entry is used.
+ */
 async function merged(paths: readonly string[]): Promise<Fields> {
   const present = paths.filter((path) => existsSync(path));
   if (present.length === 0) throw new Error(`no kubeconfig found at ${paths.join(' or ')}`);

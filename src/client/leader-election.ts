@@ -35,9 +35,9 @@ interface Lease extends KubeObject {
 }
 
 /**
- * Elects at most one leader among several processes, using a Lease (coordination.k8s.io/v1). If another process holds
- * the Lease, the expiry is measured from the moment at which this process last saw the Lease change, so clocks of
- * different hosts are never compared.
+ * Elects at most one leader among several processes, using a Lease (coordination.k8s.io/v1). Clocks of different hosts
+ * are never compared. Instead, each candidate notes when it last saw the Lease change, and measures the expiry from
+ * then.
  */
 export class LeaderElection {
   readonly #o: Required<LeaderElectionOptions>;

@@ -10,8 +10,8 @@ const PAGE_SIZE = 200;
 const PAGED_ATTEMPTS = 3;
 
 /**
- * Lists a whole collection from a consistent snapshot. Only the current page, and the value that `keep` returns for
- * each object, are held in memory.
+ * Lists a whole collection from a consistent snapshot. Each object is replaced by `keep(object)` as its page arrives.
+ * Only one page of original objects is in memory at a time.
  */
 export async function listInPages<T extends KubeObject, Kept>(
   client: Pick<Client, 'list'>,

@@ -5,7 +5,10 @@ import { PODS } from './resources.ts';
 
 const BY_ADDRESS = 'pod-address';
 
-/** Returns a lookup of pods by pod IP. It excludes hostNetwork pods, which have no IP of their own, and finished pods. */
+/**
+ * Returns a function that finds a pod by its IP. Finished pods are excluded. So are hostNetwork pods, which have no IP
+ * of their own.
+ */
 export function podsByAddress(informers: InformerFactory): (address: string) => KubeObject | undefined {
   const pods = informers.informer(PODS);
   pods.addIndex(BY_ADDRESS, (pod) => {

@@ -24,8 +24,8 @@ export function renewedToken(clock: Clock, first: Token, fetch: () => Promise<To
     try {
       held = await fetching;
     } catch (error) {
-      // Renewal failed. Keep using the stale token, which the server may still accept, unless the server has already
-      // rejected it.
+      // Renewal failed. If the server has rejected the old token, report the error. Otherwise keep using the old token,
+      // which may still be accepted.
       if (refused !== undefined) throw error;
     }
     return held.text;

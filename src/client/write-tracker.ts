@@ -7,8 +7,9 @@ import { resourceName } from './resources.ts';
 type Deleted = Map<string, { readonly informer: AnyInformer; readonly object: KubeObject }>;
 
 /**
- * Provides read-your-writes consistency. For each controller key, it tracks the latest revision written to each resource and the objects
- * deleted, and reports whether the informers have caught up. Relies on all resources sharing one revision counter.
+ * Provides read-your-writes consistency. For each controller key, it records the latest revision written to each
+ * resource. It also records deleted objects. It then reports whether the informers have caught up. All resources must
+ * share one revision counter.
  */
 export class WriteTracker {
   readonly #written = new Map<string, Map<AnyInformer, number>>();
@@ -27,8 +28,8 @@ export class WriteTracker {
   }
 
   /**
-   * Call with the cached object after its delete succeeded or returned NotFound. A delete response has no revision to wait for (some are a
-   * Status), so the tracker waits for the cache to show the deletion.
+   * Call with the cached object after its delete succeeded or returned NotFound. A delete may return only a Status,
+   * which has no revision to wait for. The tracker instead waits for the cache to show the deletion.
    */
   recordDelete(key: string, informer: AnyInformer, object: KubeObject): void {
     if (!isStillThere(informer, object)) return;

@@ -54,7 +54,7 @@ export function identities(made: Credentials): Pick<ApiServerOptions, 'tokens' |
   };
 }
 
-/** The root CA and the signing functions that controllers need, from these credentials. */
+/** Returns the root CA and the signing functions that controllers need. */
 export function signingKeys(
   made: Pick<Credentials, 'authority'>,
   random: Random,

@@ -63,7 +63,10 @@ async function renew(client: Client, at: Target, type: string, content: Record<s
     await client.update(at, { ...before, ...content });
 }
 
-/** A cluster IP from an earlier range is unreachable. The field is immutable, so the Service is recreated. */
+/**
+ * Updates the `kubernetes` Service. If the Service range has changed, the old cluster IP is unreachable. The Service is
+ * then recreated, because `clusterIP` is immutable.
+ */
 async function renewService(client: Client, { clusterIP, port }: ApiPlace): Promise<void> {
   const at = { ...SERVICES, namespace: API_SERVICE.namespace };
   const service = await client.get(at, API_SERVICE.name);

@@ -64,8 +64,8 @@ async function openNetwork(directory: DataDirectory, options: ClusterOptions): P
 }
 
 /**
- * Returns the API ports to try first: the last used port, then the default. If the data directory is a copy, the last
- * used port is skipped. Otherwise the original cluster's kubeconfig would connect to the copy.
+ * Returns the API ports to try first: the last used port, then the default. A copied data directory skips the last used
+ * port, so that the original cluster's kubeconfig cannot connect to the copy.
  */
 function usualPorts(directory: DataDirectory): number[] {
   const last = directory.last();
@@ -75,7 +75,10 @@ function usualPorts(directory: DataDirectory): number[] {
   return [last.port, DEFAULT_PORT].filter((port) => !copied || port !== last.port);
 }
 
-/** Returns the requested port, or else the last used port, the default, or any free one. Throws if the requested port is taken. */
+/**
+ * Returns the requested port, and throws if it is taken. If no port was requested, tries `usualPorts` and then any free
+ * port. A throwaway cluster skips `usualPorts`.
+ */
 async function apiPort(
   { host, port: requested, throwaway }: ClusterOptions,
   directory: DataDirectory,
@@ -177,7 +180,8 @@ export async function startCluster(
       onFailure: (error) => {
         warn(`the store failed and accepts no more writes: ${error.message}`);
         api.reportStoreFailure();
-        // Stop the pods at once: the other process starts the same pods on the same volumes.
+        // If another process has taken over the data directory, stop the pods at once. That process will start the same
+        // pods on the same volumes.
         if (error.cause instanceof TakenOver) void planes?.stop(0).finally(() => report.onTakenOver?.());
       },
     });

@@ -10,9 +10,9 @@ interface Pace {
 }
 
 /**
- * Returns the store's commit scheduler. It commits at the end of the current event loop turn, or some turns later if
- * the delay blocks no client. Larger batches help because every commit blocks the main thread for one fsync, regardless
- * of the number of writes.
+ * Returns the store's commit scheduler. It normally commits at the end of the current event loop turn. If the process
+ * is busy and no client is waiting, it delays the commit to collect more writes. Larger batches help because every
+ * commit blocks the main thread for one fsync, regardless of the number of writes.
  */
 export function commitPace({ monotonic, afterTurn, mayLinger }: Pace): (commit: () => void) => void {
   return (commit) => {

@@ -62,10 +62,10 @@ function read(directory: DataDirectory): Credentials | null {
 }
 
 /**
- * Reads or generates the credentials in the data directory, for a server at these addresses. A new address reissues the
- * leaf certificates. The CA certificate is renewed before it expires, or if it lacks the subject key identifier that
- * strict clients require. The CA keeps its key and name, so copied kubeconfigs still trust the server and are still
- * trusted by it.
+ * Reads the credentials from the data directory, and generates them if they are missing. If `addresses` has a new
+ * entry, the leaf certificates are reissued. The CA certificate is renewed shortly before it expires. It is also
+ * renewed if it lacks a subject key identifier, which strict clients require. The CA keeps its key and name, so
+ * existing copies of the kubeconfig keep working.
  */
 export function credentials(
   directory: DataDirectory,

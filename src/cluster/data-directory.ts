@@ -119,7 +119,10 @@ export class DataDirectory {
     return container !== undefined && container !== processNamespace() && this.read('lock') !== null;
   }
 
-  /** Creates the directory, or accepts one that is empty or already holds a cluster. Otherwise throws an error with advice. */
+  /**
+   * Creates the directory if it is missing. An existing directory must be empty or hold a cluster. For any other
+   * directory, throws an error with advice.
+   */
   admit(): void {
     this.#explaining(() => {
       admitDirectory(this.path);
@@ -147,10 +150,10 @@ export class DataDirectory {
   }
 
   /**
-   * Locks the directory until the returned database is closed and `unlock` is called. Throws if another process holds
-   * it. The database is opened before anything is changed, because opening it also detects a holder in another
-   * container, which a PID check cannot do. If two processes race, one of them fails to get the lock file or loses the
-   * database.
+   * Locks the directory and returns its database. To release the lock, close the database and call `unlock`. Throws if
+   * another process holds the lock. The database is opened before anything is changed. Opening it detects a holder in
+   * another container, which a PID check cannot do. If two processes race, only one ends up with both the lock file and
+   * the database.
    */
   async lock(): Promise<Backend> {
     this.admit();

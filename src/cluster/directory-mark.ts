@@ -38,7 +38,8 @@ export function inspectDirectory(path: string): Finding {
     throw new Error(
       `${path} was created by a newer Perdure (format ${format}; this release supports up to ${FORMAT}); nothing was changed. Use that release, or choose another --data-dir.`,
     );
-  // A marker file emptied by a power loss is recreated.
+  // A power loss may have emptied the marker file. `isFirstRelease` then recognizes the directory by its other files,
+  // and the marker is rewritten later.
   return typeof format === 'number' || isFirstRelease(path, names) ? 'ours' : 'foreign';
 }
 

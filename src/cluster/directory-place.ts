@@ -27,8 +27,8 @@ const folders = (path: string): string[] =>
   readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
 
 /**
- * Works out the cluster's identity after a possible move or copy. In a copy, the running pods belong to the original,
- * so the copy drops their records and gets a new instance ID. A moved directory keeps its pods. `before` is null for
+ * Works out the cluster's identity after a possible move or copy. A moved directory keeps its pods. A copy gets a new
+ * instance ID. It also drops its pod records, because those pods belong to the original cluster. `before` is null for
  * directories from the first release, which recorded only their path (`dataDir`).
  */
 export function settle(path: string, before: Place | null, dataDir: string | null): Place {

@@ -8,8 +8,8 @@ import { readIfThere } from './durable-file.ts';
 import { mountPoints } from './mounts.ts';
 
 /**
- * Describes a directory entry that Perdure creates. The entry is a file, a tree that belongs entirely to Perdure, or a
- * directory in which only the listed names belong to Perdure.
+ * Describes a directory entry that Perdure creates. `file` is a single file. `tree` is a directory that belongs
+ * entirely to Perdure. `Names` is a directory in which only the listed names belong to Perdure.
  */
 type Shape = 'file' | 'tree' | Names;
 type Names = readonly (readonly [name: RegExp, shape: Shape])[];
@@ -68,9 +68,9 @@ export function isFirstRelease(path: string, names: readonly string[]): boolean 
 }
 
 /**
- * Deletes the files that Perdure created, and the directory itself if it is then empty. Returns the entries that were
- * kept because they are foreign or are mount points. Symlinked directories, mount points and the home directory are
- * emptied but not removed.
+ * Deletes the files that Perdure created. Then removes the directory if it is empty. Returns the entries that were
+ * kept, such as user files and mount points. Symlinked directories, mount points and the home directory are emptied but
+ * not removed.
  */
 export function clearDirectory(path: string): string[] {
   const root = realpathSync(path);

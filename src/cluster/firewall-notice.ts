@@ -8,8 +8,8 @@ import type { SharedNetwork } from '../node/runtimes/process/shared-network.ts';
 const CHECK_DELAY_MS = 2_000;
 
 /**
- * Checks once, from the first pod that lives long enough, that pods can reach the API server's address on the host. If
- * they cannot, the host firewall is dropping their traffic, and a Node event explains how to allow it.
+ * Checks once that pods can reach the API server's address on the host. The check runs from the first pod that lives
+ * long enough. A failure suggests that the host firewall drops pod traffic, so a Node event explains how to allow it.
  */
 export function warnAboutFirewall(
   network: SharedNetwork,

@@ -6,9 +6,9 @@ export function growHeapSlowly(): void {
 }
 
 /**
- * When the process goes idle, V8 11 shrinks its heap with two or three full collections, although only the first frees
- * anything. The flag is specific to that version. Call this after startup, because V8 rejects its code cache once any
- * flag has changed.
+ * Makes V8 11 shrink an idle heap with one full collection. By default it runs two or three, although only the first
+ * frees anything. The flag is specific to that version. Call this after startup, because V8 rejects its code cache once
+ * any flag has changed.
  */
 export function shrinkHeapInOnePass(): void {
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--memory-reducer-single-gc');

@@ -41,7 +41,10 @@ function viewpoint(path: string, isThere: Viewpoint['isThere']): Viewpoint {
   return { place: placeOf(path) ?? '', boot: currentBoot(), shared: SHARED.has(statfsSync(path).type), isThere };
 }
 
-/** Creates the lock file exclusively and returns null, or returns the current holder. Throws if it cannot be written. */
+/**
+ * Takes the lock by creating the lock file. Returns null on success. If the lock is taken, returns its holder. Throws
+ * if the file cannot be written.
+ */
 export function takeLockFile(path: string, ticks: number, isThere: Viewpoint['isThere']): Holder {
   const view = viewpoint(dirname(path), isThere);
   const text = `${process.pid} ${ticks} ${view.place} ${view.boot} ${hostname()}`;

@@ -10,8 +10,9 @@ interface Target {
 }
 
 /**
- * Lists nodes, and pods annotated for scraping, in the format of Prometheus HTTP service discovery. All targets are proxied through this
- * server, so no other port has to be open. `host` is the address that the client connected to.
+ * Lists the scrape targets in the format of Prometheus HTTP service discovery. Every node is a target. A pod is a
+ * target if it is annotated for scraping. All targets are proxied through this server, so no other port has to be open.
+ * `host` is the address that the client connected to.
  */
 export function scrapeTargets(core: Core, host: string): string {
   const target = (path: string, labels: Target['labels']): Target => ({

@@ -69,7 +69,10 @@ type Policies = keyof typeof BINDINGS;
 export const anyPolicies = (plural: Policies, { core, kind }: Attributes): boolean =>
   core.store.count(BINDINGS[plural].prefix) > 0 && kind.definition.group !== GROUP;
 
-/** The policies of one type (such as `validatingadmissionpolicies`) and their bindings that match a request, ordered by name. */
+/**
+ * Returns each pair of policy and binding that matches the request, ordered by name. `plural` selects the policy type,
+ * such as `validatingadmissionpolicies`.
+ */
 export function boundPolicies<Spec extends PolicySpec>(
   plural: Policies,
   attributes: Attributes,

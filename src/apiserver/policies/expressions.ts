@@ -80,7 +80,9 @@ function authorizerOf({ core, user, kind, subresource, namespace, name }: Attrib
   return [new Check('authorizer', authorize, {}), new Check('resource', authorize, own)];
 }
 
-/** Evaluates the expressions of one policy, or of the conditions of one webhook, for one request. */
+/**
+ * Evaluates CEL expressions for one request. An instance serves either one policy or one webhook's match conditions.
+ */
 export class Expressions {
   readonly #values: readonly unknown[];
   #left: number;
@@ -126,7 +128,10 @@ export interface Condition {
   readonly expression: string;
 }
 
-/** Whether a request meets all match conditions. Returns false if any is false; otherwise throws CelError if any failed to evaluate. */
+/**
+ * Whether a request meets all match conditions. Throws CelError if a condition fails to evaluate. A false condition
+ * takes precedence over that error.
+ */
 export function meets(conditions: readonly Condition[], expressions: Expressions): boolean {
   const failures: string[] = [];
   for (const { expression } of conditions) {

@@ -29,8 +29,8 @@ interface Spec extends PolicySpec {
 type Json = Record<string, unknown>;
 
 /**
- * Returns the paths of the atomic values in an apply configuration. Applying part of an atomic value would drop the
- * rest of that value.
+ * Returns the paths of the atomic values in an apply configuration. The caller rejects these paths, because applying
+ * part of an atomic value would drop the rest.
  */
 function atomicPaths(type: TypeRef, value: unknown, path: string): readonly string[] {
   if (type.kind === 'scalar' || value === null || typeof value !== 'object') return [];
@@ -119,10 +119,7 @@ function refuse({ kind, name, object }: Attributes, { policy, binding }: Bound<S
   });
 }
 
-/**
- * The objects that are in their second round of admission, which runs when a policy changed the object in the first
- * round.
- */
+/** The objects in their second round of admission. If a policy changes an object, admission runs once more. */
 const again = new WeakSet<Draft>();
 
 /** Applies MutatingAdmissionPolicies (KEP-3962) in sequence. */

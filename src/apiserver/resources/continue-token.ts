@@ -25,7 +25,7 @@ function corruptAt(text: string): number {
   return text.length % 4 === 1 ? text.length - 1 : -1;
 }
 
-/** Whether a key has an empty, `.` or `..` segment, which makes it non-canonical or lets it escape the collection. */
+/** Whether a key has an empty, `.` or `..` segment. Such a key is not canonical, and could escape the collection. */
 function isUnclean(key: string): boolean {
   const parts = key.replace(/^\//, '').split('/');
   return parts.some((part) => part === '' || part === '.' || part === '..');

@@ -16,7 +16,10 @@ function internalPackage(group: string): string {
   return group === '' ? 'core' : group.split('.')[0]!;
 }
 
-/** Normalizes a body's `apiVersion`. An empty value, or the expected group without a version, means the expected version. */
+/**
+ * Normalizes a body's `apiVersion`. An empty value means the expected version. So does `GROUP/`, if GROUP is the
+ * expected group.
+ */
 function versionMeant(apiVersion: unknown, expected: BodyKind): string {
   const text = typeof apiVersion === 'string' ? apiVersion : '';
   if (text === '' || text === '/' || text === `${expected.group}/`)

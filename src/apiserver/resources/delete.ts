@@ -36,8 +36,8 @@ export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
 /**
  * The delay between a pod's final update and its removal. Upstream's two writes are milliseconds apart, and operators
- * depend on that gap. Some operators act only on a pod that is still terminating. Zalando's Postgres operator drops an
- * event that arrives together with the previous one.
+ * depend on that gap. Some operators act only on a pod that is still terminating. If two events arrive together,
+ * Zalando's Postgres operator drops the second.
  */
 const SEEN_MS = 8;
 
@@ -84,7 +84,7 @@ export async function remove(core: Core, call: Call, deletion: Deletion): Promis
   for (;;) {
     const entry = core.store.getPending<KubeObject>(key);
     meant ??= entry?.value.metadata.uid;
-    // An object recreated under the same name during admission must not be deleted.
+    // The object may have been replaced while admission ran. Do not delete its replacement, which has another UID.
     if (entry === null || entry.value.metadata.uid !== meant) throw notFound(call.kind.subject, call.name);
     try {
       return await removeOnce(core, call, key, entry, deletion);

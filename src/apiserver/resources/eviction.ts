@@ -81,7 +81,7 @@ function isFree(pod: KubeObject): boolean {
   return pod.metadata.deletionTimestamp !== undefined || FREE_PHASES.has(pod.status?.phase ?? '');
 }
 
-/** Adds a resourceVersion precondition, so that the pod is deleted only in the state that was checked. */
+/** Adds a resourceVersion precondition, so that the delete fails if the pod has changed since it was checked. */
 function guarded(deletion: Deletion, pod: KubeObject): Deletion {
   const resourceVersion = deletion.preconditions?.resourceVersion ?? pod.metadata.resourceVersion;
   return { ...deletion, preconditions: { ...deletion.preconditions, resourceVersion } };

@@ -35,9 +35,8 @@ export function validateChange(
   strategy.validate?.(object, stored, again, context);
   if (call.subresource === 'status') strategy.validate?.(stored, stored, inherited, context);
   else call.kind.stored.definition.create?.validate?.(stored, inherited, context);
-  // Ignore errors in the stored status only if this request is a status update. Such an error does not prove that an
-  // earlier Perdure release wrote the object: even this release lets the status subresource store a status that does
-  // not match the spec.
+  // Existing errors in the stored status are tolerated only for status updates. Ratcheting is meant for values that
+  // earlier releases stored, but even this release can store a status that does not match the spec.
   const own = inherited.list.filter(({ field }) => call.subresource === 'status' || !field.startsWith('status.'));
   const place = ({ kind, field }: FieldError): string => `${kind} ${field}`;
   const [remaining, excused] = [new Set(again.list.map(place)), new Set(own.map(fieldErrorText))];

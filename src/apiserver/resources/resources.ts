@@ -59,8 +59,8 @@ export class Resources {
   }
 
   /**
-   * Runs `write`. If the call fails, the cause may be an earlier write that is not yet durable, so the error is delayed
-   * until all pending writes are durable. Otherwise the client could learn of the earlier write too soon, or retry in a
+   * Runs `write`, and delays any error until all pending writes are durable. The error may have been caused by one of
+   * those pending writes. Without the delay, the client could learn of that write too soon. It could also retry in a
    * tight loop until that write became visible.
    */
   async #settledRefusal<T>(write: () => Promise<T>): Promise<T> {

@@ -34,7 +34,10 @@ function merged(a: Fields, b: Fields): Fields {
   return out;
 }
 
-/** Converts the managedFields entries that own an object's replicas to entries for its Scale (apimachinery pkg/util/managedfields). */
+/**
+ * Builds the managedFields of a Scale from those of its parent. Only entries that own the replicas are included
+ * (apimachinery pkg/util/managedfields).
+ */
 export function toScaleFields(
   entries: readonly ManagedFieldsEntry[],
   path: readonly string[],

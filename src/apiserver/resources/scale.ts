@@ -64,7 +64,7 @@ export function getScale(core: Core, call: Call): Answer {
 
 const DEFAULT_PATH = ['spec', 'replicas'];
 
-/** Adds the managedFields entries that own the replicas to a Scale. */
+/** Returns the Scale with managedFields. These are the parent's entries that own the replicas. */
 function withOwners(scale: KubeObject, live: KubeObject, { path = DEFAULT_PATH }: ScaleMapping): KubeObject {
   const managedFields = toScaleFields(live.metadata.managedFields ?? [], path);
   return managedFields.length === 0 ? scale : { ...scale, metadata: { ...scale.metadata, managedFields } };

@@ -21,8 +21,8 @@ const DEFAULT_SECONDS = 3600;
 const MIN_SECONDS = 600;
 const MAX_SECONDS = 2 ** 32;
 /**
- * The token lifetime that the kubelet requests by default. A token requested with exactly this lifetime is extended to
- * a year and gets a `warnafter` claim.
+ * The token lifetime that the kubelet requests by default. If a pod's API token is requested with exactly this
+ * lifetime, it is extended to a year and gets a `warnafter` claim.
  */
 const KUBELET_TOKEN_SECONDS = 3607;
 const EXTENDED_SECONDS = 365 * 24 * 3600;

@@ -25,7 +25,7 @@ import { storeObject } from './store-object.ts';
 import { validated, validateType } from './validate.ts';
 import { convertedToStore, ready, servedBytes, toServed, toStored, trusted } from './versions.ts';
 
-/** Builds the updated object from the live one, which is frozen and in the version of the request. */
+/** Builds the updated object. `live` is the current object, converted to the request's API version. It is frozen. */
 export type Change = (live: KubeObject) => Draft;
 
 /** Records the change in managedFields. Apply supplies its own implementation. */
@@ -62,9 +62,9 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
 }
 
 /**
- * Whether this is a status update whose `part` is the same JavaScript object as in the store. That happens when an
- * in-process controller sends back an object that it read. The part then needs no decoding or defaulting, because a
- * status update changes only the status.
+ * Whether a status update reuses the stored spec or metadata by reference. `part` selects which of the two to compare.
+ * In-process controllers cause this when they send back an object that they read. A reused value needs no decoding or
+ * defaulting, because a status update changes only the status.
  */
 function sendsBack(
   part: 'spec' | 'metadata',
@@ -212,7 +212,10 @@ function keepAllBut(stored: Draft, old: KubeObject, field: string): void {
   for (const key in old) if (key !== field && key !== 'metadata') setOwn(stored, key, old[key]);
 }
 
-/** Resets the fields that this endpoint may not change (k8s.io/apiserver pkg/registry/rest/update.go), then runs the kind's strategy. */
+/**
+ * Resets the fields that this endpoint is not allowed to change (k8s.io/apiserver pkg/registry/rest/update.go). Then
+ * runs the kind's strategy.
+ */
 function prepare(core: Core, call: Call, stored: Draft, old: KubeObject): void {
   const { definition } = call.kind.stored;
   if (call.subresource === 'status') keepAllBut(stored, old, 'status');

@@ -35,7 +35,10 @@ function departed(event: StoreEvent<KubeObject>): Entry<KubeObject> {
   return entry;
 }
 
-/** Converts a store event to a watch event under a selector, or to null (k8s.io/apiserver pkg/endpoints/handlers/watch.go). */
+/**
+ * Converts a store event to a watch event. Returns null if the selector filters the event out (k8s.io/apiserver
+ * pkg/endpoints/handlers/watch.go).
+ */
 function changeOf(event: StoreEvent<KubeObject>, selection: Selection): WatchChange | null {
   const { previous, entry } = event;
   if (selection.everything) {

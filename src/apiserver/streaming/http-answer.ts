@@ -11,7 +11,7 @@ const REASONS: Readonly<Record<number, string>> = {
   503: 'Service Unavailable',
 };
 
-/** Writes an HTTP error response with a Status directly to the socket, as for a rejected upgrade, and closes the connection. */
+/** Writes an HTTP error response with a Status body directly to the socket. Then closes the connection. */
 export function refuseUpgrade(socket: Duplex, error: unknown, headers: Readonly<Record<string, string>> = {}): void {
   const status =
     error instanceof StatusError

@@ -32,7 +32,7 @@ const ATTRIBUTES: Readonly<Record<string, string>> = {
 /** The maximum length of an HTML tag. Longer text is not treated as a tag, and is passed through unchanged. */
 const MAX_TAG = 64 * 1024;
 
-/** Rewrites links to the proxied server so that they go through the proxy. */
+/** Rewrites links that point at the backend server, so that they go through the proxy. */
 export class Links {
   readonly #prefix: string;
   readonly #hosts: ReadonlySet<string>;

@@ -112,8 +112,8 @@ async function forward(
 }
 
 /**
- * Copies client data to the pod until the pod's connection closes. Unlike `pipeline`, it does not then destroy the client's stream, because
- * the pod's last output may still be in flight.
+ * Copies client data to the pod until the pod's connection closes. The client's stream stays open, because the pod's
+ * last output may still be in flight. `pipeline` would destroy that stream.
  */
 async function passOn(data: Duplex, remote: Duplex): Promise<void> {
   data.once('close', () => data.readableEnded || remote.destroy());
@@ -127,7 +127,10 @@ function failureText(port: number, target: ForwardTarget, failure: unknown): str
   return `error forwarding port ${port} to pod ${target.podUid}, uid : ${why}`;
 }
 
-/** Ports of the older WebSocket form, from `ports` (also `port`), each repeated or separated by commas. Throws 400. */
+/**
+ * Returns the ports for the older WebSocket protocol. Reads the query parameters `ports` and `port`. Each can be
+ * repeated and can hold a comma-separated list. Throws 400 for a missing or invalid port.
+ */
 export function portsOf(query: URLSearchParams): number[] {
   const texts = [...query.getAll('ports'), ...query.getAll('port')].flatMap((value) => value.split(','));
   if (texts.length === 0) throw badRequest('query parameter "port" is required');

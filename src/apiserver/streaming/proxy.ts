@@ -47,7 +47,10 @@ const ONE_HOP = new Set([
 /** Headers with API server credentials, which must not reach the pod. */
 const PRIVATE = new Set(['authorization', 'x-remote-user', 'x-remote-group']);
 
-/** `name`, `name:port` or `scheme:name:port`, the address forms of pods/proxy and services/proxy; null for others. */
+/**
+ * Parses the target of pods/proxy or services/proxy. The valid forms are `name`, `name:port` and `scheme:name:port`.
+ * Returns null for anything else.
+ */
 export function parseProxyName(
   text: string,
 ): { readonly scheme: string; readonly name: string; readonly port: string } | null {

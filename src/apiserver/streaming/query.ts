@@ -19,8 +19,8 @@ export function queryInt(query: URLSearchParams, name: string): number | undefin
 }
 
 /**
- * The container for a stream: the requested one, or the pod's only container. Throws 400 if the name is unknown, or if it is required and
- * missing (core/v1 PodLogOptions).
+ * Returns the name of the container for a stream (core/v1 PodLogOptions). The request can omit the name only if the pod
+ * has a single container. Throws 400 for a missing or unknown name.
  */
 export function containerOf(pod: KubeObject, requested: string): string {
   const spec = (pod.spec ?? {}) as Readonly<Record<string, readonly { readonly name: string }[] | undefined>>;

@@ -17,8 +17,9 @@ import { denied, inVersion, reviewOf, type Verdict, verdictOf } from './review.t
 import { OnlySimulated, type Post } from './transport.ts';
 
 /**
- * Calls admission webhooks (admissionregistration.k8s.io/v1): `mutate` after the built-in mutating plugins, and `validate` before the
- * object is stored. Both return null if no webhook matches, so that such a write has nothing to await.
+ * Calls admission webhooks (admissionregistration.k8s.io/v1). `mutate` runs after the built-in mutating plugins.
+ * `validate` runs before the object is stored. Both return null if there is nothing to call, which saves the write an
+ * `await`.
  */
 export class Webhooks {
   /** The in-process admission hook, called after all webhooks have allowed the request. */
@@ -122,7 +123,10 @@ export class Webhooks {
     }
   }
 
-  /** Calls one webhook. Returns null if the call failed and its failurePolicy is Ignore, or if its pods are simulated. */
+  /**
+   * Calls one webhook. Returns null if the call fails and the failurePolicy is Ignore. Also returns null if the
+   * webhook's pods are simulated.
+   */
   async #callWebhook(match: Match, attributes: Attributes): Promise<Verdict | null> {
     const { core, dryRun, warn } = attributes;
     const { hook } = match;

@@ -1,7 +1,10 @@
 import { conditionOf } from '../../api/shared/pod-state.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
-/** Why an object is not ready, as a message for the user, or `null` if it is ready. `failed` means that it will never be ready. */
+/**
+ * The reason why an object is not ready, or null if it is ready. `text` is a message for the user. `failed` means that
+ * the object will never be ready.
+ */
 export type NotReady = { readonly text: string; readonly failed?: boolean } | null;
 
 type Judge = (object: KubeObject) => NotReady;

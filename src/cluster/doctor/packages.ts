@@ -24,7 +24,10 @@ const PACKAGES: Readonly<Record<string, { readonly apt: string } & Partial<Recor
 
 export const PROGRAMS: readonly string[] = Object.keys(PACKAGES);
 
-/** The command that installs these programs; none if there are no programs, or the package manager is unknown. */
+/**
+ * Returns the command that installs these programs. The list is empty if there is nothing to install. It is also empty
+ * for an unknown package manager.
+ */
 export function installCommands(programs: readonly string[], manager: PackageManager | null): string[] {
   if (programs.length === 0 || manager === null) return [];
   const packages = new Set(programs.map((program) => PACKAGES[program]?.[manager] ?? PACKAGES[program]?.apt));

@@ -9,14 +9,14 @@ const BRIDGE_MAC = '02:52:00:00:00:02';
 const TABLE = 'egress';
 
 /**
- * Traffic to these addresses is never relayed. They are local to the host, or would expose the host's cloud credentials
- * to every pod.
+ * Traffic to these addresses is never relayed. Some are local to the host. The others include cloud metadata services,
+ * which would expose the host's credentials to every pod.
  */
 const BLOCKED = [
   '0.0.0.0/8',
   '127.0.0.0/8',
   '169.254.0.0/16',
-  // The metadata services of Alibaba Cloud, Azure and Oracle Cloud that are not link-local.
+  // Alibaba Cloud, Azure and Oracle Cloud have metadata services outside the link-local range.
   '100.100.100.200/32',
   '168.63.129.16/32',
   '192.0.0.192/32',
@@ -50,8 +50,9 @@ export const hubCommands = (bridge: string, { gateway }: EgressNetwork): string[
 ];
 
 /**
- * The hub's nftables rules. The bridge diverts outbound packets away from the host, and TCP and UDP go to the relay. If
- * the relay is not running they are rejected, so rules left by a crash let no traffic out.
+ * Returns the hub's nftables rules. The bridge diverts outbound packets away from the host. TCP and UDP packets go to
+ * the relay. If the relay is not running, the packets are rejected. Rules that a crash leaves behind therefore let no
+ * traffic out.
  */
 export function egressRules({ gateway, serviceRange, hostAddresses }: EgressNetwork): string {
   const pods = `${prefixOf(gateway)}.0.0/16`;

@@ -39,14 +39,17 @@ async function powerOff(application: Application): Promise<void> {
   if (shared[0] !== undefined)
     throw new Refusal('Conflict', `volume ${shared[0].name} is also in use on another node. Include that node.`);
   attempt.requireFree(volumes.map(({ resource }) => resource));
-  // Set the failure annotation even if the power cut fails. The nodes are off in either case, and they boot again only
-  // when the annotation is removed.
+  // Set the failure annotation even if a step of the power cut fails, because the nodes are off in either case. Healing
+  // boots them by removing that annotation.
   await cutPower(host, network, { nodes, volumes }, attempt).finally(() =>
     failNodes(host, application.failures, { nodes, failure: 'power-off' }, attempt),
   );
 }
 
-/** Applies a fault that the host supports and verifies its effect. Throws a Refusal before any change, or an Error after. */
+/**
+ * Applies a fault and verifies its effect. The host must support the fault. A thrown Refusal means that nothing was
+ * changed. After any other error, the fault may be partly applied.
+ */
 export async function apply(fault: Fault, application: Application): Promise<void> {
   const { host, failures, scope, from, pods, attempt } = application;
   switch (fault.kind) {

@@ -36,7 +36,10 @@ async function replug(
   });
 }
 
-/** Moves pods back to the main bridge and deletes the bridge of one delay (`only`) or of all delays. */
+/**
+ * Moves pods back to the main bridge and deletes the bridges of delay faults. If `only` names a bridge, the other
+ * bridges are left alone.
+ */
 export async function removeDelays(hub: string, only?: string): Promise<void> {
   const isDelay = (name = ''): boolean => (only === undefined ? name.startsWith(DELAY_PREFIX) : name === only);
   await replug(hub, (_, bridge) => isDelay(bridge), BRIDGE);

@@ -29,8 +29,8 @@ export interface Attached extends LinkEnd {
 type Follower = (pods: readonly Attached[]) => Promise<void>;
 
 /**
- * Network fault operations on the hub, the namespace that holds the pod bridge. Changes are serialized, and apply to a
- * new pod before its first container starts.
+ * Applies network faults in the hub (the network namespace that holds the pod bridge). Changes run one at a time.
+ * Active faults are applied to each new pod before its first container starts.
  */
 export class FaultNetwork {
   readonly #host: RealHost;

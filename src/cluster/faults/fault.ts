@@ -1,6 +1,6 @@
 /**
- * The target of a fault. A pod is `NAME` or `NAMESPACE/NAME`. Network faults follow the name: they also apply to pods
- * that replace a named pod, or that start on a named node later.
+ * The target of a fault. A pod is `NAME` or `NAMESPACE/NAME`. A network fault also applies to a replacement pod of the
+ * same name. If it targets a node, it also applies to pods that start there later.
  */
 export type FaultTarget = { readonly pods: readonly string[] } | NodeTarget;
 
@@ -19,8 +19,9 @@ export type Fault =
   /** Disconnects the node agents from the API server. The pods' traffic is not affected. */
   | { readonly kind: 'cut-off'; readonly target: NodeTarget }
   /**
-   * Separates the target from `from`. Without `from`, separates it from all other pods, DNS and the API server; the agent of
-   * a targeted node loses the API server too. Probes and exec streams that are already open keep working.
+   * Drops the traffic between two sides, given by `target` and `from`. If `from` is omitted, the target is cut off from
+   * all other pods, DNS and the API server. The agent of a targeted node then loses the API server too. Probes keep
+   * working, and so do exec streams that are already open.
    */
   | {
       readonly kind: 'partition';

@@ -25,8 +25,8 @@ export class Injector implements Faults {
   readonly #network: FaultNetwork | null;
   readonly #active = new Map<string, Active>();
   /**
-   * The power cuts in progress that a Node annotation requested. They do not wait in the queue of calls, because a call
-   * in that queue may itself be waiting for such a power cut.
+   * The running power cuts that were requested through a Node annotation. They bypass `#queue`, because a queued call
+   * may itself be waiting for such a power cut.
    */
   readonly #cuts = new Set<Promise<unknown>>();
   #facts: Promise<HostFacts> | null = null;

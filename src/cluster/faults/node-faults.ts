@@ -28,7 +28,7 @@ async function annotate(host: FaultHost, failures: NodeFailures, node: string, f
   await observe(host.clock, `node ${node} has not changed to ${wanted}`, () => failures.stateOf(node) === wanted);
 }
 
-/** Records a failure in the nodes' annotations, where kubectl shows it and a restart of Perdure finds it. */
+/** Records a failure in the nodes' annotations, so that it is visible in kubectl and survives a restart of Perdure. */
 export async function failNodes(
   host: FaultHost,
   failures: NodeFailures,

@@ -73,7 +73,10 @@ export async function kill(
   await proveGone(host, stopped, attempt);
 }
 
-/** A process in an uninterruptible wait (D), such as the parent of a vfork, stops before it runs any more of its own code. */
+/**
+ * Whether a process is stopped or gone. An uninterruptible wait (state D) counts too, because the process will stop
+ * before it runs any more of its own code. The parent of a vfork waits in that state.
+ */
 const isStopped = (one: ProcessIdentity): boolean => !isAlive(one) || 'TtD'.includes(processStat(one.pid)?.[0] ?? 'T');
 
 export async function pause(

@@ -23,7 +23,7 @@ export async function releaseDisks(directory: DataDirectory): Promise<void> {
   for (const group of throttledGroups(directory, nodesIn(directory))) unthrottle(group);
 }
 
-/** Finishes a power cut that was interrupted: kills the containers that have a device mounted. */
+/** Finishes an interrupted power cut by killing the containers that have this device mounted. */
 function killUsers(directory: DataDirectory, device: string): void {
   for (const node of nodesIn(directory)) {
     const containers = directory.file('nodes', node, 'containers');

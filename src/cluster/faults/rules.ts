@@ -30,8 +30,8 @@ const byDirection = (direction: Direction, rules: (near: string, far: string, po
 
 /**
  * Returns the nftables rules of a partition. If the partition also blocks DNS and the API server, `host` gives their
- * addresses and ports. Other traffic with the host is allowed, because probes come from the host. Service proxy traffic
- * is allowed too, except for connections that cross the partition, which are in the nftables set `flows`.
+ * addresses and ports. Other traffic with the host is allowed, because probes come from the host. Service proxy
+ * connections are dropped only if they cross the partition. The nftables set `flows` lists those connections.
  */
 export function partitionRules(
   direction: Direction,

@@ -7,8 +7,8 @@ import { Refusal } from './attempt.ts';
 import { Helper } from './helper.ts';
 
 /**
- * Fault operations on a loop volume. Each method runs the shim, which refuses to act unless the open descriptor shows
- * that the directory is on a loop device backed by this volume's image.
+ * Fault operations on a loop volume. Each method runs the shim. The shim opens the directory, and uses that descriptor
+ * to check that it is on this volume's loop device. If it is not, the shim refuses to act.
  */
 export class Volume {
   readonly name: string;

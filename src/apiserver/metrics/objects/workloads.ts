@@ -20,7 +20,7 @@ const observed: Family = [
   'Generation last observed by the controller.',
   ({ status }) => one(status?.observedGeneration),
 ];
-/** A metric for a count in the status; 0 if the field is unset. */
+/** Builds a metric from a count in the object's status. An unset count is reported as 0. */
 const counted = (name: string, help: string, field: string): Family => [
   name,
   help,

@@ -44,7 +44,10 @@ export function words(...values: readonly number[]): Buffer {
   return out;
 }
 
-/** Splits a byte stream into frames. Throws RangeError for a control frame above MAX_FRAME_BYTES or of another SPDY version. */
+/**
+ * Splits a byte stream into frames. Throws RangeError if a control frame exceeds MAX_FRAME_BYTES or is not SPDY version
+ * 3.
+ */
 export class FrameReader {
   #chunks: Buffer[] = [];
   #bytes = 0;

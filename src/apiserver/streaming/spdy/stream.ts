@@ -12,7 +12,7 @@ export interface StreamOwner {
 }
 
 /**
- * The unread bytes that one stream may buffer before it blocks the whole connection. The limit is high because a client
+ * How many unread bytes one stream can buffer before it blocks the whole connection. The limit is high because a client
  * may send data on one stream before it opens the next stream. A blocked connection could not read the frame that opens
  * the next stream.
  */
