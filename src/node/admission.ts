@@ -31,8 +31,8 @@ const clash = (a: string, b: string): boolean => {
 };
 
 /**
- * The node's own admission checks, which apply however the pod was bound (pkg/kubelet/lifecycle/predicate.go). Tracks
- * the total requests of admitted pods.
+ * The node's own admission checks (pkg/kubelet/lifecycle/predicate.go). They also apply to pods that bypassed the
+ * scheduler. This class tracks the total requests of admitted pods.
  */
 export class NodeAdmission {
   readonly #pods = new Map<string, Admitted>();

@@ -99,7 +99,7 @@ class Agent implements NodeAgent {
    * existing containers have been taken over.
    */
   #exits: Map<string, ContainerState> | null = new Map();
-  /** True once all containers of pods that are no longer in the API have been removed. */
+  /** True once the agent has removed all stray containers. A stray container's pod is no longer in the API. */
   #straysRemoved = false;
   #unlisten: () => void = () => {};
   #halting = false;
@@ -386,8 +386,8 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Repeats a failed pod admission after rereading the Node from the API. The scheduler may have seen a newer Node than
-   * the agent has. If the agent relied on its stale copy, it would reject this pod and then the pod's replacement too.
+   * Rereads the Node from the API, then repeats a failed pod admission. The scheduler might have seen a newer Node than
+   * the agent has. With its stale copy, the agent would reject this pod and then the pod's replacement too.
    */
   async #retryAdmission(worker: PodWorker, known: KubeObject, rejection: Refusal): Promise<void> {
     const node = await this.#registration.reread();

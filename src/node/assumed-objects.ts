@@ -36,8 +36,8 @@ export class AssumedObjects {
 
   /**
    * Restores the assumptions after a restart. If a pod has already run, the Secrets and ConfigMaps that it references
-   * count as present. They cannot be derived from service accounts again, because the pod that supposedly created them
-   * may be gone.
+   * count as present. Checking service accounts again would not be enough, because the pod that supposedly created
+   * those objects might be gone.
    */
   recall(pods: readonly KubeObject[], lookup: Lookup): void {
     for (const pod of pods) {

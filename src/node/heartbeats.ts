@@ -47,7 +47,7 @@ export class Heartbeats {
   readonly #beats = new Map<string, Beat>();
   #timer: Timer | null = null;
 
-  /** `leaseMs` defaults to 40 s. `periodMs` is the time between renewals and defaults to a quarter of that. */
+  /** `leaseMs` defaults to 40 s. `periodMs` is the time between renewals, by default a quarter of `leaseMs`. */
   constructor(clock: Clock, leaseMs = LEASE_MS, periodMs = leaseMs / RENEWALS) {
     this.#clock = clock;
     this.#periodMs = periodMs;

@@ -38,7 +38,7 @@ export class SelfFencing implements LeaseTerms {
   readonly #leaseMs: number;
   readonly #stopMs: number;
   #wanted = false;
-  /** Whether the Lease may advertise a fencing deadline, which the control plane can then rely on. */
+  /** True if the stored Lease might hold a fencing deadline. The control plane could be relying on that deadline. */
   #promised = false;
   #open = true;
   #sentAt = Number.NEGATIVE_INFINITY;

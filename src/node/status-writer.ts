@@ -31,7 +31,10 @@ interface Entry {
 
 const podsIn = (namespace: string): Target => ({ group: '', version: 'v1', resource: 'pods', namespace });
 
-/** Whether the API already has the pod's final status and its containers were gone before this agent started. */
+/**
+ * Whether the pod finished before this agent started. Its final status must be in the API, and its containers must be
+ * gone.
+ */
 function isLongOver({ pod, records, verdict }: PodState): boolean {
   const phase = pod.status?.phase;
   if ((phase !== 'Succeeded' && phase !== 'Failed') || verdict !== null || records.length === 0) return false;

@@ -8,8 +8,8 @@ import { chmod, chown, type FileHandle, lchown, mkdir, open, readdir, readlink }
 
 const DIRECTORY = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /**
- * O_PATH from open(2), which Node.js does not export. With this flag, the process can also open paths that it may not
- * read, such as a container user's directory.
+ * O_PATH from open(2), which Node.js does not export. This flag opens a path even without read permission, as is needed
+ * for a container user's directory.
  */
 const O_PATH = 0o10000000;
 const PATH_ONLY = O_PATH | constants.O_NOFOLLOW;
@@ -32,9 +32,8 @@ interface Place {
 }
 
 /**
- * Resolves `path` under `root`, following symlinks that stay inside it, and calls `use` while the result is open.
- * Returns null if the path escapes `root`. Missing directories are created with `mode`, unless `mode` is null, in which
- * case a missing directory is an error.
+ * Resolves `path` under `root`, and calls `use` while the result is open. Symlinks are followed. Returns null if the
+ * path escapes `root`. Missing directories are created with `mode`. If `mode` is null, a missing directory is an error.
  */
 async function goBeneath<T>(
   root: string,

@@ -2,8 +2,8 @@ const INITIAL_MS = 10_000;
 
 /**
  * Crash and pull backoff (pkg/kubelet/kuberuntime/kuberuntime_manager.go). The first retry is immediate. The delay then
- * starts at 10 s and doubles up to a cap, counted from each failure. It resets if a failure comes more than twice the
- * cap after the last retry.
+ * starts at 10 s and doubles up to `maxMs`. Each delay is counted from the failure. The backoff resets once a retry has
+ * lasted more than twice `maxMs` without failing.
  */
 export class RestartBackoff {
   readonly #maxMs: number;

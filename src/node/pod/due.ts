@@ -6,7 +6,10 @@ type Due =
   | { readonly kind: 'end'; readonly graceMs: number }
   /** The pod exceeded `activeDeadlineSeconds`. */
   | { readonly kind: 'overdue' }
-  /** The containers may keep running. Check again by the time `until` or, if that is null, when the pod changes. */
+  /**
+   * The containers may keep running. `until` is the time of the next check. If it is null, no check is needed before
+   * the pod changes.
+   */
   | { readonly kind: 'go on'; readonly until: number | null };
 
 /** The spec's termination grace period, in milliseconds. */

@@ -28,7 +28,9 @@ export interface PodHost {
   hostIPs(): readonly string[];
   allocatable(): Readonly<Record<string, string>>;
   sandboxSpec(pod: KubeObject): SandboxSpec;
-  /** Admits the pod's new requests and returns null, or returns why they do not fit (`Deferred` or `Infeasible`). */
+  /**
+   * Admits the pod's new requests. Returns null if they fit. Otherwise returns the reason, `Deferred` or `Infeasible`.
+   */
   admitResize(pod: KubeObject): { readonly reason: string; readonly message: string } | null;
   logDirectory(pod: KubeObject): string;
   event(

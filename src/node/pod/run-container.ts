@@ -28,7 +28,10 @@ async function launch(host: PodHost, worker: PodState, spec: ContainerSpec): Pro
   }
 }
 
-/** Starts a container: image, configuration, runtime, postStart, probes. Never rejects; kicks the worker at the end. */
+/**
+ * Resolves the image and builds the container's spec. Then starts the container, runs postStart and starts the probes.
+ * Kicks the worker at the end. Never rejects.
+ */
 export async function runContainer(host: PodHost, worker: PodState, record: ContainerRecord): Promise<void> {
   const { runtime, clock } = host;
   const before = terminatedOf(record);

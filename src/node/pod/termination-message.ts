@@ -9,8 +9,8 @@ const LOG_BYTES = 2048;
 const POD_LIMIT = 12_288;
 
 /**
- * Reads a container's termination message (pkg/kubelet/kubelet_pods.go): its message file or, with
- * FallbackToLogsOnError, the end of its log after a failure.
+ * Reads a container's termination message from its message file (pkg/kubelet/kubelet_pods.go). With
+ * FallbackToLogsOnError, a failed container that wrote no message gets the end of its log instead.
  */
 export async function terminationMessage(
   files: FileSystem,

@@ -7,8 +7,8 @@ import { stopRecord } from './stop-containers.ts';
 const titleOf = (kind: string): string => `${kind[0]!.toUpperCase()}${kind.slice(1)} probe`;
 
 /**
- * Starts tracking the readiness of a newly started container. If the runtime supplies probe results itself
- * (`pushedProbe`), they are used. Otherwise the agent runs the container's probes.
+ * Starts tracking the readiness of a newly started container. Some runtimes supply probe results through `pushedProbe`.
+ * With other runtimes, the agent runs the container's probes.
  */
 export function watchContainer(host: PodHost, worker: PodState, record: ContainerRecord): void {
   const { runtime } = host;

@@ -23,8 +23,8 @@ export function isCritical(pod: KubeObject): boolean {
 }
 
 /**
- * Picks the pod to evict (pkg/kubelet/eviction). Pods that exceed their request come first, then lower priority, then
- * larger excess. Returns null if all pods are critical.
+ * Picks the pod to evict (pkg/kubelet/eviction). Pods that exceed their request come first. Ties go to the lower
+ * priority, and then to the larger excess. Returns null if all pods are critical.
  */
 export function victimOf(candidates: readonly Candidate[]): Candidate | null {
   const order = (a: Candidate, b: Candidate): number =>

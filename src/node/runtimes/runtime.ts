@@ -234,9 +234,10 @@ export interface Runtime {
    */
   pushedProbe?(podUid: string, container: string, kind: 'startup' | 'readiness' | 'liveness'): boolean | null;
   /**
-   * Arms the fencing watchdog, or disarms it with null. Unless this is called again within `afterMs`, the containers of
-   * all pods subject to fencing (`isFencedPod`) are killed, and none starts until the next call. It fires even if the
-   * agent is dead. A runtime without this method cannot guarantee fencing.
+   * Arms the fencing watchdog, or disarms it with null. The watchdog fires unless this method is called again within
+   * `afterMs`. It then kills the containers of all pods subject to fencing (`isFencedPod`). None of them can start
+   * until the next call. The watchdog fires even if the agent is dead. A runtime without this method cannot guarantee
+   * fencing.
    */
   watchdog?(afterMs: number | null): void;
   /**

@@ -209,7 +209,10 @@ export class ClaimVolumes implements VolumeManager {
     return this.#waiting.size > 0;
   }
 
-  /** Handles a claim event. If the claim was recreated, fails the pods that would otherwise wait forever for its old volume. */
+  /**
+   * Handles a claim event. If the claim was recreated, pods would wait forever for its old volume to be attached. This
+   * method fails their mounts instead.
+   */
   claimSeen(namespace: string, name: string): void {
     const now = this.#options.lookup.claim(namespace, name);
     if (now === undefined) return;

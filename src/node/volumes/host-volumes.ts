@@ -185,8 +185,8 @@ class HostVolumes implements VolumeManager {
 
   /**
    * Applies fsGroup once per pod, even across Perdure restarts. Applying it again would change modes that the
-   * application has set, and many programs refuse group-readable keys. A memory-backed volume is rechecked, as a power
-   * loss empties it.
+   * application has set, and many programs refuse group-readable keys. Only a memory-backed volume is checked again,
+   * because a power loss empties it.
    */
   async #fsGroup(pod: KubeObject, volume: Volume, path: string): Promise<void> {
     const { files, canChangeOwner } = this.#options;

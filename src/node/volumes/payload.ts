@@ -88,7 +88,7 @@ function addDownward(payload: Payload, source: Source, defaultMode: number, cont
   }
 }
 
-/** The runAsUser that all containers of the pod share, or undefined if any is unset or they differ. */
+/** The runAsUser that all containers of the pod share. Undefined unless every container has the same value. */
 function userOf({ spec }: KubeObject): number | undefined {
   const containers: readonly Source[] = [...(spec.initContainers ?? []), ...spec.containers];
   const users = new Set(
@@ -97,7 +97,10 @@ function userOf({ spec }: KubeObject): number | undefined {
   return users.size === 1 ? [...users][0] : undefined;
 }
 
-/** Adds a service account token. Only the pod's user or fsGroup can read it, if either is known (pkg/volume/projected). */
+/**
+ * Adds a service account token (pkg/volume/projected). If the pod has a known user or an fsGroup, other users cannot
+ * read the token.
+ */
 async function addToken(payload: Payload, source: Source, defaultMode: number, context: PayloadContext): Promise<void> {
   const { pod, canChangeOwner } = context;
   const token = await context.token(source.audience, source.expirationSeconds ?? TOKEN_SECONDS, source.path);

@@ -67,9 +67,9 @@ function checkVolume(name: ClaimName, key: string, claim: KubeObject, volume: Ku
 }
 
 /**
- * Resolves a pod's claims and volumes for mounting. A stale cache could mount the volume of an earlier claim with the
- * same name, so upstream always reads both from the API. This class uses the cache if the cache is at least as new as
- * the pod. That is safe because a claim that existed when the pod was scheduled cannot be removed before the pod is.
+ * Resolves a pod's claims and volumes for mounting. A stale cache could return an earlier claim with the same name, so
+ * upstream always reads from the API. This class uses the cache if the cache is at least as new as the pod. That is
+ * safe because a claim cannot be removed while a scheduled pod references it.
  */
 export class PodClaims {
   readonly #client: Client;

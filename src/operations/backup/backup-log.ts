@@ -38,7 +38,8 @@ import { type Destination, streamSource, writeBackup } from './write.ts';
 const CHECKED_PIECES = 30;
 
 /**
- * Copies the log that the leader has written since the last call, or since the newest backup, for point-in-time recovery.
+ * Archives the leader's log for point-in-time recovery. The copy starts where the last call ended. If that is not
+ * possible, it starts at the newest backup.
  * @throws OperationError
  */
 export function backupLog(options: SourceOptions, given: OperationContext): Promise<BackupResult> {

@@ -35,8 +35,8 @@ export interface BackupResult extends Backup, Partial<Pruned> {
 }
 
 /**
- * Copies a workload's data and manifests into a store: a database from its leader, anything else claim by claim. A failed or cancelled
- * backup leaves nothing there.
+ * Copies a workload's data and manifests into a store. A database is copied from its leader. Any other workload is
+ * copied claim by claim. A failed or cancelled backup leaves nothing in the store.
  * @example await backup({ namespace: 'shop', name: 'db', store: 's3://backups/shop', keep: 14 }, { client });
  * @throws OperationError
  */
@@ -80,8 +80,8 @@ export interface Subject {
 }
 
 /**
- * The newest of these backups that passed its checks, has all its files, is not dated in the future, and contains at
- * least one of the subject's current workloads.
+ * Returns the newest usable backup. A usable backup has passed its checks and has all its files. It is not dated in the
+ * future. It contains at least one of the subject's current workloads.
  */
 export async function newestOf(
   { clock }: Context,

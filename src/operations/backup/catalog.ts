@@ -35,8 +35,8 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
 }
 
 /**
- * Resolves `given` to a backup name. If no backup has that name, it is taken as a StatefulSet's name, and the set's
- * newest backup is used. With `moment` (RFC 3339, UTC), that is the newest backup that holds no later write.
+ * Resolves the name that the user gave. If no backup has that name, it is taken as a StatefulSet's name, and the set's
+ * newest backup is used. `moment` is a time in RFC 3339, UTC. If it is set, backups with later writes are excluded.
  */
 export async function nameOf(store: BackupStore, given: string, moment?: string): Promise<string> {
   if ((await store.list(given)).has(given)) {

@@ -9,8 +9,8 @@ type Choice =
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
 /**
- * A driver reports these reason codes when a replica may have transactions that its primary lacks. The codes do not
- * prevent a backup, because a single stray write to the replica is enough to cause them.
+ * A driver reports these reason codes when a replica might have transactions that its primary lacks. A single stray
+ * write to the replica is enough to cause them, so they only produce a warning.
  */
 const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource', 'GaleraLeftOut'];
 
@@ -20,8 +20,8 @@ const stateOf = ({ name, role, silent }: MemberFacts): string =>
   role === null ? `${name}: ${firstLine(silent ?? 'it reports no role')}` : `${name} is a ${role}`;
 
 /**
- * The member to back up: the only leader, provided that no other member has seen a later term or has data that the
- * leader lacks.
+ * Chooses the member to back up, which must be the only leader. Refuses if another member has seen a later term. If a
+ * follower has data that the leader lacks, the result is a refusal or a warning.
  */
 export function chooseSource(data: SetDataFacts): Choice {
   const { members } = data;

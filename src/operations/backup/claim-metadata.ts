@@ -1,4 +1,4 @@
-// Labels and annotations that were put on members' claims, and that their templates do not have.
+// Saves the labels and annotations that members' claims have in addition to those of their templates.
 import type { KubeObject } from '../../schema/object.ts';
 import type { Labels } from '../../schema/selectors.ts';
 import type { StatefulSet } from '../base/observed.ts';

@@ -43,8 +43,8 @@ export interface Backup {
 }
 
 /**
- * If the backup has no `data` file, the lengths are sums over its volumes or parts, and the checksums are computed from
- * their checksums.
+ * If the backup has no `data` file, its lengths and checksums are derived from its volumes or parts. Their lengths are
+ * summed, and their checksums are combined.
  */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by this time. */

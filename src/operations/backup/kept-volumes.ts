@@ -120,8 +120,8 @@ export interface UsedVolumes {
 }
 
 /**
- * Stops the workload, and starts it on kept volumes with the configuration that it last had on those volumes. This
- * function does not wait for the pods.
+ * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
+ * volumes. This function does not wait for the pods.
  */
 export function useWorkloadVolumes(options: VolumesOptions, given: OperationContext): Promise<UsedVolumes> {
   return locked(contextOf(given), options, async (context, { set }) => {

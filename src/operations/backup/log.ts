@@ -48,8 +48,8 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
 /**
- * Returns the log position up to which `later` has the same history as the first argument. Returns -1 if `later` does
- * not descend from the first argument's term.
+ * Returns the log position up to which both arguments have the same history. Returns -1 if the second argument does not
+ * descend from the first argument's term.
  */
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
@@ -112,7 +112,7 @@ export interface CursorPlace {
 /**
  * Builds the span for a log that a driver archives. The span's positions are times in milliseconds, which serve only to
  * order the spans and link them together. When a piece is saved, the driver uses the cursors to prove that the piece
- * continues the log. The span always ends later than `after`, even if a new leader's clock is behind.
+ * continues the log. `after` is a position that the span's end must exceed, even if a new leader's clock is behind.
  */
 export function cursorSpan(
   from: CursorPlace,

@@ -96,8 +96,8 @@ interface Wanted {
 
 /**
  * Reads the manifests of a workload and of everything it needs to run elsewhere. Secrets are included only on request.
- * If the user may not read a kind that a restore can do without, the kind is listed in `unread`, because an incomplete
- * backup is better than no backup.
+ * A restore can do without some kinds. If the user is not allowed to read such a kind, it is skipped and listed in
+ * `unread`. An incomplete backup is better than no backup.
  */
 export async function manifestsFor(client: Client, { set, pods, profile, withSecrets }: Wanted): Promise<Manifests> {
   const { namespace = '', name = '' } = set.metadata;
@@ -137,7 +137,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   );
   const { configMaps, secrets } = namesNeeded(typed);
   const named = await tryRead(here(DATA_POLICIES), isDeployment(set) ? [] : [name]);
-  // A DataPolicy that covers several StatefulSets may not be named after this set, so it can be found only by listing.
+  // A DataPolicy that covers several StatefulSets might be named after another set. Only listing finds such a policy.
   // Errors are ignored, because a backup does not require the list permission.
   const others = named.length > 0 || isDeployment(set) ? [] : await read(here(DATA_POLICIES)).catch(() => []);
   const policies = [policyFor(set.metadata.namespace ?? '', name, [...named, ...others]) ?? []].flat();

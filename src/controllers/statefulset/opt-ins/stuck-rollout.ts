@@ -12,7 +12,7 @@ import { REVISION_LABEL } from '../types.ts';
 
 /**
  * Whether the pod's status proves that the pod has never been Ready. A missing Ready condition is proof. Otherwise the
- * condition must be unready and date from the kubelet's first status report, which also sets startTime. A pod that lost
+ * condition must not be True and must date from the kubelet's first status report, which also sets startTime. A pod that lost
  * readiness has a later transition time, but timestamps can be too coarse to show that. The `lostReadiness` callback
  * covers this case: it reports whether the controller saw the pod lose readiness.
  */

@@ -96,7 +96,10 @@ export async function plainArchive(path: string | null, spool: string): Promise<
   return spool;
 }
 
-/** Opens the output of `docker save` or an OCI layout, as a directory or an archive. Arguments are as for `plainArchive`. */
+/**
+ * Opens a directory or an archive. It can hold an OCI layout or the output of `docker save`. The arguments are the same
+ * as for `plainArchive`.
+ */
 export async function openFiles(path: string | null, spool: string): Promise<Files> {
   if (path !== null && statSync(path, { throwIfNoEntry: false })?.isDirectory() === true) return inFolder(path);
   return inArchive(await plainArchive(path, spool));

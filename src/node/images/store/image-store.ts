@@ -48,8 +48,8 @@ const digestOf = ({ normalised }: ImageReference): string | null => {
   return at < 0 ? null : normalised.slice(at + 1);
 };
 /**
- * Returns the digest that a reference pins, if any. An image loaded from a file gets its digest this way, from the name
- * that the user gives it.
+ * Returns the digest that a reference pins, if any. When the user loads an image under such a reference, the image gets
+ * that digest.
  */
 export const pinnedTo = (reference: ImageReference): { readonly digest?: string } => {
   const digest = digestOf(reference);
@@ -320,8 +320,8 @@ export class ImageStore {
           ),
         ].map(hex),
       );
-    // Delete the entries of the `owned` directory whose layer no longer exists. Older Perdure releases left them behind
-    // when deleting a layer.
+    // Older Perdure releases deleted a layer without deleting its entries in the `owned` directory. Remove those
+    // entries.
     for (const layer of this.#names('owned').map((name) => name.replace('.json', '')))
       if (!existsSync(this.layerPath(layer))) await this.#deleteLayer(layer);
     for (const layer of this.#names('layers').filter((name) => !name.endsWith('.json'))) {

@@ -13,8 +13,8 @@ const linesOf = (text: string | null): string[][] => (text ?? '').split('\n').ma
 const isNumber = (text: string | undefined): text is string => /^\d+$/.test(text ?? '');
 
 /**
- * Resolves `userSpec` (`user` or `user:group`, by name or number) to a user and its groups. Throws for a name that the image
- * does not define.
+ * Resolves `userSpec` to a user and its groups. The format is `user[:group]`, and each part is a name or a number.
+ * Throws for a name that the image does not define.
  */
 export function userOfImage(userSpec: string, read: Read): ImageUser {
   const [user = '', group] = userSpec.split(':');

@@ -54,7 +54,7 @@ const isList = (value: unknown): boolean =>
   value === undefined || value === null || (Array.isArray(value) && value.every((one) => typeof one === 'string'));
 const isText = (value: unknown): boolean => value === undefined || value === null || typeof value === 'string';
 
-/** Parses an image configuration. Throws if it is invalid, or OtherPlatform if it is not for this host. */
+/** Parses an image configuration. Throws if it is invalid. Throws OtherPlatform if it is not for this host. */
 export function readConfiguration(text: string, name: string): Configuration {
   // biome-ignore lint/suspicious/noExplicitAny: the fields are validated below
   let document: any;

@@ -14,8 +14,9 @@ const isHidden = (info: Stats): boolean => info.isCharacterDevice() && info.rdev
 
 /**
  * Resolves a path in an image, given its layers top first. Symlinks resolve as in a container and never lead to a host
- * file. With `itself`, a final symlink is not followed. Opaque whiteouts, which hide a directory's content in lower
- * layers, are not honored. They are rare, and this lookup is used only for user names and volumes.
+ * file. If `itself` is true, a final symlink is not followed. Opaque whiteouts, which hide a directory's content in
+ * lower layers, are ignored. That is acceptable because they are rare, and this lookup serves only user names and
+ * volumes.
  */
 export function findInLayers(layers: readonly string[], path: string, itself = false): Layered | null {
   const rest = path.split('/').filter((name) => name !== '');

@@ -79,7 +79,7 @@ async function ofLayout(files: Files, index: { readonly manifests?: unknown }): 
 }
 
 /**
- * Returns the names under which to store an image: `given` if it is set, or else the names in the archive. Some tools
+ * Returns the names under which to store an image. The `given` parameter overrides the names in the archive. Some tools
  * write a bare tag as the name, and such names are skipped.
  */
 function namesOf({ names }: Found, given: string | null): ImageReference[] {
@@ -88,8 +88,8 @@ function namesOf({ names }: Found, given: string | null): ImageReference[] {
 }
 
 /**
- * Adds the images of an archive to the store, under their own names or, for a single image, under `name`. Throws an
- * error that explains what is wrong with the archive.
+ * Adds the images of an archive to the store, under their own names. If the archive has a single image, `name` can
+ * override its names. Throws an error that explains what is wrong with the archive.
  */
 export async function loadImages(store: ImageStore, files: Files, name: string | null): Promise<StoredImage[]> {
   const manifest = await document(files, 'manifest.json');

@@ -5,9 +5,9 @@ import type { ProcessContainer } from './container.ts';
 import { sessionOver } from './session.ts';
 
 /**
- * Attaches a client to a container's output from now on, and to its stdin if it has one. The session's exit code is the
- * container's, or 0 if the client detaches. Detaching does not affect the container, except that it closes stdin with
- * `stdinOnce`.
+ * Attaches a client to a container's future output, and to its stdin if it has one. The session ends with the
+ * container's exit code, or with 0 if the client detaches. If `stdinOnce` is set, detaching closes the container's
+ * stdin. Detaching has no other effect on the container.
  */
 export async function attachTo(
   container: ProcessContainer,

@@ -25,10 +25,10 @@ function isWritable(group: string): boolean {
 }
 
 /**
- * Returns the top of the cgroup v2 subtree in which this process may create cgroups and move its child processes.
- * Returns null if there is no such subtree. For root this is the root cgroup; under a user's systemd instance it is
- * `user@UID.service`. A login session cannot use `user@UID.service`: the session is outside that subtree, and moving a
- * process requires write access to the common ancestor of both cgroups (cgroups(7), "Cgroup delegation containment
+ * Returns the top of the cgroup v2 subtree that this process can manage, or null if there is none. The process must be
+ * able to create cgroups there and move its children into them. For root, the top is the root cgroup. Under a user's
+ * systemd instance, it is `user@UID.service`. A login session is outside that subtree and cannot use it, because moving
+ * a process requires write access to the common ancestor of both cgroups (cgroups(7), "Cgroup delegation containment
  * rules").
  */
 export const delegatedCgroup = (): string | null =>

@@ -64,8 +64,9 @@ interface Helper {
 }
 
 /**
- * Connects to a pod's localhost. A socket belongs to the network namespace it was created in, so a helper process in
- * that namespace creates it and passes it back. Each pod has at most one helper, which is stopped when idle.
+ * Connects to a pod's localhost. A socket belongs to the network namespace it was created in. A helper process
+ * therefore creates the socket in the pod's namespace and passes it back. Each pod has at most one helper, which is
+ * stopped when idle.
  */
 export class InnerDialer {
   readonly #clock: Clock;

@@ -8,8 +8,8 @@ const pairOf = (text: string): [string, string] => {
 };
 
 /**
- * Derives the command and user of a container from a stored image. The user gets its groups from the image, unless the
- * pod sets another user. Throws RuntimeError for a user that the image does not define.
+ * Derives a container's command and user from a stored image. The pod can override the image's user. The user's groups
+ * are looked up in the image. Throws RuntimeError for a user name that the image does not define.
  */
 export function programOfImage(
   { config }: StoredFiles,

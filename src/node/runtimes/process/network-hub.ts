@@ -30,7 +30,7 @@ export class Hub {
     this.#hardware = `02:50:${tag.slice(0, 2)}:${tag.slice(2, 4)}:${tag.slice(4, 6)}:01`;
   }
 
-  /** Creates the namespace unless a working one exists. Returns whether an earlier process left it connected to the host. */
+  /** Creates the namespace unless a working one exists. Returns true if it is already connected to the host. */
   async open(): Promise<boolean> {
     const file = namespaceFile(this.name);
     if (existsSync(file)) {

@@ -34,7 +34,10 @@ export interface Network {
   open(known?: string | null): Promise<void>;
   /** The address with index `number` (0 to 65535) in the pod network. */
   address(number: number): string;
-  /** Claims a Service IP range and assigns it to this host. Prefers `wanted`, the previous range, if free. Call after `open`. */
+  /**
+   * Claims a Service IP range and assigns it to this host. `wanted` is the previous range, which is reused if it is
+   * free. Call after `open`.
+   */
   serviceRange(wanted: string | null): Promise<string>;
   /** Whether an address belongs to a pod or to the host, and so may use Services. */
   isInside(address: string): boolean;

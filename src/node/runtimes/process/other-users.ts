@@ -26,8 +26,9 @@ export function numbersOf(text: string, name: string | undefined, uid: number): 
 }
 
 /**
- * Builds the lines of an ID map (user_namespaces(7)). Container ID `own` maps to Perdure's user, so that a container
- * owns its volumes whatever ID it runs as. Any other ID n maps to the n-th subordinate ID, the same in all containers.
+ * Builds the lines of an ID map (user_namespaces(7)). `own` is the ID that the container runs as. That ID maps to
+ * Perdure's user, so the container always owns its volumes. Any other ID n maps to the n-th subordinate ID in every
+ * container.
  */
 export function linesOf(own: number, self: number, given: readonly IdRange[]): number[][] {
   const lines = [[own, self, 1]];
@@ -71,9 +72,9 @@ export const ownerAmong = ({ users, groups }: OtherUsers, [uid, gid]: readonly [
 ];
 
 /**
- * The steps that create a user namespace with subordinate IDs, plus the namespaces whose letters are in `kinds`. `as`
- * gives the IDs that the process runs with. If it is 'all', the process runs as root of the namespace and can access
- * the files of every container user.
+ * The steps that create a user namespace with subordinate IDs. `kinds` has a letter for each other namespace to create.
+ * The `as` parameter gives the process's IDs. With the value 'all', the process runs as root of the namespace and can
+ * access the files of every container user.
  */
 export function enterWithOthers({ users, groups, mappers }: OtherUsers, as: Ids | 'all', kinds = ''): Step[] {
   const [uid, gid] = [process.getuid!(), process.getgid!()];
@@ -95,7 +96,10 @@ const programOf = (name: string): string | undefined =>
 
 let found: OtherUsers | null | undefined;
 
-/** The subordinate IDs of Perdure's user. Null if it has none, or is host root and needs none. The result is cached. */
+/**
+ * The subordinate IDs of Perdure's user, or null if there are none. The host's root user needs none and also gets null.
+ * The result is cached.
+ */
 export function otherUsers(): OtherUsers | null {
   if (found === undefined) {
     found = given();

@@ -42,9 +42,9 @@ function maskOf(capabilities: readonly string[] | null): string {
 }
 
 /**
- * The steps that set the process's user and capabilities. Without root, the user comes from the namespace's ID map, and
- * capabilities apply only inside the namespace but are still restricted. `address` is the pod's IP if it has no network
- * namespace.
+ * The steps that set the process's user and capabilities. In rootless mode, the namespace's ID map sets the user.
+ * Capabilities are restricted in that mode too, although they apply only inside the namespace. `address` is the pod's
+ * IP, and is set only for a pod without a network namespace.
  */
 export function userSteps(support: Support, identity: Identity, privileges: Privileges, address?: string): Step[] {
   const { uid, gid, groups } = identity;

@@ -55,9 +55,12 @@ interface ProcessRuntimeOptions {
   readonly directory: string;
   /** Data directory of Perdure, hidden from containers. Default: `directory`. */
   readonly dataDirectory?: string;
-  /** The ID from which the runtime's cgroups are named. Default: `directory`. */
+  /** The ID from which the runtime derives its cgroup names. Default: `directory`. */
   readonly instance?: string;
-  /** The pod network shared by all nodes of a data directory, or the mode of a network private to this runtime. */
+  /**
+   * The pod network. Pass a `SharedNetwork` to share it with the other nodes of a data directory. Pass a mode to give
+   * this runtime a network of its own.
+   */
   readonly network?: SharedNetwork | NetworkChoice;
   /** Cluster names to write into pods' hosts files, when no DNS server serves them. */
   readonly names?: PodNames;

@@ -87,8 +87,7 @@ export class Sandboxes {
   }
 
   /**
-   * Creates a pod's sandbox. The caller can abort the creation by throwing from `check`, if the pod may no longer
-   * start.
+   * Creates a pod's sandbox. If the pod is no longer allowed to start, `check` must throw, which aborts the creation.
    */
   async create(spec: SandboxSpec, check: () => void): Promise<SandboxRecord> {
     const present = this.#records.get(spec.uid);

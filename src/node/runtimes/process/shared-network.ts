@@ -62,7 +62,7 @@ export class SharedNetwork {
     return this.#opened;
   }
 
-  /** Claims the Service IP range, preferring the previous range `wanted` if it is free. Call after `open`. */
+  /** Claims the Service IP range. `wanted` is the previous range, which is reused if it is free. Call after `open`. */
   serviceRange(wanted: string | null): Promise<string> {
     return this.#network.serviceRange(wanted);
   }

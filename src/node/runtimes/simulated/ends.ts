@@ -59,9 +59,10 @@ function endOfScript(text: string): End | null {
 const PROBES = ['startupProbe', 'readinessProbe', 'livenessProbe'] as const;
 
 /**
- * Infers when an app container exits, or returns null if it runs until stopped. Containers of Jobs exit. Other
- * containers exit if their pod's restartPolicy is not Always, with two exceptions: the container looks like a server
- * (it has ports, probes or stdin), or the pod has simulation annotations (`steered`).
+ * Infers when an app container exits, or returns null if it runs until stopped. With restartPolicy Always, no container
+ * exits. Otherwise the container's script decides. Outside a Job, a container also keeps running if it looks like a
+ * server (it has ports, probes or stdin). The same applies if `steered` is true, which means that the pod has
+ * simulation annotations.
  */
 export function endOf(pod: PodView, name: string, steered: boolean): End | null {
   const { containers, restartPolicy = 'Always' } = pod.spec;

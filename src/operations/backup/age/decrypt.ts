@@ -53,7 +53,7 @@ function fileKeyFor({ words: [type, share = '', ...more], body }: Stanza, identi
   try {
     key = wrappingKey(identity.secret, bytes, bytes, identity.recipient);
   } catch {
-    // A low-order point, which would give every recipient the same key.
+    // The stanza's share is a low-order point, which would give every recipient the same key.
     throw damagedHeader();
   }
   return unseal(key, nonceOf(0, false), body);

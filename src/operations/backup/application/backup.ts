@@ -69,8 +69,8 @@ export async function findApplication(context: Context, options: ApplicationOpti
 const partnersIn = ({ status }: Backup): readonly string[] => (status.partners ?? []).map(({ name }) => `sts/${name}`);
 
 /**
- * Saves each workload, databases first. Files are thus copied after the database rows that refer to them, so the backup
- * has every such file. The order also makes the databases start first after a restore.
+ * Saves each workload, databases first. Database rows can refer to files in other workloads. Copying those files later
+ * ensures that the backup has them. The order also makes the databases start first after a restore.
  */
 async function saveParts(
   context: Context,

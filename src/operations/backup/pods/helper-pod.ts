@@ -56,8 +56,8 @@ function inheritedFrom({ spec: { template } }: StatefulSet): object {
 }
 
 /**
- * A pod with the scheduling, ServiceAccount, pull Secrets and security context of a workload's members, and none of their labels.
- * The fields of `spec` replace the inherited ones, also where they are undefined.
+ * Builds a pod that inherits the scheduling, ServiceAccount, pull Secrets and security context of a workload's members.
+ * It inherits no labels. Each field of `spec` replaces the inherited field, even if its value is undefined.
  */
 export function helperPod(workload: StatefulSet | undefined, metadata: object, spec: object): KubeObject {
   const whole = { ...(workload && inheritedFrom(workload)), ...spec, readinessGates: [NEVER_READY] };

@@ -10,8 +10,8 @@ import { claimIn } from './claims.ts';
 import { type PodEvent, type PodState, stateOf } from './stuck.ts';
 
 /**
- * Polling starts at a short interval and then slows down. The first polls are quick because a member may be down for as
- * long as the wait lasts.
+ * Polling starts at a short interval and then slows down. A member can be down during the wait, so quick first polls
+ * shorten the downtime.
  */
 const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 /** The timeout for work that the control plane does by itself. */

@@ -136,8 +136,8 @@ export function compareContents(
 }
 
 /**
- * For a profile that cannot count, compares the output of `read` on the restored database with its output on the source
- * before and after the copy.
+ * Compares the output of the profile's `read` command, for profiles that cannot count. The source was read twice,
+ * before and after the copy. The restored database's output is checked against both readings.
  */
 export function compareReadings(source: readonly Reading[], restored: Reading): Outcome {
   if (source.some(({ sha256 }) => sha256 === restored.sha256))

@@ -23,7 +23,7 @@ interface Source {
   readonly copied?: ReadonlyMap<string, string | null>;
   readonly withSecrets: boolean;
   readonly manifests: readonly KubeObject[];
-  /** Resources that the user may not read. */
+  /** Resources that the user is not allowed to read. */
   readonly unread: readonly string[];
 }
 

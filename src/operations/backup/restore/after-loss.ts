@@ -5,8 +5,8 @@ import { byAge } from '../retention.ts';
 import { ACCEPTED } from '../stores/store.ts';
 
 /**
- * The newest backup in `earlier` (sorted newest first) that has more than twice the data of `backup`, unless the user
- * has accepted that change.
+ * Finds the newest earlier backup with more than twice as much data. `earlier` must be sorted newest first. Returns
+ * undefined if the user has accepted the decrease.
  */
 export function lastBeforeLoss(backup: Backup, earlier: readonly Backup[], all: readonly Listed[]): Backup | undefined {
   const now = backup.status.contents?.total;
