@@ -105,8 +105,8 @@ class Awaited {
   }
 
   /**
-   * Whether this pod is awaited and its status can be trusted. A Ready status is not trusted until `runs` confirms it.
-   * Until then the pod counts as unready, unless it terminates.
+   * Returns true if the command waits for this pod and can trust its status. A Ready status must first be confirmed by
+   * `runs`. An unconfirmed pod is remembered until it is confirmed, finishes or is deleted.
    */
   proves(pod: KubeObject, gone: boolean): boolean {
     const uid = pod.metadata.uid!;

@@ -85,7 +85,7 @@ export function writeFacts(sources) {
     return [...head, ...(struct.fields ?? []).map((field) => fieldText(sources, struct, field))].join('\t');
   });
   return `${HEADER}
-/** One line a struct, sorted by definition name; notation in src/schema/structure-notation.ts. */
+/** One line per struct, sorted by definition name; notation in src/schema/structure-notation.ts. */
 export const FACTS = \`${lines.join('\n')}\`;
 `;
 }

@@ -28,7 +28,10 @@ export function findingsOf(subject: Subject, world: World, trail: readonly Subje
   return trail.length >= MAX_DEPTH ? [] : withoutRepeats(evaluate(CAUSES, subject, world, trail).sort(bySeverity));
 }
 
-/** Evaluates ordinary causes first, then fallbacks if the object is not explained yet, then suspects if it is stuck. */
+/**
+ * Evaluates the causes in three rounds. Ordinary causes come first. Causes marked `fallback` run if none of those
+ * explained the object. Causes marked `suspect` run if the object has an unsolved finding.
+ */
 function evaluate(
   causes: readonly Cause[],
   subject: Subject,
@@ -158,8 +161,8 @@ function withMore(
 const REPORTED_BY_SET: readonly string[] = ['claims-smaller', 'claim-recreated'];
 
 /**
- * The objects that are explained for a subject, and their findings. For a namespace that is not being deleted, these
- * are the objects in it.
+ * Examines a subject, and returns the examined objects with their findings. Usually only the subject itself is
+ * examined. For a namespace that is not being deleted, the objects in the namespace are examined instead.
  */
 export function analyse(
   subject: Subject,

@@ -9,8 +9,8 @@ import type { TimedEvent, World } from '../../base/world.ts';
 import { removalReason } from '../messages.ts';
 
 /**
- * An eviction loop counts as over only after at least this long without an eviction, because a kubelet can take this
- * long to measure a new pod's disk usage.
+ * The minimum time without an eviction that ends an eviction loop. A kubelet can take this long to measure a new pod's
+ * disk usage.
  */
 const MIN_QUIET_MS = 180_000;
 
