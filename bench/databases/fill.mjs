@@ -26,7 +26,12 @@ export async function zookeeper(count, host) {
 }
 
 export async function mysql(count, host) {
-  const client = await (await driver('mysql2/promise')).createConnection({ host, user: 'root', password: 'change-me' });
+  const client = await (await driver('mysql2/promise')).createConnection({
+    host,
+    user: 'root',
+    password: 'change-me',
+    allowPublicKeyRetrieval: true,
+  });
   await client.query('SET sql_log_bin = 0');
   await client.query('CREATE DATABASE IF NOT EXISTS bench');
   await client.query('CREATE TABLE IF NOT EXISTS bench.filler (n INT PRIMARY KEY, value TEXT)');
