@@ -154,7 +154,7 @@ export async function writeBackup(
     const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
-    // An encrypted backup includes an encrypted copy of its description, so that nobody without the key can pair the
+    // An encrypted backup includes an encrypted copy of its description, so the key is needed to pair the
     // description with other data.
     const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
     const readable: Backup =

@@ -4,6 +4,7 @@ import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
+import { fileCopyRuleFor } from '../../databases/file-copies.ts';
 import { ownBackupOf } from '../../databases/profile.ts';
 import { redisBackup } from '../../databases/redis/backup.ts';
 import { containerFor } from '../../members/index.ts';
@@ -108,7 +109,8 @@ export async function saveRunningDatabase(
     context.signal.throwIfAborted();
     // A backup driver refuses some valid setups, such as Kafka with ZooKeeper. Only warn in that case, because the
     // claims are copied after the database stops, and they hold all its data.
-    if (workload.profile?.clusterBackup && (await keepsDataOnClaims(run, workload))) {
+    const filesAreValid = fileCopyRuleFor(set, workload.profile)?.needs !== 'never';
+    if (workload.profile?.clusterBackup && filesAreValid && (await keepsDataOnClaims(run, workload))) {
       context.warn(
         `only the files of the running database are saved, because its own backup failed: ${(error as Error).message}`,
       );
