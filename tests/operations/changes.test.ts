@@ -616,6 +616,19 @@ it('restarts no member of a set whose leader was changed by hand, unless its rol
   expect((await run(move, { ...options, trustRoles: true }, withoutTerms)).downtime).toBe('writes');
 });
 
+it.each([
+  ['upgrade', upgrade, { image: 'ledger-store:2', store: false }],
+  ['switchover', switchover, {}],
+])('%s waits for a replica that lags for a moment', async (_, operation, options) => {
+  await install(LEDGER);
+  database.lag = { 'db-1': 90 };
+  const catchesUp = (context) => {
+    context.clock.setTimer(2500, () => Object.assign(database, { lag: {} }));
+    return context;
+  };
+  expect((await run(operation, options, catchesUp)).done).toBe(true);
+});
+
 describe('upgrade', () => {
   const images = async () => (await list(PODS)).map(({ spec }) => spec.containers[0].image);
   const atSecondEviction = (_verb, args) => args[2] === 'eviction' && args[1] === 'db-0';

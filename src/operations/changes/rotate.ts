@@ -15,6 +15,7 @@ import {
   type Step,
   type Work,
 } from './change.ts';
+import { rereadIfUnhealthy } from './gate/patience.ts';
 import type { View } from './gate/view.ts';
 import { accountsOf, chooseAccount } from './passwords/accounts.ts';
 import { checkNoOtherDatabase, consumersOf, planClients } from './passwords/clients.ts';
@@ -31,7 +32,7 @@ import {
   secretsOf,
 } from './passwords/record.ts';
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
-import { inspect, viewsOf } from './passwords/servers.ts';
+import { inSet, inspect, viewsOf } from './passwords/servers.ts';
 import { isSameKey, keyText, readSources } from './passwords/sources.ts';
 import { addPassword, publish, replacePassword, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
 import { rewrittenUrls } from './passwords/urls.ts';
@@ -137,7 +138,10 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const rotation: Rotation = record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new });
   const hasBegun = record !== null && (await resume(run, record, fresh, options));
   if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(rotation) };
-  const views = hasBegun || rotation.sets.length > 1 ? await viewsOf(run, rotation.sets, { query: true }) : [view];
+  const read = hasBegun || rotation.sets.length > 1 ? await viewsOf(run, rotation.sets, { query: true }) : [view];
+  const views: View[] = [];
+  for (const each of read)
+    views.push(hasBegun ? each : await inSet(run, each.snapshot.facts.name, () => rereadIfUnhealthy(run, each)));
   if (!hasBegun) await preflight(run, rotation, secret, views);
   if (isInPlace) return NO_WORK;
   const consumers = await consumersOf(run, rotation);

@@ -1,5 +1,6 @@
 // Runs a change under the StatefulSet's lock. A plan follows from the cluster's state alone, so a second run needs no
 // list of finished steps. It finishes or undoes the first run's interrupted step, and then plans the remaining work.
+
 import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
@@ -17,6 +18,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
+import { rereadIfUnhealthy } from './gate/patience.ts';
 import { awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
 import { settle } from './settle.ts';
@@ -29,6 +31,8 @@ export interface Change {
   readonly isRepair?: boolean;
   /** The change may undo an interrupted change. It counts as `isRepair` if the two commands differ. */
   readonly mayUndo?: boolean;
+  /** True if `plan` refuses a database with an unhealthy member. Such a member gets a few seconds to recover first. */
+  readonly needsHealth?: boolean;
   /**
    * Plans the change without modifying anything. `earlier` is the final state of an interrupted run of the same
    * command.
@@ -151,7 +155,8 @@ export async function runChange(
     ...{ command, token: nameSuffix(context.random, 12), startedAt: rfc3339Micro(context.clock.now()), created: [] },
     ...{ memory: earlier?.memory, keptVolumes: earlier?.command === command ? (earlier.keptVolumes ?? []) : [] },
   });
-  const view = await look(run);
+  const first = await look(run);
+  const view = change.needsHealth ? await rereadIfUnhealthy(run, first) : first;
   if (view.set.metadata.deletionTimestamp) refuse(`sts/${name} is being deleted`);
   const work = inSequence(await change.plan(run, view, earlier?.command === command ? earlier : undefined));
   const plan: ChangePlan = {

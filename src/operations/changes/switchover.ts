@@ -20,6 +20,7 @@ import {
 } from './change.ts';
 import { complete, requestSwitchover, untilSucceeded } from './gate/actions.ts';
 import { whyBusy } from './gate/judge.ts';
+import { rereadIfUnhealthy } from './gate/patience.ts';
 import { endDisruption, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
@@ -95,7 +96,7 @@ async function stepDown(run: Run, { snapshot }: View, { name: member, pod }: Mem
 }
 
 async function switchOver(run: Run, from: string, to: string | undefined, outcome: Outcome): Promise<void> {
-  const view = await look(run);
+  const view = await rereadIfUnhealthy(run, await look(run));
   const choice = choose(view.snapshot, to);
   if (choice?.leader.name !== from) refuse(`${from} has lost the lead in the meantime`);
   const { leader, request } = choice;
@@ -136,6 +137,7 @@ export async function switchover(options: SwitchoverOptions, context: OperationC
   const outcome: Outcome = {};
   const result = await runChange(context, options, {
     operation: 'switchover',
+    needsHealth: true,
     command: commandLine(`switchover sts/${name}`, options, { to }),
     plan: async (_, view, earlier) => plan(view, to, earlier?.formerLeader, outcome),
   });

@@ -178,7 +178,7 @@ async function plan(run: Run, view: View, options: UpgradeOptions, earlier: Chan
   return { ...work, back };
 }
 
-function wayBackFrom(
+export function wayBackFrom(
   { name, keptVolumes: [kept], ...result }: ChangeResult,
   back: Upgrade['back'],
   backup: string | undefined,
@@ -215,6 +215,7 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
       'no-finalize': options.finalize === false,
     }),
     mayUndo: true,
+    needsHealth: true,
     async plan(run, view, earlier) {
       planned = { run, view, work: await plan(run, view, options, earlier) };
       const { facts, profile } = view.snapshot;

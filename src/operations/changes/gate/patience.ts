@@ -1,0 +1,24 @@
+import { pause } from '../../base/context.ts';
+import { allMembers } from '../../policy/sets.ts';
+import type { Run } from '../change.ts';
+import { whyNotBack } from './judge.ts';
+import { look, type View } from './view.ts';
+
+const RETRIES = 4;
+const RETRY_MS = 1000;
+
+const isHealthy = ({ snapshot }: View): boolean =>
+  allMembers(snapshot).every((member) => whyNotBack(member, snapshot) === null);
+
+/**
+ * Reads the database a few more times while a member is unhealthy, and returns the last reading. Replicas under load
+ * often lag for a moment, and that must not make a change fail.
+ */
+export async function rereadIfUnhealthy(run: Run, first: View): Promise<View> {
+  let view = first;
+  for (let retries = 0; retries < RETRIES && !isHealthy(view); retries++) {
+    await pause(run.context, RETRY_MS);
+    view = await look(run);
+  }
+  return view;
+}
