@@ -24,6 +24,7 @@ import { openDestination, openSource, type Workload, workloadOf } from '../sourc
 import { nameOf } from '../swap/objects.ts';
 import { typed } from '../swap/stop.ts';
 import { objectsOf, parkedName, setsIn } from '../swap/volume-set.ts';
+import { memberOf } from '../transfer/member.ts';
 import { referenceTo, runningPods } from '../workload.ts';
 import { currentOf } from './in-place.ts';
 import type { Run } from './run.ts';
@@ -87,6 +88,22 @@ async function saveRunningCluster(
   return { databaseCopy: address, filesSuffice: persists ? 'after-shutdown' : 'never' };
 }
 
+/**
+ * Whether a copy of the stopped cluster's claims can replace a backup that its driver refused. Every running member
+ * must report that its data is on claims.
+ */
+export async function canCopyFilesInstead(context: Context, { set, profile }: Workload): Promise<boolean> {
+  if (!profile?.clusterBackup) return false;
+  const { isInMemory, survey } = profile.clusterBackup;
+  if (isInMemory || fileCopyRuleFor(set, profile)?.needs === 'never') return false;
+  for (const pod of runningPods(set, await podsIn(context, set.metadata.namespace ?? ''))) {
+    const container = containerFor(set, profile, pod.spec.containers)!;
+    const found = await surveyOf(memberOf(context, set, profile, nameOf(pod)), survey, container).catch(() => null);
+    if (!found?.data.length || !areOnClaims(set, found.data)) return false;
+  }
+  return true;
+}
+
 /** Takes a database-native backup if the database is running. @throws OperationError if the backup fails */
 export async function saveRunningDatabase(
   run: Run,
@@ -107,10 +124,7 @@ export async function saveRunningDatabase(
     return { databaseCopy, filesSuffice: source.commands.save === redisBackup.save ? 'after-shutdown' : 'always' };
   } catch (error) {
     context.signal.throwIfAborted();
-    // A backup driver refuses some valid setups, such as Kafka with ZooKeeper. Only warn in that case, because the
-    // claims are copied after the database stops, and they hold all its data.
-    const filesAreValid = fileCopyRuleFor(set, workload.profile)?.needs !== 'never';
-    if (workload.profile?.clusterBackup && filesAreValid && (await keepsDataOnClaims(run, workload))) {
+    if (await canCopyFilesInstead(context, workload)) {
       context.warn(
         `only the files of the running database are saved, because its own backup failed: ${(error as Error).message}`,
       );
