@@ -1,10 +1,10 @@
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import { whyUnique } from '../members/health.ts';
-import { whyDataLost } from '../members/history.ts';
+import { lossIdOf, whyDataLost } from '../members/history.ts';
 import { isEmpty, whyDiverged } from '../members/lineage.ts';
 
 type Choice =
-  | { readonly leader: MemberFacts; readonly warning?: string; readonly mayLackData?: true }
+  | { readonly leader: MemberFacts; readonly warning?: string; readonly lossId?: string }
   /** `mayPass` is true if the refusal may be temporary, because a member did not answer or may be resyncing. */
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
@@ -63,7 +63,7 @@ export function chooseSource(data: SetDataFacts): Choice {
   const lost = whyDataLost(data);
   if (lost !== null) doubts.push(`this backup may lack data that earlier ones have: ${lost.message}`);
   // Mark the backup only if there is a sign of lost data. A member that is merely down is no such sign.
-  const loss = (lost !== null || members.some(hasMore)) && { mayLackData: true as const };
+  const loss = (lost !== null || members.some(hasMore)) && { lossId: lossIdOf(data) };
   if (unknown.length > 0)
     doubts.push(
       `cannot rule out that another member has replaced ${leader.name} as leader (${unknown.map(stateOf).join('; ')})`,

@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import * as zlib from 'node:zlib';
 import { expect, it } from 'vitest';
-import { chooseCompression, compressed, decompressed } from './compression.ts';
+import { chooseCompression, compressed, decompressed, rawZstdFrame } from './compression.ts';
 
 const noise = createHash('shake128', { outputLength: 1_100_000 }).digest();
 const content = Buffer.concat([Buffer.alloc(3_000_000, 'row '), noise, noise.subarray(5), Buffer.from('end')]);
@@ -25,6 +25,13 @@ it.skipIf(!hasZstd)('reads zstd on every Node.js', async () => {
 
 it.skipIf(!hasZstd || !('createZstdCompress' in zlib))('writes zstd that zstd reads', async () => {
   expect(run('zstd', ['-dc'], await buffer(compressed(stream(content), 'zstd'))).equals(content)).toBe(true);
+});
+
+it.skipIf(!hasZstd).each([0, 128 * 1024, content.length])('frames %d bytes as zstd on every Node.js', async (size) => {
+  const plain = content.subarray(0, size);
+  const packed = await buffer(rawZstdFrame(stream(plain)));
+  expect(run('zstd', ['-dc'], packed).equals(plain)).toBe(true);
+  expect((await buffer(decompressed(stream(packed), 'zstd'))).equals(plain)).toBe(true);
 });
 
 it('passes on the error of its source', async () => {

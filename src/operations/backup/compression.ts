@@ -56,10 +56,23 @@ async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
   for await (const { bytes } of piecesOf(content, () => BLOCK_BYTES)) yield bytes;
 }
 
+/**
+ * Wraps data in a zstd frame without compressing it (RFC 8878). All files of a backup have the same format, so an older
+ * Node.js needs this for the small files that no container compresses.
+ */
+export async function* rawZstdFrame(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
+  // The magic number, no optional fields, and a window of 128 KiB.
+  yield Buffer.from('28b52ffd0038', 'hex');
+  for await (const { bytes, isLast } of piecesOf(content, () => 128 * 1024)) {
+    const header = Buffer.alloc(3);
+    header.writeUIntLE((bytes.length << 3) | Number(isLast), 0, 3);
+    yield Buffer.concat([header, bytes]);
+  }
+}
+
 export function compressed(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
   if (method === undefined) return content;
-  if (method === 'zstd' && createZstdCompress === undefined)
-    throw new OperationError('neither the container nor this Node.js can write zstd. Use --compress gzip');
+  if (method === 'zstd' && createZstdCompress === undefined) return rawZstdFrame(content);
   // Write zstd as a single frame, because Node.js stops reading after the first frame.
   return method === 'gzip' ? gzipBlocks(content) : through(inBlocks(content), createZstdCompress!(OUTPUT));
 }

@@ -82,6 +82,8 @@ export interface BackupStatus extends Measured {
    * for the backups from before the loss.
    */
   readonly mayLackData?: true;
+  /** Set with `mayLackData`. If two backups have different IDs, more data may have been lost between them. */
+  readonly lossId?: string;
   /** Set if the backup, or a part of it, leaves out a database's main data. */
   readonly partial?: PartialScope;
   readonly volumes?: readonly SavedVolume[];

@@ -3,8 +3,9 @@ import { contextOf } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Backup } from './format.ts';
 import { isPartner, joinManifests, joinSets, splitSets } from './joint.ts';
-import { nameOf, partnersAmong } from './partners.ts';
+import { partnersAmong } from './partners.ts';
 import { targetOf } from './restore/target.ts';
+import { nameOf } from './swap/objects.ts';
 
 const setOf = (name: string, serviceName = 'peers', { image = 'kafka', replicas = 1, args = [] as string[] } = {}) =>
   ({

@@ -12,7 +12,8 @@ export interface Leader {
   /** All running members. */
   readonly pods: readonly Pod[];
   readonly warning?: string | undefined;
-  readonly mayLackData?: true | undefined;
+  /** Present if the database may have lost data. */
+  readonly lossId?: string | undefined;
 }
 
 /** Thrown if the StatefulSet has no leader because all of its members are followers. */
@@ -55,7 +56,7 @@ export async function findLeader(
     const choice = chooseSource(withHistory(data, history, [set]));
     if ('leader' in choice) {
       const pod = pods.find(({ metadata }) => metadata.name === choice.leader.name)!;
-      return { facts: choice.leader, pod, pods, warning: choice.warning, mayLackData: choice.mayLackData };
+      return { facts: choice.leader, pod, pods, warning: choice.warning, lossId: choice.lossId };
     }
     if (!choice.mayPass || attempt >= attempts)
       throw new (choice.areFollowers ? OnlyFollowers : OperationError)(

@@ -1,4 +1,5 @@
 // Finds the StatefulSets that form one cluster, such as Cassandra's racks, or Kafka's controllers and brokers.
+
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { Context } from '../base/context.ts';
 import { setsOf } from '../base/data-policy.ts';
@@ -6,9 +7,9 @@ import type { StatefulSet } from '../base/observed.ts';
 import { type DataProfile, discoverPartners, PROFILES, profileFor } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { unlessForbidden } from './manifests.ts';
+import { nameOf } from './swap/objects.ts';
 import { isDeployment } from './workload.ts';
 
-export const nameOf = ({ metadata }: StatefulSet): string => metadata.name ?? '';
 export const hasMembers = ({ spec }: StatefulSet): boolean => spec.replicas !== 0;
 
 const areLinked = (one: StatefulSet, other: StatefulSet): boolean =>

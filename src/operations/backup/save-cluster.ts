@@ -5,22 +5,25 @@ import { type Context, OperationError, uncancellable } from '../base/context.ts'
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
 import type { ClusterBackup, SaveAccess, Saved } from '../databases/cluster-backup.ts';
-import { whyDataLost } from '../members/history.ts';
+import { lossIdOf, whyDataLost } from '../members/history.ts';
 import { containerFor, type DataProfile, withHistory } from '../members/index.ts';
 import { clusterAccess, databaseAccess, setOf } from './cluster-access.ts';
 import { driverFile } from './description.ts';
 import { type Backup, LATEST_FORMAT, type StoredFile, weakest } from './format.ts';
 import { joinManifests, joinSets, type SavedSet } from './joint.ts';
-import { hasMembers, nameOf, readPartners } from './partners.ts';
+import { hasMembers, readPartners } from './partners.ts';
 import { inventoryOf, unrestorable } from './proof/inventory.ts';
 import { countedContents, NOT_COUNTED, surveyedContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
+import { volumesOf } from './proof/volumes.ts';
 import { endOf, readManifests, type SaveOrder } from './save.ts';
 import { copyOtherClaims } from './save-database.ts';
 import { checkReplicas, describe, type Workload } from './source.ts';
+import { nameOf } from './swap/objects.ts';
+import { supports } from './transfer/filters.ts';
 import { memberOf } from './transfer/member.ts';
 import { referenceTo } from './workload.ts';
-import { streamSource, type WriteFile, writeBackup } from './write.ts';
+import { type Destination, streamSource, type WriteFile, writeBackup } from './write.ts';
 
 interface Cluster extends Workload {
   readonly profile: DataProfile;
@@ -106,11 +109,30 @@ async function readSets(context: Context, { set, profile }: Cluster, order: Save
   return { sets, partners, manifests: joinManifests(lists) };
 }
 
+/** Chooses zstd on an older Node.js too, if the members can compress the data themselves. */
+async function destinationFor(
+  context: Context,
+  profile: DataProfile,
+  sets: readonly { readonly set: StatefulSet; readonly pods: readonly Pod[] }[],
+  { destination, options }: SaveOrder,
+): Promise<Destination> {
+  // A second claim might be copied by a mover pod, whose image has no zstd by default.
+  const mayNeedMover =
+    options.volumes !== 'none' &&
+    sets.some(({ set }) => volumesOf(set, '').filter((volume) => volume.persistentVolumeClaim).length > 1);
+  if (!destination.prefersZstd || mayNeedMover) return destination;
+  const answers = sets.map(({ set, pods }) =>
+    supports(memberOf(context, set, profile, nameOf(pods[0]!)), 'zstd').catch(() => false),
+  );
+  return (await Promise.all(answers)).every(Boolean) ? { ...destination, compression: 'zstd' } : destination;
+}
+
 export async function saveCluster(context: Context, cluster: Cluster, order: SaveOrder): Promise<Backup> {
   const { profile, commands } = cluster;
-  const { name, holdsUntil, destination } = order;
+  const { name, holdsUntil } = order;
   checkReplicas(cluster.set);
   const { sets, partners, manifests } = await readSets(context, cluster, order);
+  const destination = await destinationFor(context, profile, sets, order);
   return writeBackup(context, destination, name, async (write, ahead) => {
     ahead.manifests(manifests);
     const references = sets.map(({ set }) => referenceTo(set)).join(', ');
@@ -140,7 +162,7 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     const { volumes, ...joint } = joinSets(savedSets);
     const backup = describe(name, cluster, {
       ...{ holdsUntil, endedAt: endOf(context), position: null, ...index, files, guarantee: saved.guarantee },
-      ...(whyDataLost(data) !== null && { mayLackData: true }),
+      ...(whyDataLost(data) !== null && { mayLackData: true, lossId: lossIdOf(data) }),
       ...(commands.partial && { partial: commands.partial }),
       contents: {
         ...surveyedContents(context, survey),

@@ -137,7 +137,12 @@ export function describe(
       profile: from.profile?.name ?? '',
       member,
     },
-    status: { ...status, version, format, ...('leader' in from && from.leader.mayLackData && { mayLackData: true }) },
+    status: {
+      ...status,
+      version,
+      format,
+      ...('leader' in from && from.leader.lossId && { mayLackData: true, lossId: from.leader.lossId }),
+    },
   };
 }
 

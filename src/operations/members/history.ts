@@ -1,5 +1,6 @@
 // Notices a leader that comes back empty or rewound, by comparing it with what the DataPolicy recorded.
 
+import { sha256Hex } from '../../base/hash.ts';
 import { rfc3339 } from '../../base/time.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Identity, KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
@@ -144,4 +145,14 @@ export function withLossAccepted(
 export function whyDataLost({ history = [] }: SetDataFacts): Reason | null {
   const [lost] = history.flatMap((each) => each.lost ?? []);
   return lost === undefined ? null : { reason: lost.reason, params: lost.params, message: lost.message };
+}
+
+/**
+ * Returns an ID that changes when a database that has lost data may have lost data again. A loss needs a restart or a
+ * new leader, so the ID is derived from the leaders and their current containers.
+ */
+export function lossIdOf({ members }: SetDataFacts): string {
+  const leaders = members.filter(({ role }) => role === 'leader');
+  const keys = (leaders.length > 0 ? leaders : members).map(({ name, term, run }) => `${name} ${term} ${run}`);
+  return sha256Hex(keys.sort().join()).slice(0, 16);
 }

@@ -1,4 +1,5 @@
 // Connects a profile's backup driver to a running restore.
+
 import { json } from 'node:stream/consumers';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -6,7 +7,8 @@ import { listed } from '../../base/text.ts';
 import { isClusterBackup, type LoadAccess, type RestoreAccess } from '../../databases/cluster-backup.ts';
 import { clusterAccess, setOf } from '../cluster-access.ts';
 import { driverFile } from '../description.ts';
-import { hasMembers, nameOf, readPartners } from '../partners.ts';
+import { hasMembers, readPartners } from '../partners.ts';
+import { nameOf } from '../swap/objects.ts';
 import { type Member, memberOf, type Values } from '../transfer/member.ts';
 import { isDeployment, referenceTo, resourceOf } from '../workload.ts';
 import { inputFor } from './input.ts';

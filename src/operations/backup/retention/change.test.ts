@@ -24,6 +24,11 @@ it('does not replace a backup from before a loss', () => {
   expect([changeBetween(lossy, whole)?.reason, changeBetween(lossy, lossy)]).toEqual(['Shrank', undefined]);
 });
 
+it('does not replace a backup from between two losses', () => {
+  const [first, second] = ['a', 'b'].map((lossId) => described(undefined, { mayLackData: true, lossId }));
+  expect([changeBetween(second, first)?.reason, changeBetween(second, second)]).toEqual(['Shrank', undefined]);
+});
+
 it('notices one empty shard, but not a change in the number of shards', () => {
   const shards = (...sizes) => described(sizes.map((bytes, n) => ({ file: `shard-${n}`, source: { bytes } })));
   expect(changeBetween(shards(90, 1, 90), shards(90, 90, 90))?.message).toContain('shard-1');

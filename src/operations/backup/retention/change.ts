@@ -80,7 +80,7 @@ function shardChange(newer: Backup, older: Backup): Change | undefined {
 }
 
 const lossChange = (newer: Backup, older: Backup): Change | undefined =>
-  newer.status.mayLackData && !older.status.mayLackData
+  newer.status.mayLackData && (!older.status.mayLackData || newer.status.lossId !== older.status.lossId)
     ? { reason: 'Shrank', message: `database ${older.spec.statefulSet} may have lost data` }
     : undefined;
 

@@ -7,7 +7,7 @@ import { claimDraft, DRAFT_SUFFIX, releaseDraft, removeAbandonedDrafts } from '.
 import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst } from './store.ts';
 
 const PRIVATE = { mode: 0o600, flush: true };
-const LARGE_READS = { highWaterMark: 512 * 1024 };
+const LARGE_BUFFER = { highWaterMark: 512 * 1024 };
 
 async function entriesOf(path: string): Promise<readonly Dirent[]> {
   return readdir(path, { withFileTypes: true }).catch((error: NodeJS.ErrnoException) => {
@@ -51,7 +51,7 @@ export class DirectoryStore implements BackupStore {
   }
 
   read(name: string, file: string): AsyncIterable<Buffer> {
-    return createReadStream(join(this.address(name), file), LARGE_READS);
+    return createReadStream(join(this.address(name), file), LARGE_BUFFER);
   }
 
   async sizeOf(name: string, file: string): Promise<number> {
@@ -68,7 +68,7 @@ export class DirectoryStore implements BackupStore {
     await claimDraft(part);
     return {
       write: (file, content) =>
-        pipeline(Readable.from(content), createWriteStream(join(part, file), PRIVATE)).catch(
+        pipeline(Readable.from(content), createWriteStream(join(part, file), { ...PRIVATE, ...LARGE_BUFFER })).catch(
           (error: NodeJS.ErrnoException) => {
             // Add the file's path, because Node.js leaves it out of write and sync errors.
             throw /^f?(write|sync)/.test(error.syscall ?? '')
@@ -76,7 +76,7 @@ export class DirectoryStore implements BackupStore {
               : error;
           },
         ),
-      read: (file) => createReadStream(join(part, file), LARGE_READS),
+      read: (file) => createReadStream(join(part, file), LARGE_BUFFER),
       finish: async (description) => {
         await writeFile(join(part, DESCRIPTION), description, PRIVATE);
         await syncDirectory(part);

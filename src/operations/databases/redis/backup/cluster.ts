@@ -34,7 +34,8 @@ if cli CLUSTER INFO | grep -q '^cluster_slot_migration_active_[a-z_]*:[1-9]' ||
 fi
 cli ROLE | sed -n 2p`);
 
-const KEYS_BY_SLOT = inServer(`seq 0 ${SLOTS - 1} | sed 's/^/CLUSTER COUNTKEYSINSLOT /' | cli`);
+/** The client flushes every reply, so `grep` collects the replies into a few large writes. */
+const KEYS_BY_SLOT = inServer(`seq 0 ${SLOTS - 1} | sed 's/^/CLUSTER COUNTKEYSINSLOT /' | cli | grep ^`);
 
 const WRITE_NODES = [
   ...onFiles(`nodes=$(location nodes)
