@@ -94,8 +94,8 @@ export class Disrupter {
   }
 
   /**
-   * Where the pods run and which members lead. Members may not answer queries during a fault, so later steps infer the
-   * leader from the writers in the members' pods.
+   * Where the pods run and which members lead. A fault can keep members from answering queries. After the
+   * first step of a round, the leader is therefore taken from the drill's history of writes.
    */
   #placement(isLater: boolean): Placement {
     const { database, cluster, history, singleLeader } = this.#scene;

@@ -10,8 +10,8 @@ const byCount = (reasons: Iterable<string>): string => {
 };
 
 /**
- * The end of the failure message when a filter rejects a pod for all nodes. Upstream prints this text instead of the
- * preemption result if the filter runs before the DynamicResources plugin.
+ * When a filter rejects a pod for all nodes at once, upstream ends the message with these words. They are an internal
+ * error of its DynamicResources plugin, which has not run yet at that point. Perdure prints them to match upstream.
  */
 const REFUSED_TAIL = 'not found';
 

@@ -76,8 +76,8 @@ export interface World {
    */
   drawing(labels: Readonly<Record<string, string>>): Iterable<PlacedTerm>;
   /**
-   * Returns a copy of the node that includes the pods nominated to it. Pods with a lower priority than `pod` are left
-   * out. Returns null if there is no pod to add.
+   * Returns a copy of the node that includes the pods nominated to it. Nominated pods are included only if their
+   * priority is at least that of `pod`. Returns null if there is no pod to add.
    */
   withNominated(node: NodeInfo, pod: PodInfo): NodeInfo | null;
   /** Claim keys by PV name, for PVs that are reserved for a claim but not bound yet. */

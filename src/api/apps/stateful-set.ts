@@ -60,8 +60,8 @@ const optIns = (object: Draft | KubeObject) =>
 
 /**
  * Drops maxUnavailable if the MaxUnavailableStatefulSet feature gate is off and the stored object does not have the
- * field (apps/v1 StatefulSetSpec). The gate counts as on for a StatefulSet that opts in to corrected maxUnavailable
- * counting (docs/opt-ins.md).
+ * field (apps/v1 StatefulSetSpec). A StatefulSet with the `correctedCounting` opt-in always keeps the field
+ * (docs/opt-ins.md).
  */
 function dropGated(draft: Draft, old: KubeObject | null, gates: FeatureGates): void {
   if (gates[MAX_UNAVAILABLE_GATE] === true || optIns(draft).correctedCounting) {

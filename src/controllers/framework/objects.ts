@@ -1,6 +1,6 @@
+// The fields of core objects that controllers read. All other fields are passed through unchanged.
 import type { KubeObject } from '../../schema/object.ts';
 
-/** The fields of core objects that controllers read. All other fields are passed through unchanged. */
 export interface LabelSelector {
   readonly matchLabels?: Readonly<Record<string, string>>;
   readonly matchExpressions?: readonly {

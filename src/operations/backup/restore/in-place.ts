@@ -52,8 +52,8 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
 }
 
 /**
- * Checks that the backup fits into a claim. The backup's size is only an estimate of the space needed, so a claim that
- * is as large as the source's claim always passes.
+ * Checks that the backup fits into a claim. The backup's size can overstate the space needed. A claim as large as the
+ * original claim always passes, because the data fitted there.
  */
 function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: KubeObject): void {
   const { status } = backup;

@@ -88,7 +88,7 @@ export const deletingSetRests: Invariant = {
   },
 };
 
-/** S13: only Failed or Succeeded pods in range are replaced as finished. */
+/** S13: a pod deleted with the reason `finished` must be Failed or Succeeded, and within the set's ordinal range. */
 export const finishedOnly: Invariant = {
   id: 'S13',
   name: 'finished-only',
