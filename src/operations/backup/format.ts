@@ -75,6 +75,8 @@ export interface BackupStatus extends Measured {
   readonly files?: readonly StoredFile[];
   /** The other StatefulSets of the cluster. `files`, `volumes` and the manifests cover these too. */
   readonly partners?: readonly Partner[];
+  /** The StatefulSet that holds the cluster's metadata. Only its manifests are saved, and a restore starts it empty. */
+  readonly metadataStore?: { readonly name: string; readonly profile: string };
   /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
   /**

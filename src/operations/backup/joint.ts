@@ -1,5 +1,6 @@
 // One backup of several StatefulSets: how their descriptions are joined, and split again for a restore.
 import type { KubeObject } from '../../schema/object.ts';
+import { setsOf } from '../base/data-policy.ts';
 import type { Backup, Inventory, Partner, SavedVolume } from './format.ts';
 
 export interface SavedSet {
@@ -43,13 +44,37 @@ export function joinSets(
   };
 }
 
+interface Restorable {
+  readonly backup: Backup;
+  readonly manifests: readonly KubeObject[];
+}
+
 /**
  * Splits a joint backup into one backup for each StatefulSet to restore. Every StatefulSet can read all of the driver's
  * files.
  */
-export function splitSets<T extends { readonly backup: Backup; readonly manifests: readonly KubeObject[] }>(
-  whole: T,
-): readonly T[] {
+export function splitSets<T extends Restorable>(whole: T): readonly T[] {
+  const { backup, manifests } = whole;
+  const { files: _, volumes: __, partners: ___, inventory: ____, ...status } = backup.status;
+  if (status.metadataStore === undefined) return splitPartners(whole);
+  const { name, profile } = status.metadataStore;
+  const isOwn = (object: KubeObject): boolean =>
+    (object.kind === 'StatefulSet' && object.metadata.name === name) ||
+    (object.kind === 'DataPolicy' && setsOf(object).includes(name));
+  // The metadata store is restored like a workload whose backup has no volumes.
+  const store = {
+    ...whole,
+    backup: { ...backup, spec: { ...backup.spec, statefulSet: name, profile, method: 'volumes' }, status },
+    manifests: manifests.filter((each) => isOwn(each) || !['StatefulSet', 'DataPolicy'].includes(each.kind ?? '')),
+  };
+  return [...splitPartners({ ...whole, manifests: manifests.filter((each) => !isOwn(each)) }), store];
+}
+
+/** Whether `splitSets` made this description for the cluster's metadata store. */
+export const isMetadataStore = ({ spec, status }: Backup): boolean =>
+  status.metadataStore !== undefined && status.metadataStore.name === spec.statefulSet;
+
+function splitPartners<T extends Restorable>(whole: T): readonly T[] {
   const { backup, manifests } = whole;
   const { spec, status } = backup;
   const { partners = [], volumes = [] } = status;

@@ -11,6 +11,7 @@ import { clusterAccess, databaseAccess, setOf } from './cluster-access.ts';
 import { driverFile } from './description.ts';
 import { type Backup, LATEST_FORMAT, type StoredFile, weakest } from './format.ts';
 import { joinManifests, joinSets, type SavedSet } from './joint.ts';
+import { readMetadataStore } from './metadata-store.ts';
 import { hasMembers, readPartners } from './partners.ts';
 import { inventoryOf, unrestorable } from './proof/inventory.ts';
 import { countedContents, NOT_COUNTED, surveyedContents } from './proof/record-contents.ts';
@@ -28,6 +29,7 @@ import { type Destination, streamSource, type WriteFile, writeBackup } from './w
 interface Cluster extends Workload {
   readonly profile: DataProfile;
   readonly commands: ClusterBackup;
+  readonly metadataStore?: string | undefined;
 }
 
 const FILE_NAME = /^[a-z0-9][a-z0-9.-]*$/i;
@@ -48,7 +50,7 @@ async function runDriver(
   const cleanUps: Parameters<SaveAccess['defer']>[] = [];
   try {
     const saved = await commands.driver.save({
-      ...{ ...access, name, data },
+      ...{ ...access, name, data, metadataStore: cluster.metadataStore },
       wants: { counts: options.counts !== false, checksums: options.valueChecksums === true },
       defer: (...cleanUp) => void cleanUps.unshift(cleanUp),
       async save(file, pod, command, values = {}) {
@@ -106,7 +108,13 @@ async function readSets(context: Context, { set, profile }: Cluster, order: Save
   // part.
   for (const idle of order.savedClaims === undefined ? found.filter((each) => !hasMembers(each)) : [])
     lists.push((await readManifests(context, { set: idle, profile }, [], order)).manifests);
-  return { sets, partners, manifests: joinManifests(lists) };
+  const store = await readMetadataStore(context, { set, partners, profile, manifests: lists.flat() }, order);
+  return {
+    sets,
+    partners,
+    metadataStore: store?.description,
+    manifests: joinManifests([...lists, store?.manifests ?? []]),
+  };
 }
 
 /** Chooses zstd on an older Node.js too, if the members can compress the data themselves. */
@@ -131,13 +139,14 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
   const { profile, commands } = cluster;
   const { name, holdsUntil } = order;
   checkReplicas(cluster.set);
-  const { sets, partners, manifests } = await readSets(context, cluster, order);
+  const { sets, partners, metadataStore, manifests } = await readSets(context, cluster, order);
   const destination = await destinationFor(context, profile, sets, order);
   return writeBackup(context, destination, name, async (write, ahead) => {
     ahead.manifests(manifests);
     const references = sets.map(({ set }) => referenceTo(set)).join(', ');
     context.report({ kind: 'step', step: 'copy', description: `copy the data of ${references}` });
-    const { saved, data, files } = await runDriver(context, cluster, partners, order, (file, from) =>
+    const source = { ...cluster, metadataStore: metadataStore?.name };
+    const { saved, data, files } = await runDriver(context, source, partners, order, (file, from) =>
       write(file, from).finally(ahead.readBack),
     );
     const { file: _, ...index } = await write(
@@ -170,6 +179,7 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
       },
       ...(volumes.length > 0 && { volumes }),
       ...joint,
+      ...(metadataStore && { metadataStore }),
       consistency: weakest([
         ...volumes.map(({ consistency }) => consistency),
         survey.isConsistent ? undefined : 'live',

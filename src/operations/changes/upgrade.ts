@@ -1,3 +1,4 @@
+import { metadataHostsOf } from '../backup/metadata-store.ts';
 import { hasMembers, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
@@ -219,7 +220,9 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
     async plan(run, view, earlier) {
       planned = { run, view, work: await plan(run, view, options, earlier) };
       const { facts, profile } = view.snapshot;
-      hasPartners = (await readPartners(run.context, facts.set, profile)).some(hasMembers);
+      hasPartners =
+        (await readPartners(run.context, facts.set, profile)).some(hasMembers) ||
+        (await metadataHostsOf(run.context, facts.set, profile)).length > 0;
       return planned.work;
     },
   });

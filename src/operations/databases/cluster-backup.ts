@@ -4,6 +4,7 @@ import type { SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile, Command } from './backup-profile.ts';
 import type { Session } from './driver.ts';
+import type { DataProfile } from './profile.ts';
 
 /** The values that replace placeholder arguments such as `{name}` in a command. */
 type Values = Readonly<Record<string, string | number>>;
@@ -38,6 +39,8 @@ export interface SaveAccess extends ClusterAccess {
   readonly name: string;
   /** What the members reported just before the backup. */
   readonly data: SetDataFacts;
+  /** The name of the metadata store's StatefulSet, if the backup has its manifests. */
+  readonly metadataStore?: string | undefined;
   /** `counts` is false with `--no-counts`. `checksums` is true if checksums are wanted even where they are costly. */
   readonly wants: { readonly counts: boolean; readonly checksums: boolean };
   /** Stores what a command prints. The file name has only letters, digits, dots and hyphens, and is not encrypted. */
@@ -112,6 +115,17 @@ export interface BackupDriver<Index = unknown> {
   count(access: RestoreAccess<Index>, checksums: boolean): Promise<readonly CountRow[]>;
 }
 
+/** Another server in which the members may keep their metadata. A restore gives them an empty copy of that server. */
+export interface MetadataStore {
+  /** The server's name in messages. */
+  readonly title: string;
+  readonly profile: DataProfile;
+  /** The host names at which the database's members reach the server. Empty if no member that responds uses it. */
+  hosts(database: ClusterAccess): Promise<readonly string[]>;
+  /** Rejects with the reason if a copy of the server's StatefulSet could join the original. */
+  check(store: ClusterAccess): Promise<void>;
+}
+
 /** What a partial backup holds and omits. Both fields are plural nouns, such as `definitions` and `messages`. */
 export interface PartialScope {
   readonly has: string;
@@ -128,6 +142,7 @@ export interface ClusterBackup
   readonly driver: BackupDriver;
   /** True if the driver saves and restores all StatefulSets of a cluster together. */
   readonly spansSets?: boolean;
+  readonly metadataStore?: MetadataStore;
   /**
    * True if the database may hold data in memory that its files lack. A restore in place then backs up the running
    * database first.

@@ -35,6 +35,8 @@ export interface BackupTrial {
   readonly folder: string;
   readonly version: string;
   readonly image: object | null;
+  /** The images of the servers that the database depends on. */
+  readonly otherImages?: readonly (object | null)[];
   readonly manifests: () => readonly object[];
   /** Its adapter also exports `ready()`, `seed()` and `dump(namespace)`. `write` and `readAll` take a namespace as their last argument. */
   readonly client: WriterClient;
@@ -71,7 +73,9 @@ export function describeBackup(trial: BackupTrial): void {
 
     beforeAll(async () => {
       store = mkdtempSync(join(tmpdir(), 'perdure-store-'));
-      cluster = await startCluster({ images: imagesFile(`backup-${profile}`, [trial.image]) });
+      cluster = await startCluster({
+        images: imagesFile(`backup-${profile}`, [trial.image, ...(trial.otherImages ?? [])]),
+      });
       await cluster.kube.ok(['create', 'namespace', 'source']);
       source = Object.assign(
         new Database(cluster, await connect(cluster), { namespace: 'source', policy: profile, set: profile }),

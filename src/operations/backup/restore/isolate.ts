@@ -7,6 +7,7 @@ import type { Condition } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import type { DataProfile } from '../../members/index.ts';
+import { isMetadataStore } from '../joint.ts';
 import { namesNeeded, nullIfMissing, unlessForbidden } from '../manifests.ts';
 import { referenceTo } from '../workload.ts';
 import { databaseOnly, ISOLATION } from './isolation.ts';
@@ -103,7 +104,8 @@ export async function isolate(run: Run): Promise<void> {
     enforcement.is === 'unknown'
       ? 'the cluster may not enforce NetworkPolicies'
       : "the cluster does not enforce the test's NetworkPolicy";
-  if (target.commands !== undefined && target.profile !== undefined) return takeOffline(run, target.profile, because);
+  const isDatabase = target.commands !== undefined || isMetadataStore(run.stored.backup);
+  if (isDatabase && target.profile !== undefined) return takeOffline(run, target.profile, because);
   target.staysStopped = because;
   context.warn(
     `${referenceTo(target.set)} is not started, because ${because}. If it cannot reach its source, pass --source-is-gone`,

@@ -5,7 +5,7 @@ import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { isReleaseRecord } from '../application/objects.ts';
-import { splitSets } from '../joint.ts';
+import { isMetadataStore, splitSets } from '../joint.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import { isWorkload } from '../workload.ts';
 import type { Request } from './plan.ts';
@@ -49,7 +49,9 @@ function setsOf(request: Request): readonly Request[] {
     sets.map((each) => each.manifests),
     [],
   );
-  const cluster = manifests.flatMap((each) => each.find(isWorkload) ?? []) as unknown as readonly StatefulSet[];
+  const cluster = manifests
+    .filter((_, index) => !isMetadataStore(sets[index]!.backup))
+    .flatMap((each) => each.find(isWorkload) ?? []) as unknown as readonly StatefulSet[];
   const { peers = stored.manifests, isFirst = true } = part ?? {};
   return sets.map((each, index) => ({
     ...request,

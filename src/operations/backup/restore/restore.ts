@@ -2,7 +2,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
-import { isPartner } from '../joint.ts';
+import { isMetadataStore, isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
 import { CorruptBackup } from '../stored.ts';
@@ -128,6 +128,9 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   const isJudged = test && options.member === undefined && options.start !== false;
   try {
     for (const each of executions) await each.advance('start');
+    // Members exit if they cannot reach their metadata store, so the store must be Ready first.
+    for (const [index, { run }] of plans.entries())
+      if (isMetadataStore(run.stored.backup)) await executions[index]!.advance('finish');
     // The first set of a cluster waits for the members of its partners, so the partners start first.
     for (const [index, { run }] of plans.entries())
       if (isPartner(run.stored.backup)) await executions[index]!.advance('check');

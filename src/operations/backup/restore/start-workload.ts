@@ -1,19 +1,22 @@
 // Starts a workload whose claims were restored as files.
 import { isReady } from '../../../api/shared/pod-state.ts';
 import { parseTime } from '../../../base/time.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { pause } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { counted } from '../../base/text.ts';
 import { create } from '../created.ts';
+import { isMetadataStore } from '../joint.ts';
 import { nullIfMissing } from '../manifests.ts';
-import { podsIn } from '../pods/claims.ts';
+import { claimIn, podsIn } from '../pods/claims.ts';
 import { until, untilPod } from '../pods/wait.ts';
 import { annotatedHook, runHook } from '../volumes/hooks.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { CheckFailed } from './checks.ts';
 import { provideOtherClaims } from './load.ts';
 import type { Run } from './run.ts';
+import { memberClaims } from './storage.ts';
 
 const READY_MS = 60 * 60_000;
 /**
@@ -24,12 +27,23 @@ const STEADY_MS = 3000;
 /** The prefix of the pod annotations that give a command to check the restored data. */
 const CHECK = 'check.restore.perdure.dev';
 
+/** Creates the members' claims before the StatefulSet controller does, so that a rollback or a test deletes them. */
+async function createEmptyClaims(run: Run): Promise<void> {
+  const { namespace, set } = run.target;
+  const { replicas = 1, ordinals } = set.spec;
+  for (let index = 0; index < replicas; index++)
+    for (const claim of memberClaims(set, (ordinals?.start ?? 0) + index, {}))
+      if ((await claimIn(run.context, namespace, claim.metadata.name)) === null)
+        await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
+}
+
 export async function createWorkload(run: Run): Promise<void> {
   const { context, target, journal } = run;
   const { namespace, set } = target;
   const sets = { ...resourceOf(set), namespace };
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
     await provideOtherClaims(run);
+    if (isMetadataStore(run.stored.backup)) await createEmptyClaims(run);
     await create(run, sets, set as unknown as KubeObject);
   }
   await journal.save({ reached: 'started' });

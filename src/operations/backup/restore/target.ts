@@ -16,6 +16,7 @@ import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.t
 import { uidsOf } from '../claims.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
+import { isMetadataStore } from '../joint.ts';
 import { isLeaderRecord } from '../leader-records.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
@@ -233,8 +234,9 @@ export async function targetOf(
         : undefined;
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
+  const { namesPeers } = (isMetadataStore(backup) ? profile?.clusterBackup : commands) ?? {};
   // Skip this check for a restore test, which cannot reach the source's peers.
-  const strays = test ? [] : sharedPeers(objects, commands?.namesPeers, { ...move, isRenamed });
+  const strays = test ? [] : sharedPeers(objects, namesPeers, { ...move, isRenamed });
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(

@@ -1,0 +1,115 @@
+// Finds the StatefulSet in which a database keeps its metadata, such as Kafka's ZooKeeper. A backup saves only its
+// manifests. A restore starts it empty, so that the restored members never register with the source's.
+import { SERVICES, STATEFUL_SETS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type Context, OperationError } from '../base/context.ts';
+import { selects } from '../base/facts/selects.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { listed } from '../base/text.ts';
+import type { DataProfile } from '../members/index.ts';
+import { withTexts } from './apart.ts';
+import { clusterAccess, databaseAccess } from './cluster-access.ts';
+import { unshared } from './restore/isolation.ts';
+import { readManifests, type SaveOrder } from './save.ts';
+import { workloadOf } from './source.ts';
+import { isWorkload, referenceTo } from './workload.ts';
+
+interface Surroundings {
+  readonly namespace: string;
+  readonly services: readonly KubeObject[];
+  readonly sets: readonly StatefulSet[];
+  /** The database's own manifests, as the backup saves them. */
+  readonly manifests: readonly KubeObject[];
+}
+
+function mentions(manifests: readonly KubeObject[], wanted: string): boolean {
+  let isFound = false;
+  for (const object of manifests)
+    withTexts(object, (text) => {
+      isFound ||= text.includes(wanted);
+      return text;
+    });
+  return isFound;
+}
+
+/** Whether the pods' own DNS settings would resolve the host to the source, even in another namespace. */
+const isPinned = (host: string, { manifests, namespace }: Surroundings): boolean =>
+  manifests.filter(isWorkload).some(({ spec }) => {
+    const { hostAliases = [], dnsConfig } = spec.template.spec;
+    return (
+      hostAliases.some(({ hostnames }: { hostnames?: string[] }) => hostnames?.includes(host)) ||
+      dnsConfig?.searches?.some((domain: string) => `.${domain}`.includes(`.${namespace}.svc`))
+    );
+  });
+
+/** The StatefulSets behind a host name, provided that a restored copy resolves the name in its own namespace. */
+function setsBehind(host: string, surroundings: Surroundings): readonly StatefulSet[] {
+  const { namespace, services, sets, manifests } = surroundings;
+  const leadsTo = (set: StatefulSet, { metadata: { name }, spec: { selector = {}, type } }: KubeObject): boolean => {
+    const match = new RegExp(
+      String.raw`^(?:${set.metadata.name}-\d+\.)?${name}(\.${namespace}(?:\.svc(?:\..*)?)?)?$`,
+    ).exec(host);
+    return (
+      match !== null &&
+      // A restore can replace the namespace in a host name only if the backup has the text that contains the name.
+      (match[1] === undefined || mentions(manifests, `${name}.`)) &&
+      type !== 'ExternalName' &&
+      Object.keys(selector).length > 0 &&
+      selects({ matchLabels: selector }, set.spec.template.metadata?.labels)
+    );
+  };
+  return isPinned(host, surroundings) ? [] : sets.filter((set) => services.some((service) => leadsTo(set, service)));
+}
+
+/**
+ * Returns the StatefulSet that all hosts lead to. `title` is the name of its program, for messages.
+ * @throws OperationError if a restored copy could reach the source's metadata
+ */
+export function metadataStoreAt(hosts: readonly string[], title: string, surroundings: Surroundings): StatefulSet {
+  const found = hosts.map((host) => setsBehind(host, surroundings));
+  const foreign = hosts.filter((_, index) => found[index]!.length !== 1 || found[index]![0] !== found[0]![0]);
+  if (foreign.length > 0)
+    throw new OperationError(
+      `a restored copy could join the ${title} at ${listed(foreign)}. Run ${title} as one StatefulSet in ${surroundings.namespace}, and address it by the name of its Service`,
+    );
+  const set = found[0]![0]!;
+  const { removed } = unshared(set);
+  if (removed.length > 0)
+    throw new OperationError(`a restored copy of ${referenceTo(set)} would share ${listed(removed)} with its source`);
+  return set;
+}
+
+/** The host names of the metadata store that the running members use. Empty if they use none. */
+export const metadataHostsOf = async (
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile | undefined,
+  partners: readonly StatefulSet[] = [],
+): Promise<readonly string[]> =>
+  (await profile?.clusterBackup?.metadataStore?.hosts(clusterAccess(context, set, profile, partners))) ?? [];
+
+interface Cluster extends Pick<Surroundings, 'manifests'> {
+  readonly set: StatefulSet;
+  readonly partners: readonly StatefulSet[];
+  readonly profile: DataProfile;
+}
+
+/** Returns the description and the manifests of the cluster's metadata store, if it has one. @throws OperationError */
+export async function readMetadataStore(context: Context, cluster: Cluster, order: SaveOrder) {
+  const hosts = await metadataHostsOf(context, cluster.set, cluster.profile, cluster.partners);
+  if (hosts.length === 0) return undefined;
+  const { title, profile: builtIn, check } = cluster.profile.clusterBackup!.metadataStore!;
+  if (order.savedClaims !== undefined)
+    throw new OperationError(
+      `it needs an empty ${title} after a restore, so it cannot be part of an application's backup. Back up ${referenceTo(cluster.set)} by itself`,
+    );
+  const { namespace = '' } = cluster.set.metadata;
+  const services = (await context.client.list<KubeObject>({ ...SERVICES, namespace })).items;
+  const sets = (await context.client.list({ ...STATEFUL_SETS, namespace })).items as unknown as readonly StatefulSet[];
+  const set = metadataStoreAt(hosts, title, { namespace, services, sets, manifests: cluster.manifests });
+  const profile = { ...builtIn, connection: (await workloadOf(context, set)).profile?.connection ?? {} };
+  await check(clusterAccess(context, set, profile));
+  const { pods } = (await databaseAccess(context, set, profile)).sets[0]!;
+  const { manifests } = await readManifests(context, { set, profile }, pods, order);
+  return { description: { name: set.metadata.name ?? '', profile: profile.name }, manifests };
+}
