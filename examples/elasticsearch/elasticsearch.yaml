@@ -2,6 +2,13 @@
 # operator first. The nodes share one self-signed certificate. Create it before you apply this file:
 #   openssl req -x509 -newkey rsa:2048 -nodes -days 365 -subj /CN=elasticsearch -keyout tls.key -out tls.crt
 #   kubectl create secret tls elasticsearch-tls --cert=tls.crt --key=tls.key
+#
+# `perdure backup` needs a volume for snapshots that all nodes share, which few default StorageClasses offer. Create a
+# ReadWriteMany claim named `snapshots` (on Perdure, in a class with `scope: cluster`). Then add to the pod template of the StatefulSet:
+#   annotations:   backup.velero.io/backup-volumes-excludes: snapshots
+#   env:           - { name: path.repo, value: /snapshots }
+#   volumeMounts:  - { name: snapshots, mountPath: /snapshots }
+#   volumes:       - { name: snapshots, persistentVolumeClaim: { claimName: snapshots } }
 apiVersion: v1
 kind: Secret
 metadata:

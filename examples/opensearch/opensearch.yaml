@@ -1,5 +1,12 @@
 # OpenSearch with three cluster managers and three data nodes under one DataPolicy (docs/databases/elasticsearch.md).
 # The security plugin is off: configure it before you store real data. On another cluster, install the operator first.
+#
+# `perdure backup` needs a volume for snapshots that all nodes share, which few default StorageClasses offer. Create a
+# ReadWriteMany claim named `snapshots` (on Perdure, in a class with `scope: cluster`). Then add to the pod template of both StatefulSets:
+#   annotations:   backup.velero.io/backup-volumes-excludes: snapshots
+#   env:           - { name: path.repo, value: /snapshots }
+#   volumeMounts:  - { name: snapshots, mountPath: /snapshots }
+#   volumes:       - { name: snapshots, persistentVolumeClaim: { claimName: snapshots } }
 apiVersion: v1
 kind: Service
 metadata:
