@@ -116,7 +116,7 @@ export interface BackupDriver<Index = unknown> {
 }
 
 /** Another server in which the members may keep their metadata. A restore gives them an empty copy of that server. */
-export interface MetadataStore {
+interface MetadataStore {
   /** The server's name in messages. */
   readonly title: string;
   readonly profile: DataProfile;
