@@ -172,8 +172,8 @@ export class Disrupter {
     const hit = this.#active.flatMap(({ disruption }) => disruption.nodes);
     await waitOut(context, { isOver: after(context, MAX_HOLD_MS), everyMs: 250 }, () => {
       const served = servedWrites(history.writes, hit).filter(({ startMs }) => startMs >= sinceMs);
-      // A leader may keep acknowledging writes for some seconds before it notices the fault. Only the writes since the
-      // last long gap therefore show that service has resumed.
+      // A leader may keep acknowledging writes for some seconds before it notices the fault and stops. Those early
+      // writes do not show that service has resumed, so only the writes after the latest pause count.
       const gap = served.findLastIndex(
         ({ endMs }, index) => endMs - (served[index - 1]?.endMs ?? sinceMs) > RESUMED_MS / 4,
       );

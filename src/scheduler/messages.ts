@@ -10,8 +10,8 @@ const byCount = (reasons: Iterable<string>): string => {
 };
 
 /**
- * When a filter rejects a pod for all nodes at once, upstream ends the message with these words. They are an internal
- * error of its DynamicResources plugin, which has not run yet at that point. Perdure prints them to match upstream.
+ * When a filter rejects a pod for all nodes at once, upstream ends the message with "not found". The text comes from
+ * a failed state lookup in upstream's DynamicResources plugin. Perdure prints the same text for compatibility.
  */
 const REFUSED_TAIL = 'not found';
 

@@ -52,8 +52,8 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
 }
 
 /**
- * Checks that the backup fits into a claim. The backup's size can overstate the space needed. A claim as large as the
- * original claim always passes, because the data fitted there.
+ * Checks that the backup fits into a claim. The space needed is estimated from the backup's size. That estimate can be
+ * too high, so it is capped at the size of the original claim.
  */
 function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: KubeObject): void {
   const { status } = backup;

@@ -25,8 +25,8 @@ export const ownPodsOnly: Invariant = {
 };
 
 /**
- * S13: a terminating pod is not deleted again. A pass deletes the same pod twice only if the pod is both finished and
- * outdated.
+ * S13: a pass never deletes a pod that was already terminating when the pass began. Within one pass, a pod is deleted
+ * at most once for each reason.
  */
 export const noSecondDelete: Invariant = {
   id: 'S13',
