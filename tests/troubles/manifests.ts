@@ -51,9 +51,9 @@ function adaptSet({ metadata, spec }, { sets, image, slow }: Subject): void {
 export function manifestsOf(subject: Subject): object[] {
   const { example, slow } = subject;
   const sets = Object.keys(subject.sets);
-  const objects = readManifests(join(root, 'examples', example, `${example}.yaml`)).filter(
-    ({ kind }) => !LEFT_OUT.includes(kind),
-  );
+  const all =
+    typeof example === 'string' ? readManifests(join(root, 'examples', example, `${example}.yaml`)) : example();
+  const objects = all.filter(({ kind }) => !LEFT_OUT.includes(kind));
   const policy = {
     apiVersion: 'perdure.dev/v1alpha1',
     kind: 'DataPolicy',

@@ -16,7 +16,8 @@ const WRITE_INTERVAL_MS = 200;
 
 /** Between them, the three requests are made for every member of the cast. */
 const ACTIONS: Record<string, (attempt: Attempt, scene: Scene) => Promise<Outcome>> = {
-  backup: ({ stage }) => takeBackup(stage),
+  backup: ({ stage }, scene) => takeBackup(stage, scene),
+  'physical-backup': ({ stage }, scene) => takeBackup(stage, scene, '--physical'),
   eviction: (attempt, { member, replica, last }) => stop(attempt, 'evict', member === last ? replica : last),
   switchover: (attempt, { leader }) => stop(attempt, 'evict', leader),
   rollout: rollOut,
@@ -34,6 +35,9 @@ const ACTIONS: Record<string, (attempt: Attempt, scene: Scene) => Promise<Outcom
 };
 
 export const ACTION_NAMES = ['why', ...Object.keys(ACTIONS)];
+
+const applies = (action: string, { actions = ACTION_NAMES, inBackup, hasPhysicalBackup }: Subject) =>
+  actions.includes(action) && (action !== 'backup' || inBackup) && (action !== 'physical-backup' || hasPhysicalBackup);
 
 const isWritable = ({ writes }: Scene) => writes === 'accepted' || writes === 'quiet';
 
@@ -57,10 +61,12 @@ export class Run {
     this.#scene = undefined;
   }
 
-  async row(row: Row, selected: readonly string[]) {
+  async row(row: Row, wanted: readonly string[]) {
+    const selected = wanted.filter((action) => applies(action, this.#subject));
+    if (selected.length === 0) return;
     const cause = row === 'healthy' ? async () => ({}) : this.#subject.troubles[row];
     if (typeof cause === 'string') return this.#tally.add(row, 'all', 'n/a', cause);
-    const actions = selected.filter((action) => action !== 'why' && (action !== 'backup' || this.#subject.inBackup));
+    const actions = selected.filter((action) => action !== 'why');
     // A scale-down that goes through ends the installation.
     if (row === 'healthy') actions.sort((a, b) => Number(a === 'scale-down') - Number(b === 'scale-down'));
     try {
@@ -70,6 +76,7 @@ export class Run {
         await this.#enter(cause);
         await this.#attempt(row, action).catch((error) => this.#fail(row, action, error));
       }
+      if (this.#scene?.isPermanent) await this.discard();
       if (this.#scene) await this.#repair(row);
       // It can leave damage that shows only at a later restart.
       if (row === 'full-disk') await this.discard();

@@ -1,9 +1,11 @@
 import { randomFor } from '../rig/bed/trials.ts';
+import { cassandra } from './databases/cassandra.ts';
 import { etcd } from './databases/etcd.ts';
 import { galera } from './databases/galera.ts';
 import { kafka } from './databases/kafka.ts';
 import { mongodb } from './databases/mongodb.ts';
 import { mariadb, mysql } from './databases/mysql.ts';
+import { opensearch } from './databases/opensearch.ts';
 import { patroni, postgresql } from './databases/postgresql.ts';
 import { rabbitmq } from './databases/rabbitmq.ts';
 import { redis } from './databases/redis.ts';
@@ -15,6 +17,8 @@ import { TROUBLES } from './troubles.ts';
 
 /** The slowest start first. */
 const SUBJECTS = [
+  cassandra,
+  opensearch,
   kafka,
   mongodb,
   rabbitmq,

@@ -27,6 +27,10 @@ export interface Situation {
   readonly unreadable?: boolean;
   /** Whether the data that only one member had still exists. */
   readonly keepsSoleCopy?: () => Promise<boolean>;
+  /** Numbers that a backup must have, besides the writer's. */
+  readonly alsoInBackup?: readonly number[];
+  /** The database is installed again instead of repaired. */
+  readonly isPermanent?: boolean;
   /** Runs after the injected faults are healed. Members may have restarted since the trouble began. */
   readonly repair?: () => Promise<unknown>;
 }
@@ -35,8 +39,10 @@ export type Cause = (stage: Stage, cast: Cast) => Promise<Situation>;
 
 export interface Subject {
   readonly name: string;
-  /** The manifests are examples/EXAMPLE/EXAMPLE.yaml. */
-  readonly example: string;
+  /** The manifests are examples/EXAMPLE/EXAMPLE.yaml, or what this function returns. */
+  readonly example: string | (() => object[]);
+  /** The actions that are attempted. Default: all. */
+  readonly actions?: readonly string[];
   /** The StatefulSets under the policy, with their replicas. The first gives the policy its name, and the last is scaled. */
   readonly sets: Readonly<Record<string, number>>;
   /** The replicas that a scale-down in trouble asks for. Default 1. */
@@ -66,6 +72,7 @@ export interface Subject {
   readonly serves?: (stage: Stage) => Promise<boolean>;
   /** The bytes by which a write is found in an uncompressed backup. Absent if the profile has no backup. */
   readonly inBackup?: (n: number) => string | Buffer;
+  readonly hasPhysicalBackup?: boolean;
   /** The StatefulSet to back up, if it is not the one that is scaled. */
   readonly backedUp?: string;
   /** How to cause each trouble, or why it does not apply. */

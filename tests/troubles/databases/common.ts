@@ -40,3 +40,13 @@ export const fullDisk: Cause = async (stage, { leader }) => {
     repair: async () => (await hasCrashed()) && stage.faults.restart(leader),
   };
 };
+
+/** Cuts each of three members off from the other two. */
+export const splitAll: Cause = async (stage, { leader, replica, last }) => {
+  await stage.faults.partition(leader, [replica, last]);
+  await stage.faults.partition(replica, [last]);
+  return { writes: 'refused', unreadable: true };
+};
+
+/** The text that some writers store with each number, so that the write can be found in binary files. */
+export const markOf = (n: number) => `<write ${n}>`;

@@ -14,6 +14,9 @@ export const sql = (s: Stage, pod: string, statements: string, password = PASSWO
 /** Unlike root, it obeys read_only. */
 export const CREATE_WRITER = `CREATE USER IF NOT EXISTS writer IDENTIFIED BY '${PASSWORD}'; GRANT ALL ON trial.* TO writer`;
 
+/** Stores each number as a dump prints it, for physical backups. It is stored twice, because the redo log may split one copy. */
+const ADD_MARK = `ALTER TABLE trial.numbers ADD mark VARCHAR(40) AS (REPEAT(CONCAT("('", n, "')"), 2)) STORED INVISIBLE`;
+
 /** Where the two servers differ. */
 interface Dialect {
   readonly options: readonly string[];
@@ -53,11 +56,12 @@ function subjectOf(name: string, dialect: Dialect): Omit<Subject, 'image' | 'ins
       sql(
         s,
         `${name}-0`,
-        `${CREATE_TABLE}; CREATE TABLE trial.ballast (n SERIAL PRIMARY KEY, mark INT); ${CREATE_WRITER}`,
+        `${CREATE_TABLE}; ${ADD_MARK}; CREATE TABLE trial.ballast (n SERIAL PRIMARY KEY, mark INT); ${CREATE_WRITER}`,
       ),
     leader: theOneThat(async (s, pod) => (await sql(s, pod, 'SELECT @@read_only')) === '0'),
     read: async (s, pod) => lines(await sql(s, pod, 'SELECT n FROM trial.numbers')),
     inBackup: (n) => `('${n}')`,
+    hasPhysicalBackup: true,
     troubles: {
       async 'stopped-link'(s, { replica }) {
         await sql(s, replica, 'STOP REPLICA IO_THREAD');
@@ -134,7 +138,7 @@ export const mysql: Subject = {
   image: 'mysql:9.6.0',
   install: () => [mysqlImage('9.6.0')],
   ...subjectOf('mysql', {
-    options: ['--innodb-log-writer-threads=OFF', '--innodb-use-native-aio=OFF'],
+    options: ['--innodb-log-writer-threads=OFF', '--innodb-use-native-aio=OFF', '--plugin-load-add=mysql_clone.so'],
     lock: 'SET GLOBAL super_read_only = 1',
     semiSync: 'rpl_semi_sync_source_enabled',
     forgetHistory: 'RESET BINARY LOGS AND GTIDS',

@@ -36,8 +36,12 @@ async function prepare(session) {
   isPrepared = true;
 }
 
+export const execute = (statement) => using(async (session) => void (await session.execute(statement)));
+
+/** With MARKS, the test has created the table, and each row gets a text that can be found in a backup. */
 export const write = (n) =>
   using(async (session) => {
+    if (process.env.MARKS) return execute(`INSERT INTO shop.orders (n, mark) VALUES (${n}, '<write ${n}>')`);
     if (!isPrepared) await prepare(session);
     await session.execute(`INSERT INTO shop.orders (n) VALUES (${n})`);
   });
