@@ -51,6 +51,7 @@ export async function search(count, host) {
     const result = await response.json();
     if (!response.ok || result.errors) throw new Error(JSON.stringify(result).slice(0, 500));
   }
+  await fetch(`http://${host}:9200/filler`, { method: 'DELETE' });
   await send('PUT', 'filler', { mappings: { dynamic: false }, settings: { number_of_replicas: 0 } });
   await inBatches(count, (rows) =>
     send('POST', 'filler/_bulk', ...rows.flatMap(([, value]) => [{ index: {} }, { value }])),

@@ -27,8 +27,12 @@ const SEED = {
   permissions: [{ vhost, user: name, configure: '^a', write: '.*', read: '' }],
   policies: [{ vhost, name, pattern: '^c', 'apply-to': 'queues', priority: 3, definition: { 'max-length': 9 } }],
   queues: ['classic', 'stream'].map(queue),
-  exchanges: [{ vhost, name, type: 'topic', durable: true, auto_delete: false, internal: false, arguments: {} }],
+  exchanges: [
+    { vhost, name, type: 'topic', durable: true, auto_delete: false, internal: false, arguments: {} },
+    { vhost, name: 'innér', type: 'fanout', durable: true, auto_delete: false, internal: true, arguments: { a: 'b' } },
+  ],
   bindings: [
+    { vhost, source: name, destination: 'innér', destination_type: 'exchange', routing_key: '#', arguments: {} },
     { vhost, source: name, destination: 'classic', destination_type: 'queue', routing_key: '#.é', arguments: { a: 1 } },
   ],
 };
@@ -101,6 +105,7 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
     const copy = rig.in('copy');
     await restore(copy.kube, online);
     expect(await definitions(copy)).toEqual(expected);
+    expect(await ctl(copy, `list_exchanges -p ${vhost} type internal`)).toContain('fanout\ttrue');
     expect((await ctl(rig.source, 'eval rabbit_nodes:list_members().')).match(/\w+\.svc/g)).toEqual([
       'default.svc',
       'default.svc',
@@ -123,6 +128,9 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
     await soon(() => source.changing()).toEqual([]);
     const { retention } = await rig.backUp(rig.store(), '--keep=1');
     expect([existsSync(stopped), retention.backups[0].change.reason]).toEqual([true, 'SmallerScope']);
+
+    const moved = await restore(rig.in('moved').kube, stopped, '--source-is-gone', '--dry-run');
+    expect(moved.warnings).toContainEqual(expect.stringContaining('node name'));
 
     await destroy(source);
     await restore(source.kube, stopped);

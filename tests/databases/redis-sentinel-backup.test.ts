@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { perdure } from '../rig/cli.ts';
 import { kubectl } from '../rig/cluster.ts';
 import type { Database } from '../rig/database.ts';
 import { restore } from '../rig/databases/commands.ts';
@@ -29,7 +30,7 @@ describe.skipIf(!kubectl || !image)('the backup of Redis with separate Sentinels
   const status = () => Promise.all([0, 1, 2].map((ordinal) => sentinel(ordinal, 'INFO sentinel')));
   const naming = (ordinal: number) =>
     Array(3).fill(expect.stringContaining(`ok,address=redis-data-${ordinal}.redis-data:6379,slaves=1,sentinels=3`));
-  let [path, acknowledged] = ['', []];
+  let [path, acknowledged, replaced] = ['', [], {}];
   async function expectData(db: Database) {
     const queries = [`GET ${BINARY}`, 'GET later', ...acknowledged.map((n) => `GET number:${n}`)];
     const expected = [BINARY, '(nil)', ...acknowledged.map((n) => `"${n}"`)].join('\n');
@@ -75,9 +76,21 @@ describe.skipIf(!kubectl || !image)('the backup of Redis with separate Sentinels
   });
 
   it('is restored in place, although the Sentinels name the second member', async () => {
-    await restore(rig.source.kube, path, '--in-place');
-    await expectData(rig.source);
+    const { source } = rig;
+    await cli(source, 0, 'CONFIG SET masterauth wrong');
+    await cli(source, 1, 'CLIENT KILL TYPE replica', 'SET unreplicated 1');
+    replaced = await restore(source.kube, path, '--in-place');
+    await expectData(source);
     await soon(status).toEqual(naming(0));
+  });
+
+  it('goes back by its safety copy if a stale replica would lead on the former volumes', async () => {
+    const { kube } = rig.source;
+    await expect(perdure('volumes', 'use', replaced.keptVolumes, '--kubeconfig', kube.kubeconfig)).rejects.toThrow(
+      replaced.safetyCopy,
+    );
+    await restore(kube, replaced.safetyCopy, '--in-place');
+    expect(await cli(rig.source, 0, 'GET unreplicated')).toBe('"1"');
   });
 
   it('is restored after the loss of its source', async () => {

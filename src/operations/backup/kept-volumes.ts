@@ -1,4 +1,5 @@
 // Lists the volumes that operations have replaced, puts them back into service, and releases them.
+
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
@@ -12,6 +13,7 @@ import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
+import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
 import { releaseSet, useSet } from './swap/swap.ts';
 import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
@@ -124,10 +126,13 @@ export interface UsedVolumes {
  * volumes. This function does not wait for the pods.
  */
 export function useWorkloadVolumes(options: VolumesOptions, given: OperationContext): Promise<UsedVolumes> {
-  return locked(contextOf(given), options, async (context, { set }) => {
+  return locked(contextOf(given), options, async (context, { set, sets }) => {
     const workload = referenceTo(typed(set.workload));
     if (set.isUnused)
       throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
+    // An unfinished swap must remain reversible, because the workload is down until then.
+    const danger = isSwapping(set, sets) ? undefined : await whyReplicaMayLead(context, set);
+    if (danger !== undefined) throw new OperationError(danger);
     await unmount(context, set);
     context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
     const kept = await useSet(context, set, `replaced by ${options.name}`);

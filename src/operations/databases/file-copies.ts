@@ -11,6 +11,8 @@ export interface FileCopyRule {
   readonly needs: 'never' | 'stopped' | 'atomic';
   readonly because: string;
   readonly instead?: string;
+  /** A warning for a restore of the files under another name, or in another namespace. */
+  readonly ifMoved?: string;
 }
 
 const SEARCH: FileCopyRule = {
@@ -32,6 +34,8 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
     needs: 'stopped',
     because: 'its manual requires stopped nodes for a backup of messages',
     instead: 'The default backup of a running cluster has only its definitions',
+    ifMoved:
+      'RabbitMQ finds its data by its node name, which includes the name of the pod and usually its namespace. If that changes, the broker starts empty. To get the messages back, restore under the original name and namespace',
   },
   cassandra: {
     needs: 'stopped',

@@ -22,13 +22,21 @@ import { saveDatabase } from '../save-database.ts';
 import { saveOwnBackup } from '../save-workload.ts';
 import { openDestination, openSource, type Workload, workloadOf } from '../source.ts';
 import { nameOf } from '../swap/objects.ts';
+import { firstMemberOf, hasStaleReplica } from '../swap/stale-replicas.ts';
 import { typed } from '../swap/stop.ts';
-import { objectsOf, parkedName, setsIn } from '../swap/volume-set.ts';
+import { objectsOf, parkedName, setsIn, type VolumeSet } from '../swap/volume-set.ts';
 import { memberOf } from '../transfer/member.ts';
 import { referenceTo, runningPods } from '../workload.ts';
 import { currentOf } from './in-place.ts';
 import type { Run } from './run.ts';
 import type { Replaced } from './state.ts';
+
+interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
+  /** The address of the database's backup. It is present only if the claims alone cannot bring the data back. */
+  readonly address?: string | undefined;
+  /** The UID of the pod that was backed up. */
+  readonly pod?: string | undefined;
+}
 
 async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>) {
   const { context, stored, target, keyFile, moverImage, patienceMs: pendingTimeoutMs } = run;
@@ -108,7 +116,7 @@ export async function canCopyFilesInstead(context: Context, { set, profile }: Wo
 export async function saveRunningDatabase(
   run: Run,
   set: StatefulSet,
-): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'> & { readonly pod?: string | undefined }> {
+): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'> & Omit<VolatileData, 'address'>> {
   const { context, target } = run;
   const workload = await workloadOf(context, set);
   if (ownBackupOf(workload.profile) === undefined || !(await isUp(context, set))) return {};
@@ -118,10 +126,15 @@ export async function saveRunningDatabase(
     const source = await openSource(context, workload).catch(unlessCluster);
     if (source instanceof OtherTopology) return await saveRunningCluster(run, { ...workload, profile: source.profile });
     const { status, address: databaseCopy } = await saveCopy(run, (order) => saveDatabase(context, source, order));
-    const { persistent = true } = source.leader.facts;
+    const { persistent = true, name: leader } = source.leader.facts;
+    const pod = source.leader.pod.metadata.uid;
     if (!persistent || !areOnClaims(set, status.inventory?.locations))
-      return { databaseCopy, filesSuffice: 'never', pod: source.leader.pod.metadata.uid };
-    return { databaseCopy, filesSuffice: source.commands.save === redisBackup.save ? 'after-shutdown' : 'always' };
+      return { databaseCopy, filesSuffice: 'never', pod };
+    if (source.commands.save !== redisBackup.save) return { databaseCopy, filesSuffice: 'always' };
+    if (!hasStaleReplica(set, await clusterAccess(context, set, source.profile).facts()))
+      return { databaseCopy, filesSuffice: 'after-shutdown' };
+    const filesSuffice = leader === firstMemberOf(set) ? 'after-shutdown' : 'never';
+    return { databaseCopy, filesSuffice, pod, staleReplicas: { leader, backup: databaseCopy } };
   } catch (error) {
     context.signal.throwIfAborted();
     if (await canCopyFilesInstead(context, workload)) {
@@ -158,20 +171,17 @@ async function keepsDataOnClaims({ context, target }: Run, workload: Workload): 
   return surveyed().catch(() => mountsClaimsAt(workload, target.storage.dataPaths));
 }
 
-/**
- * Backs up a database that may lose data when it stops. If the claims are known to lack the data, returns the backup's
- * address and the UID of the pod that was backed up.
- */
-export async function saveVolatileData(run: Run): Promise<{ address: string; pod: string | undefined } | undefined> {
+/** Backs up a database that may lose data when it stops. */
+export async function saveVolatileData(run: Run): Promise<VolatileData | undefined> {
   const { context, target } = run;
   const set = await currentOf(context, target);
   if (set === null || !(await isUp(context, set))) return undefined;
   const workload = await workloadOf(context, set);
   if (ownBackupOf(workload.profile) === undefined || (await keepsDataOnClaims(run, workload))) return undefined;
-  const { databaseCopy: address, filesSuffice, pod } = await saveRunningDatabase(run, set);
+  const { databaseCopy: address, filesSuffice, pod, staleReplicas } = await saveRunningDatabase(run, set);
   if (address === undefined) return undefined;
   context.warn(`the database as it ran before the stop is in ${address}`);
-  return filesSuffice === 'never' ? { address, pod } : undefined;
+  return filesSuffice === 'never' ? { address, pod, staleReplicas } : { staleReplicas };
 }
 
 /**

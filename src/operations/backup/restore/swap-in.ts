@@ -61,7 +61,7 @@ async function recordSwap(run: Run): Promise<Swap> {
   );
   const volatile = await saveVolatileData(run);
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
-  if (volatile !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
+  if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
   const incoming: VolumeSet = {
     ...{
       namespace,
@@ -75,6 +75,7 @@ async function recordSwap(run: Run): Promise<Swap> {
   const outgoing = await recordOutgoing(context, incoming, {
     ...{ id: swap.kept, reason: `replaced by a restore of ${stored.backup.metadata.name}` },
     ...{ objects: await changedObjects(context, target), memoryCopy: volatile?.address },
+    staleReplicas: volatile?.staleReplicas,
   });
   return { incoming, outgoing };
 }
@@ -97,7 +98,7 @@ export async function swapIn(run: Run): Promise<void> {
 }
 
 export const memoryHint = (address: string): string =>
-  `the volumes lack what the database had only in its pod. To load that: perdure restore ${shellQuote(address)} --in-place`;
+  `the volumes alone may not bring back all the data. To load what the database had before it stopped: perdure restore ${shellQuote(address)} --in-place`;
 
 /** Puts a volume set back into service after a restore or swap that did not finish. */
 export async function swapBack(context: Context, set: VolumeSet): Promise<void> {

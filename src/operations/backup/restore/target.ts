@@ -7,7 +7,7 @@ import { policySpec } from '../../base/data-policy.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { loadsFiles, type OwnBackup } from '../../databases/cluster-backup.ts';
-import { storesPeers } from '../../databases/file-copies.ts';
+import { fileCopyRuleFor, storesPeers } from '../../databases/file-copies.ts';
 import { isLogDriver } from '../../databases/log-driver.ts';
 import { profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
@@ -224,6 +224,8 @@ export async function targetOf(
   const isMoved = namespace !== metadata.namespace || isRenamed;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
+  const warning = hasPeers && !test && fileCopyRuleFor(whole, profile)?.ifMoved;
+  if (warning) context.warn(warning);
   const peerAddresses = "its files may have the addresses of the source's members";
   const staysStopped = !test
     ? undefined

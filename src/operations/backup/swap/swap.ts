@@ -48,7 +48,7 @@ async function displacedBy(context: Context, incoming: VolumeSet): Promise<reado
 export async function recordOutgoing(
   context: Context,
   incoming: VolumeSet,
-  { objects, ...details }: Pick<VolumeSet, 'id' | 'reason' | 'objects' | 'memoryCopy'>,
+  { objects, ...details }: Pick<VolumeSet, 'id' | 'reason' | 'objects' | 'memoryCopy' | 'staleReplicas'>,
   isLeftOver?: (pod: KubeObject) => boolean,
 ): Promise<VolumeSet> {
   const { namespace, templates, workload } = incoming;

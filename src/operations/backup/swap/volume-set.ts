@@ -56,6 +56,8 @@ export interface VolumeSet {
   readonly leaderRecords?: readonly KubeObject[];
   /** The address of a backup with data that the volumes may lack. */
   readonly memoryCopy?: string | undefined;
+  /** Present if a Redis replica was behind. It names the master, and the address of a backup of the master's data. */
+  readonly staleReplicas?: { readonly leader: string; readonly backup: string } | undefined;
   /** The `id` of the volume set that replaces this set. While both records exist, the swap is unfinished. */
   readonly replacedBy?: string;
 }

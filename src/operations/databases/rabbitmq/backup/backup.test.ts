@@ -11,7 +11,11 @@ it("restores neither links, nor the cluster's ID, nor queues that the server nam
     parameters: ['shovel', 'federation-upstream', 'vhost-limits'].map((component) => ({ component })),
     global_parameters: [{ name: 'internal_cluster_id' }],
     queues: [{ vhost: '/', name: 'amq.gen-1' }],
-    bindings: [{ vhost: '/', destination_type: 'queue', destination: 'amq.gen-1' }],
+    exchanges: [{ vhost: '/', name: 'link', type: 'x-federation-upstream' }],
+    bindings: [
+      { vhost: '/', source: 'amq.topic', destination_type: 'exchange', destination: 'link' },
+      { source: 'amq.topic', vhost: '/', destination_type: 'queue', destination: 'amq.gen-1' },
+    ],
   });
   expect(restorable(all)).toEqual(having({ parameters: [{ component: 'vhost-limits' }] }));
 });

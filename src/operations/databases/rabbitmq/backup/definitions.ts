@@ -23,12 +23,24 @@ export type Definitions = Readonly<Record<Kind, readonly JsonRecord[]>>;
 const KINDS = Object.keys(KEYS) as readonly Kind[];
 const OF_INSTALLATION = ['internal_cluster_id', 'cluster_name', 'imported_definition_hash_value'];
 
+/** This is stored in backups, so later releases must be able to read it. */
+export interface Export {
+  /** The output of `rabbitmqctl export_definitions`, exactly as it was printed. */
+  readonly definitions: string;
+  /** That output omits internal exchanges, although it has their bindings. */
+  readonly internalExchanges?: readonly JsonRecord[];
+}
+
+const idOf = ({ vhost, name }: JsonRecord): string => canonicalJson([vhost, name]);
+
 /** @throws Error if a kind is missing */
-export function definitionsIn(text: string): Definitions {
-  const parsed: unknown = JSON.parse(text);
+export function definitionsIn({ definitions, internalExchanges = [] }: Export): Definitions {
+  const parsed: unknown = JSON.parse(definitions);
   const absent = KINDS.find((kind) => !isRecord(parsed) || !Array.isArray(parsed[kind]));
   if (absent !== undefined) throw new Error(`the exported definitions have no list of ${absent}`);
-  return parsed as Definitions;
+  const all = parsed as Definitions;
+  const exchanges = new Map([...all.exchanges, ...internalExchanges].map((each) => [idOf(each), each]));
+  return { ...all, exchanges: [...exchanges.values()] };
 }
 
 /**
@@ -44,14 +56,18 @@ export const isLink = ({ component }: JsonRecord): boolean => /^(shovel|federati
 export function restorable(all: Definitions): Definitions {
   const isDeclared = ({ name }: JsonRecord): boolean => !String(name).startsWith('amq.');
   const queues = all.queues.filter(isDeclared);
-  const names = new Set(queues.map(({ vhost, name }) => canonicalJson([vhost, name])));
+  const exchanges = all.exchanges.filter((each) => isDeclared(each) && each.type !== 'x-federation-upstream');
+  const [queueIds, exchangeIds] = [new Set(queues.map(idOf)), new Set(exchanges.map(idOf))];
+  // Every broker has the exchanges whose names start with "amq.".
+  const hasExchange = (end: JsonRecord): boolean => !isDeclared(end) || exchangeIds.has(idOf(end));
+  const hasBothEnds = ({ vhost, source, destination: name, destination_type: type }: JsonRecord): boolean =>
+    hasExchange({ vhost, name: source }) &&
+    (type === 'queue' ? queueIds.has(idOf({ vhost, name })) : hasExchange({ vhost, name }));
   return {
     ...all,
     queues,
-    exchanges: all.exchanges.filter(isDeclared),
-    bindings: all.bindings.filter(
-      (each) => each.destination_type !== 'queue' || names.has(canonicalJson([each.vhost, each.destination])),
-    ),
+    exchanges,
+    bindings: all.bindings.filter(hasBothEnds),
     parameters: all.parameters.filter((each) => !isLink(each)),
     global_parameters: all.global_parameters.filter(({ name }) => !OF_INSTALLATION.includes(String(name))),
   };

@@ -4,17 +4,10 @@ import { listed } from '../../../base/text.ts';
 import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
 import { shell } from '../../shell/script.ts';
 import { TOOL, tool } from '../tools.ts';
-import { countsOf, definitionsIn, isLink, restorable } from './definitions.ts';
+import { countsOf, definitionsIn, type Export, isLink, restorable } from './definitions.ts';
 import { VIEW, viewIn, whyNotOneCluster } from './views.ts';
 
-/**
- * This is stored in backups, so later releases must be able to read it. The export is saved exactly as it was printed.
- */
-interface Index {
-  readonly definitions: string;
-}
-
-type Driver = BackupDriver<Index>;
+type Driver = BackupDriver<Export>;
 
 const JOIN_MS = 5 * 60_000;
 const IMPORT_MS = 60 * 60_000;
@@ -24,11 +17,22 @@ const EXPORT = shell([TOOL], 'rabbitmqctl', '--silent', 'export_definitions', '-
 const SURVEY = `Own = rabbit:data_dir(),
 io:format("~ndata\\tdata\\t~ts~n", [case filename:basename(Own) =:= atom_to_list(node()) of true -> filename:dirname(Own); _ -> Own end]).`;
 
+const INTERNAL_EXCHANGES = `Found = [
+  #{vhost => Vhost, name => Name, type => Type, durable => Durable, auto_delete => AutoDelete, internal => true, arguments => rabbit_misc:amqp_table(Arguments)}
+  || Exchange <- rabbit_exchange:list(),
+  [{_, true}, {_, {resource, Vhost, _, Name}}, {_, Type}, {_, Durable}, {_, AutoDelete}, {_, Arguments}]
+    <- [rabbit_exchange:info(Exchange, [internal, name, type, durable, auto_delete, arguments])]],
+io:format("~nPERDURE ~s~n", [base64:encode(iolist_to_binary(rabbit_json:encode(Found)))]).`;
+
 /** Exports the definitions. The output of rabbitmqctl may also contain warnings from the Erlang runtime. */
-async function exported({ text }: ClusterAccess, member: string): Promise<string> {
+async function exported({ text }: ClusterAccess, member: string): Promise<Export> {
   const json = /^\{".*/ms.exec(await text(member, EXPORT))?.[0];
   if (json === undefined) throw new Error('rabbitmqctl export_definitions printed no definitions');
-  return json;
+  const internal = /^PERDURE (.+)$/m.exec(
+    await text(member, shell([TOOL], 'rabbitmqctl', 'eval', INTERNAL_EXCHANGES)),
+  )?.[1];
+  if (internal === undefined) throw new Error('rabbitmqctl eval printed no list of internal exchanges');
+  return { definitions: json, internalExchanges: JSON.parse(Buffer.from(internal, 'base64').toString()) };
 }
 
 /**
@@ -49,13 +53,13 @@ async function checkCluster(access: ClusterAccess): Promise<string> {
 
 const save: Driver['save'] = async (access) => {
   const member = await checkCluster(access);
-  const definitions = await exported(access, member);
+  const index = await exported(access, member);
   await checkCluster(access);
-  const all = definitionsIn(definitions);
+  const all = definitionsIn(index);
   const wanted = restorable(all);
   access.warn('this backup has no messages. To save them, scale the StatefulSet to zero and back it up again');
   return {
-    ...{ index: { definitions }, member, isConsistent: true },
+    ...{ index, member, isConsistent: true },
     guarantee: 'It has the definitions only, so a restore brings back empty queues and streams.',
     counts: access.wants.counts ? countsOf(wanted, wanted) : undefined,
     missing: [
@@ -71,7 +75,7 @@ const save: Driver['save'] = async (access) => {
 const restore: Driver['restore'] = async (access) => {
   await access.until('the members form a separate cluster', () => checkCluster(access).then(Boolean), JOIN_MS);
   const session = await access.session();
-  const [member, wanted] = [session.members[0]!, restorable(definitionsIn(access.index.definitions))];
+  const [member, wanted] = [session.members[0]!, restorable(definitionsIn(access.index))];
   await session.exec(member, shell([TOOL], 'rabbitmqctl', 'import_definitions'), {
     input: JSON.stringify(wanted),
     timeoutMs: IMPORT_MS,
@@ -85,10 +89,7 @@ const restore: Driver['restore'] = async (access) => {
 };
 
 const count: Driver['count'] = async (access) =>
-  countsOf(
-    definitionsIn(await exported(access, access.members[0]!)),
-    restorable(definitionsIn(access.index.definitions)),
-  );
+  countsOf(definitionsIn(await exported(access, access.members[0]!)), restorable(definitionsIn(access.index)));
 
 const driver: Driver = { save, restore, count };
 

@@ -1,0 +1,35 @@
+// A Redis replica discards its own data when it syncs, and the volumes do not record which member was the master. After a
+// swap, a stale replica could therefore start as the master, and erase the only current copy of the data.
+import type { Context } from '../../base/context.ts';
+import type { SetDataFacts } from '../../base/member-facts.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { shellQuote } from '../../base/text.ts';
+import { whyNotHealthy } from '../../members/health.ts';
+import { findLeader } from '../leader.ts';
+import { workloadOf } from '../source.ts';
+import { liveVersionOf } from './objects.ts';
+import { typed } from './stop.ts';
+import { setName, type VolumeSet } from './volume-set.ts';
+
+export const firstMemberOf = ({ metadata, spec }: StatefulSet): string =>
+  `${metadata.name}-${spec.ordinals?.start ?? 0}`;
+
+/** True unless every replica in the StatefulSet is known to have caught up. */
+export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: SetDataFacts): boolean =>
+  data.members.filter((each) => each.role === 'follower' && whyNotHealthy(each, data, 0) === null).length <
+  replicas - 1;
+
+/** Returns a reason if a stale replica could become the master on these kept volumes. */
+export async function whyReplicaMayLead(context: Context, kept: VolumeSet): Promise<string | undefined> {
+  if (kept.staleReplicas === undefined) return undefined;
+  const { leader, backup } = kept.staleReplicas;
+  const set = typed((await liveVersionOf(context, kept.namespace, kept.workload)) ?? kept.workload);
+  const { profile } = await workloadOf(context, set);
+  const present = profile && (await findLeader(context, set, profile).catch(() => undefined));
+  // The next master is either the member that starts first, or the member that the Sentinels name now.
+  const rival = [firstMemberOf(set), present?.facts.name ?? leader].find((each) => each !== leader);
+  return (
+    rival &&
+    `on ${setName(kept)}, ${leader} was the master and a replica was behind. ${rival} could start as the master and erase the newer data. Nothing was changed. To get that data back: perdure restore ${shellQuote(backup)} --in-place -n ${kept.namespace}`
+  );
+}
