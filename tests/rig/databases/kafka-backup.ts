@@ -68,6 +68,17 @@ async function resumesLoad(source: Source) {
   await expect(run(`${load} </tmp/saved`)).rejects.toThrow(/a client has created or written to topic orders/);
 }
 
+async function savesBrokerRetention(source: Source) {
+  const BROKER = 4;
+  const configure = (...configEntries: object[]) =>
+    administer(source, 'alterConfigs', { resources: [{ type: BROKER, name: '0', configEntries }] });
+  const save = program('save', 'test').map(shellQuote).join(' ');
+  const script = `${save} </dev/null >/tmp/saved && rm /tmp/perdure-kafka.test.report; head -c 200 /tmp/saved | tr -cd '[:print:]'\n`;
+  await configure({ name: 'log.retention.ms', value: '-1' });
+  await soon(() => source.exec('kafka-0', ['sh'], script), 120_000).toContain('log.retention.ms-1');
+  await configure();
+}
+
 export function kafkaBackupTrial(version: string, replicas: number): BackupTrial {
   const image = `apache/kafka:${version}`;
   return {
@@ -98,6 +109,7 @@ export function kafkaBackupTrial(version: string, replicas: number): BackupTrial
         await source.kube.ok(['delete', 'datapolicy', 'kafka']);
       },
       "resumes an interrupted load, and does not load into a client's topic": resumesLoad,
+      'saves the retention of a single broker as the default': savesBrokerRetention,
       async 'is refused if a topic is on disk, but not listed'(source) {
         await source.sh('mkdir $KAFKA_LOG_DIRS/secret-0');
         await source.refuses(/files of secret, but do not list them/);

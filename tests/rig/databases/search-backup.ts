@@ -71,9 +71,11 @@ export function searchBackupTrial(profile: 'elasticsearch' | 'opensearch', versi
       await source.kube.ok(['annotate', `sts/${profile}`, `${ANNOTATION}=mine`]);
       await source.refuses(/mine, which is not registered/);
       await register(source, 'mine', '/snapshots/mine');
-      // As in the middle of a rollout. The restore must not keep it.
+      // Either restriction would make a restore fail.
+      const nodes = Object.keys((await api(source, 'GET', '_nodes')).nodes).join();
+      await api(source, 'PUT', 'numbers/_settings', { 'index.routing.allocation.include._id': nodes });
       await api(source, 'PUT', '_cluster/settings', {
-        persistent: { 'cluster.routing.allocation.enable': 'primaries' },
+        persistent: { 'cluster.routing.allocation.enable': 'none' },
       });
       const { path, status } = await source.backUp();
       expect(status.inventory.notSaved).toContainEqual({

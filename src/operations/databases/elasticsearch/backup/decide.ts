@@ -27,6 +27,8 @@ export interface Index {
    * that holds the snapshot.
    */
   readonly location: { readonly archive: string } | { readonly external: Repository };
+  /** The source's configuration that a snapshot does not restore, in words for the user. */
+  readonly omitted?: readonly string[];
 }
 
 export interface Snapshot {

@@ -1,7 +1,8 @@
 import { OperationError } from '../../../base/context.ts';
 import { listed, shortened } from '../../../base/text.ts';
 import type { RestoreAccess } from '../../cluster-backup.ts';
-import { STATE_PATHS, settingIn, stateOf } from '../state.ts';
+import { STATE_PATHS, stateOf } from '../state.ts';
+import { INDEX_RESTRICTIONS, overrideRestrictions, resetRestrictions } from './allocation.ts';
 import { Api, poll } from './api.ts';
 import { type Index, planRestore, type Repository, restoreProgress } from './decide.ts';
 import { ARCHIVE, files, scratchOf } from './files.ts';
@@ -9,7 +10,6 @@ import { ARCHIVE, files, scratchOf } from './files.ts';
 type Access = RestoreAccess<Index>;
 
 const REPOSITORY = 'perdure-restore';
-const ALLOCATION = 'cluster.routing.allocation.enable';
 const FORMING_MS = 10 * 60_000;
 
 /** Waits until the members are one cluster, and checks that the cluster has no other nodes. */
@@ -55,7 +55,11 @@ async function begin({ index, warn }: Access, api: Api): Promise<void> {
       `a client has created ${listed(plan.by)} in the new cluster. Stop the clients, delete those indices, and restore again`,
     );
   if (plan.skipped.length > 0) warn(`not restored, because the new cluster has its own: ${listed(plan.skipped, 10)}`);
-  await api.call('POST', `_snapshot/${REPOSITORY}/${name}/_restore`, plan.request);
+  await overrideRestrictions(api);
+  await api.call('POST', `_snapshot/${REPOSITORY}/${name}/_restore`, {
+    ...plan.request,
+    ignore_index_settings: INDEX_RESTRICTIONS,
+  });
 }
 
 interface Explanation {
@@ -67,16 +71,8 @@ interface Explanation {
  * Returns undefined while the restore is in progress, and null once all primary shards have started. If a primary shard
  * can never start, returns the reason.
  */
-async function outcome({ warn }: Access, api: Api): Promise<string | null | undefined> {
+async function outcome(api: Api): Promise<string | null | undefined> {
   const state = stateOf(await api.getAll(STATE_PATHS));
-  const { level, value } = settingIn(state, ALLOCATION);
-  // A rollout restricts shard allocation, and a snapshot taken meanwhile includes that setting. Reset the restored
-  // setting here, because nothing else would.
-  if (value !== null && value !== 'all') {
-    await api.call('PUT', '_cluster/settings', { [level]: { [ALLOCATION]: null } });
-    warn(`${ALLOCATION} was ${value} in the snapshot, and has been reset`);
-    return undefined;
-  }
   const { pending, stuck } = restoreProgress(state);
   if (stuck === undefined) return pending === 0 ? null : undefined;
   const { index, shard } = stuck;
@@ -94,8 +90,11 @@ export async function restore(access: Access, user: string): Promise<void> {
   if ((await api.repositories())[REPOSITORY] === undefined)
     await api.call('PUT', `_snapshot/${REPOSITORY}?verify=false`, { type: repository.type, settings });
   await begin(access, api);
-  const failure = await poll(access, 'the shards are restored', () => outcome(access, api));
+  const failure = await poll(access, 'the shards are restored', () => outcome(api));
+  await resetRestrictions(api, access.warn);
   if (failure !== null) throw new OperationError(failure);
+  const { omitted = [] } = access.index;
+  if (!access.isTest && omitted.length > 0) access.warn(`a snapshot does not restore: ${listed(omitted, 20)}`);
   await poll(access, 'the repository is released', () => api.call('DELETE', `_snapshot/${REPOSITORY}`));
   if (scratch !== undefined) for (const member of access.members) await access.text(member, files('remove', scratch));
 }

@@ -1,6 +1,7 @@
 import { OperationError } from '../../../base/context.ts';
 import { listed } from '../../../base/text.ts';
 import type { ClusterAccess, SaveAccess, Saved } from '../../cluster-backup.ts';
+import { clusterSettings } from './allocation.ts';
 import { Api, poll } from './api.ts';
 import { countSource, positionsOf } from './count.ts';
 import {
@@ -101,6 +102,16 @@ async function checkSource(api: Api): Promise<string> {
   return api.state.uuid;
 }
 
+async function omittedFrom(api: Api): Promise<readonly string[]> {
+  const repositories = Object.keys(await api.repositories()).filter((name) => !name.startsWith(TEMPORARY));
+  const closed = Object.keys(await api.call('GET', '_all/_settings/index.uuid?expand_wildcards=closed,hidden'));
+  return [
+    ...repositories.map((name) => `the registration of repository ${name}`),
+    ...Object.keys((await clusterSettings(api)).transient).map((name) => `the transient setting ${name}`),
+    ...closed.map((name) => `the closed state of index ${name}`),
+  ];
+}
+
 const SECURED = {
   name: 'users, roles, templates, pipelines and cluster settings',
   reason: "OpenSearch's security plugin does not allow restoring them with a password",
@@ -140,7 +151,13 @@ export async function save(access: SaveAccess, user: string): Promise<Saved<Inde
   const counts = positions && (await countSource(api, names, positions));
   const indices = Object.fromEntries(names.map((each) => [each, before[each] ?? after[each] ?? '']));
   return {
-    index: { cluster, snapshot: { name, uuid: snapshot.uuid }, indices, location: await keep() },
+    index: {
+      cluster,
+      snapshot: { name, uuid: snapshot.uuid },
+      indices,
+      omitted: await omittedFrom(api),
+      location: await keep(),
+    },
     member: api.via.name,
     guarantee:
       'Each shard is from one moment during the snapshot, and has every write that was acknowledged before it.',

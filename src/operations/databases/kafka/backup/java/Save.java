@@ -40,7 +40,9 @@ final class Save {
     if (!stable.equals(ends)) report.row("moving");
 
     Format.writeText(out, Format.MAGIC);
-    Format.writeSettings(out, settings(cluster.config(Cluster.DEFAULTS), ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
+    var defaults = new HashMap<>(settings(cluster.config(Cluster.DEFAULTS), ConfigSource.DYNAMIC_DEFAULT_BROKER_CONFIG));
+    defaults.putAll(Retention.ofBrokers(cluster));
+    Format.writeSettings(out, defaults);
     writeTopics(topics, configs);
     var reader = new Reader(cluster);
     for (var partition : partitions) writePartition(reader, partition, ends.get(partition), configs.get(partition.topic()));

@@ -1,0 +1,33 @@
+// A snapshot includes the settings that restrict where shards may go. They come from maintenance on the source, or name
+// the source's nodes. If no node accepts a shard at first, the restore of that shard fails for good.
+import type { Api } from './api.ts';
+
+const NODE_FILTERS = ['require', 'include', 'exclude'].flatMap((rule) =>
+  ['_id', '_name', '_host', '_ip', '_host_ip', '_publish_ip'].map((attribute) => `${rule}.${attribute}`),
+);
+const RESTRICTIONS = ['enable', ...NODE_FILTERS];
+
+export const INDEX_RESTRICTIONS: readonly string[] = RESTRICTIONS.map((each) => `index.routing.allocation.${each}`);
+
+const UNRESTRICTED = Object.fromEntries(
+  RESTRICTIONS.map((each) => [`cluster.routing.allocation.${each}`, each === 'enable' ? 'all' : '']),
+);
+
+type Settings = Readonly<Record<'persistent' | 'transient', Readonly<Record<string, unknown>>>>;
+
+export const clusterSettings = (api: Api): Promise<Settings> =>
+  api.call<Settings>('GET', '_cluster/settings?flat_settings=true');
+
+/** Uses transient settings, because they take precedence over the persistent settings that a restore brings back. */
+export const overrideRestrictions = (api: Api): Promise<unknown> =>
+  api.call('PUT', '_cluster/settings', { transient: UNRESTRICTED });
+
+/** Removes both the override and the restored restrictions. */
+export async function resetRestrictions(api: Api, warn: (text: string) => void): Promise<void> {
+  const { persistent } = await clusterSettings(api);
+  const unset = Object.fromEntries(Object.keys(UNRESTRICTED).map((name) => [name, null]));
+  await api.call('PUT', '_cluster/settings', { transient: unset, persistent: unset });
+  for (const [name, neutral] of Object.entries(UNRESTRICTED))
+    if ((persistent[name] ?? neutral) !== neutral)
+      warn(`${name} was ${persistent[name]} in the snapshot, and has been reset`);
+}
