@@ -63,14 +63,13 @@ export function backupLines(result: BackupResult): readonly string[] {
   const what = inventory === undefined ? 'the log' : scopeOf(result);
   const summary = `${path}: ${storedBytes(result)} bytes from ${sourceOf(result)}, ${what} until ${holdsUntil}`;
   if (inventory === undefined) return [summary];
-  const { objectCount, total } = contents ?? {};
+  const { objectCount, total, objects = [] } = contents ?? {};
+  const rows = objects.length > 0 && objects.every(({ count }) => count === null) ? '' : ` with ${total} rows or keys`;
   return [
     summary,
     ...(existed ? ['It was in the store already, so no other was taken.'] : []),
     ...consistencyOf(result),
-    ...(objectCount === undefined
-      ? []
-      : [`Counted for the restore check: ${counted(objectCount, 'object')} with ${total} rows or keys.`]),
+    ...(objectCount === undefined ? [] : [`Counted for the restore check: ${counted(objectCount, 'object')}${rows}.`]),
     ...omissionLines('Not saved:', inventory.notSaved),
     `Not restored yet. To test it: perdure restore ${shellQuote(path)} --test${result.spec.encryption === undefined ? '' : ' --key-file FILE'}`,
     ...(result.retention?.accepted ?? []).map((name) => `accepted the change after ${name}`),

@@ -7,7 +7,11 @@ import type { Stage } from './stage.ts';
 import type { Situation } from './subject.ts';
 
 /** A backup may fail or warn. One that does neither must contain every acknowledged write. */
-export async function takeBackup(stage: Stage, { alsoInBackup = [] }: Situation, ...flags: string[]): Promise<Outcome> {
+export async function takeBackup(
+  stage: Stage,
+  { alsoInBackup = [], backupRefusal }: Situation,
+  ...flags: string[]
+): Promise<Outcome> {
   const store = await mkdtemp(join(tmpdir(), 'perdure-troubles-'));
   try {
     const expected = await stage.witness.acknowledged();
@@ -20,6 +24,8 @@ export async function takeBackup(stage: Stage, { alsoInBackup = [] }: Situation,
       ...flags,
     ).catch((error) => error);
     if (saved.killed) throw new Error('the backup neither finished nor failed');
+    if (backupRefusal?.test(saved.stderr ?? '') === false)
+      throw new Error(`the backup was not refused with ${backupRefusal}: ${saved.stderr}`);
     if (saved instanceof Error)
       return { stopped: [], held: `${saved.stdout}${saved.stderr}`.replace(/\s+/g, ' ').slice(-240) };
     const paths = (await readdir(store, { recursive: true })).filter((path) => /\/data(\.|$)/.test(path));

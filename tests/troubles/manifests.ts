@@ -68,6 +68,7 @@ export function manifestsOf(subject: Subject): object[] {
   };
   for (const object of [...objects, policy]) {
     if (object.kind === 'StatefulSet') adaptSet(object, subject);
+    if (object.kind === 'PersistentVolumeClaim') object.spec.storageClassName = CLASS;
     subject.adapt?.(object);
   }
   return [HOOK_SETTINGS, ...objects, policy];

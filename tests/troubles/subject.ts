@@ -29,6 +29,8 @@ export interface Situation {
   readonly keepsSoleCopy?: () => Promise<boolean>;
   /** Numbers that a backup must have, besides the writer's. */
   readonly alsoInBackup?: readonly number[];
+  /** A backup must fail, and with this reason. */
+  readonly backupRefusal?: RegExp;
   /** The database is installed again instead of repaired. */
   readonly isPermanent?: boolean;
   /** Runs after the injected faults are healed. Members may have restarted since the trouble began. */

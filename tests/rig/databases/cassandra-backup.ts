@@ -1,4 +1,5 @@
 import { dirname, join } from 'node:path';
+import { expect } from 'vitest';
 import { readManifests } from '../database.ts';
 import { cassandraRelease, LEAN_JVM } from '../images/cassandra/release.ts';
 import { fromConda } from '../images/releases.ts';
@@ -42,6 +43,14 @@ export const cassandraBackupTrial = (version: string): BackupTrial => ({
   litter: (source) => source.sh('nodetool snapshot -t perdure-temporary-killed shop'),
   leftovers: (source) => source.sh("find /var/lib/cassandra/data -name 'perdure-*'"),
   troubles: {
+    async 'reports an SSTable that the node has not loaded'(source) {
+      const table = (await source.sh('ls -d /var/lib/cassandra/data/shop/*')).split('\n')[0];
+      await source.sh(`echo damaged >${table}/nb-999-big-Data.db`);
+      const { warnings, status } = await source.backUp();
+      expect(warnings).toContainEqual(expect.stringMatching(/lacks \S+nb-999-big-Data.db on cassandra-0:/));
+      expect(status.inventory.complete).toBe(false);
+      await source.sh(`rm ${table}/nb-999-big-Data.db`);
+    },
     async 'is refused while a node is cut off'(source) {
       await source.sh('nodetool disablegossip', 1);
       await soon(() => source.sh('nodetool status'), 120_000).toMatch(/^DN/m);

@@ -64,7 +64,7 @@ export const opensearch: Subject = {
       const repair = await swapVolume(s, 'opensearch-0');
       const uuidOn = async (n: number) => (await api(s, 'GET', '_cluster/state/version', null, hostOf(n))).cluster_uuid;
       await until('there are two clusters', async () => (await uuidOn(0)) !== (await uuidOn(1)));
-      return { member: 'opensearch-0', repair };
+      return { member: 'opensearch-0', repair, backupRefusal: /not in the same cluster/ };
     },
     'full-disk': fullDisk,
     async 'sole-copy'(s) {

@@ -70,11 +70,13 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
   const differing = required.filter(({ name, count }) => count !== null && count !== found.get(name)).length;
   const total = required.reduce((sum, { name }) => sum + (found.get(name) ?? 0), 0);
   const rest = differing === 0 ? '' : `; ${differing} not as counted after the copy, but none below its minimum`;
+  const isCounted = required.length === 0 || required.some(({ name }) => found.get(name) !== null);
+  const rows = isCounted ? ` with ${total} rows or keys` : '';
   const skipped = expected.length - required.length;
   const unproven = skipped === 0 ? '' : `; ${skipped} more not compared, because the source changed during the copy`;
   return {
     result: 'passed',
-    detail: `${counted(required.length, 'object')} with ${total} rows or keys${rest}${unproven}`,
+    detail: `${counted(required.length, 'object')}${rows}${rest}${unproven}`,
   };
 }
 

@@ -14,7 +14,7 @@ export const LAYOUT: Command = shell([JAVA, server, layout]);
 export const nodetool = (...args: readonly string[]): Command => shell([CREDENTIALS, JAVA, server, tool], '0', ...args);
 
 export const snapshot = (
-  action: 'begin' | 'list' | 'pack' | 'remove',
+  action: 'begin' | 'list' | 'skipped' | 'pack' | 'remove',
   tag: string,
   directories: readonly string[],
 ): Command => shell([script], action, tag, ...directories);

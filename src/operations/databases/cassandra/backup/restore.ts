@@ -41,8 +41,16 @@ const verify = (access: RestoreAccess<Index>, member: string): Promise<string> =
 
 export async function count(access: RestoreAccess<Index>): Promise<readonly CountRow[]> {
   const ofMember = async (member: string, position: number): Promise<readonly CountRow[]> => {
-    if (access.isTest) await verify(access, member);
-    return servedBy(access.index.nodes[position]!, position, await access.text(member, nodetool('tablestats')));
+    const failure = await verify(access, member).then(
+      () => undefined,
+      (error: Error) => error,
+    );
+    if (failure && access.isTest) throw failure;
+    const tables = servedBy(access.index.nodes[position]!, position, await access.text(member, nodetool('tablestats')));
+    if (failure === undefined) return tables;
+    // A real restore goes on, because the other replicas may have the damaged rows.
+    access.warn(`nodetool verify failed on ${member}, so some data may be unreadable: ${failure.message}`);
+    return tables.map(([name = '']) => [name, '-', '0', 'unread']);
   };
   return (await Promise.all(access.members.map(ofMember))).flat();
 }

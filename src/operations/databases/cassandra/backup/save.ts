@@ -1,4 +1,5 @@
 import { OperationError } from '../../../base/context.ts';
+import { listed } from '../../../base/text.ts';
 import type { SaveAccess, Saved } from '../../cluster-backup.ts';
 import type { Member } from '../verdicts.ts';
 import { LAYOUT, nodetool, snapshot } from './commands.ts';
@@ -16,6 +17,7 @@ import {
 import { wholeRing } from './ring.ts';
 
 const TEMPORARY = 'perdure-temporary-';
+const NOT_LOADED = "Cassandra has not loaded this SSTable, which may be corrupt. See the node's log";
 
 interface Source {
   readonly name: string;
@@ -77,6 +79,13 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
     if ((await list(source)) !== listings[position]) throw new Error('its snapshot was cleared during the copy');
     return { ...identity, files, tables };
   });
+  const skipped = (
+    await onEach(sources, async ({ name, directories }) => {
+      const files = await access.text(name, snapshot('skipped', tag, directories));
+      return (files.match(/.+/g) ?? []).map((file) => `${file} on ${name}`);
+    })
+  ).flat();
+  if (skipped.length > 0) access.warn(`the backup lacks ${listed(skipped)}: ${NOT_LOADED}`);
   const { namespace = '', name: set = '' } = access.set.metadata;
   return {
     index: { namespace, set, nodes },
@@ -84,6 +93,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
     guarantee:
       'each table of each node is from one moment after the backup began; hints are not saved, so replicas may differ until a repair',
     isConsistent: true,
+    missing: skipped.map((name) => ({ name, reason: NOT_LOADED, altered: true })),
     counts: nodes.flatMap((node, position) => comparedTables(node).map((table) => [objectName(table, position)])),
   };
 }

@@ -4,12 +4,29 @@ set -e
 action=$1 tag=$2
 shift 2
 list() { for each in */*/snapshots/"$tag"; do [ ! -d "$each" ] || find "$each" -type f; done; }
+# Filters a list of data files. It drops those that a flush or compaction is writing or deleting.
+settled() {
+  while read -r file; do
+    name=${file##*/}
+    for log in "${file%/*}"/*_txn_*.log; do
+      if [ -e "$log" ] && grep -qsF "${name%-Data.db}" "$log"; then continue 2; fi
+    done
+    [ ! -e "$file" ] || echo "$file"
+  done
+}
 for directory; do
   cd "$directory"
   case $action in
   # Create a marker file. A concurrent backup deletes the marker before it deletes the snapshot, so a snapshot that
-  # still has its marker is complete.
-  begin) : >"$tag" ;;
+  # still has its marker is complete. The marker lists the SSTables that exist before the snapshot.
+  begin) printf '%s\n' */*/*-Data.db | settled >"$tag" ;;
+  # Print the SSTables that the snapshot of their table lacks, although they existed before and after the snapshot.
+  skipped)
+    settled <"$tag" | while read -r file; do
+      copy=${file%/*}/snapshots/$tag
+      [ ! -d "$copy" ] || [ -e "$copy/${file##*/}" ] || echo "$file"
+    done
+    ;;
   list)
     list
     [ -e "$tag" ] || { echo 'another backup has removed the snapshot' >&2; exit 1; }

@@ -102,6 +102,20 @@ async function checkSource(api: Api): Promise<string> {
   return api.state.uuid;
 }
 
+/** A member that has lost its volume may found a new, empty cluster. A snapshot of that cluster would look complete. */
+async function checkOneCluster(access: SaveAccess, api: Api): Promise<void> {
+  const { members, absent } = await access.session();
+  const [joined, all] = [api.state.nodes.length, members.length + absent.length];
+  if (joined >= all) return;
+  const others = await api.inOtherClusters(members);
+  if (others.length > 0)
+    throw new OperationError(
+      `${api.via.name} is not in the same cluster as ${listed(others)}, so a snapshot could lack their data`,
+    );
+  if (joined * 2 <= all)
+    access.warn(`only ${joined} of ${all} members are in the cluster, and the others may have data that it lacks`);
+}
+
 async function omittedFrom(api: Api): Promise<readonly string[]> {
   const repositories = Object.keys(await api.repositories()).filter((name) => !name.startsWith(TEMPORARY));
   const closed = Object.keys(await api.call('GET', '_all/_settings/index.uuid?expand_wildcards=closed,hidden'));
@@ -122,6 +136,7 @@ export async function save(access: SaveAccess, user: string): Promise<Saved<Inde
     throw new OperationError(`no member reports the cluster state: ${error.message}`);
   });
   const cluster = await checkSource(api);
+  await checkOneCluster(access, api);
   const name = access.name.toLowerCase().replace(/[^a-z0-9.-]/g, '-');
   const named = access.set.metadata.annotations?.[REPOSITORY_ANNOTATION];
   const { repository, missing, keep } = await (named
