@@ -19,7 +19,8 @@ for directory; do
   case $action in
   # Create a marker file. A concurrent backup deletes the marker before it deletes the snapshot, so a snapshot that
   # still has its marker is complete. The marker lists the SSTables that exist before the snapshot.
-  begin) printf '%s\n' */*/*-Data.db | settled >"$tag" ;;
+  # Unlike the shell, cat names the cause of a failed write.
+  begin) printf '%s\n' */*/*-Data.db | settled | cat >"$tag" ;;
   # Print the SSTables that the snapshot of their table lacks, although they existed before and after the snapshot.
   skipped)
     settled <"$tag" | while read -r file; do
