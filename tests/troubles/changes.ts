@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { perdure } from '../rig/cli.ts';
+import { until } from '../rig/waiting.ts';
 import { PASSWORD } from './databases/common.ts';
 import type { Attempt, Outcome } from './disruptions.ts';
 
@@ -92,11 +93,9 @@ export async function reselect(attempt: Attempt): Promise<Outcome> {
 /** Goes to the same release under another name. tests/backups has the rehearsal and real version changes. */
 export async function retag(attempt: Attempt): Promise<Outcome> {
   const { set, subject } = attempt.stage;
-  return change(
-    attempt,
-    'upgrade',
-    `sts/${set}`,
-    `--image=${subject.image}@sha256:${randomBytes(32).toString('hex')}`,
-    '--no-backup',
-  );
+  const image = `${subject.image}@sha256:${randomBytes(32).toString('hex')}`;
+  const run = () => change(attempt, 'upgrade', `sts/${set}`, `--image=${image}`, '--no-backup');
+  const outcome = await run();
+  const finish = () => until('a second run finishes the upgrade', async () => !(await run()).held);
+  return outcome.held?.includes('the upgrade is unfinished') ? { ...outcome, acted: true, finish } : outcome;
 }

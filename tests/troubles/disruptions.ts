@@ -24,6 +24,8 @@ export interface Outcome {
   readonly unsupported?: string;
   /** The policy requested a switchover or ran an action in the database. */
   readonly acted?: boolean;
+  /** Completes a command that the trouble stopped part-way. It runs after the repair. */
+  readonly finish?: () => Promise<unknown>;
 }
 
 /** How long an action may make no progress before it counts as held. */

@@ -149,7 +149,7 @@ export class Run {
         await stage.writable(`while ${member} is down`);
     };
     if (scene.writes === 'accepted') await stage.writer.call('resume', WRITE_INTERVAL_MS);
-    const { stopped, held, acted, unsupported } = await ACTIONS[action](
+    const { stopped, held, acted, unsupported, finish } = await ACTIONS[action](
       { stage, insists: row === 'healthy', whileDown },
       scene,
     );
@@ -179,11 +179,11 @@ export class Run {
     // A restart or a switchover may have ended the trouble, so the next action starts from a healthy database.
     // A repair may need the files that a rebuild has replaced.
     if (hasShrunk || (action === 'rebuild' && hasChanged && row !== 'healthy')) await this.discard();
-    else if (hasChanged) await this.#repair(row, action === 'rollout');
+    else if (hasChanged) await this.#repair(row, action === 'rollout', finish);
   }
 
   /** A rollout that continues may take a member away under the repair. */
-  async #repair(row: Row, isRolling = false) {
+  async #repair(row: Row, isRolling = false, finish?: Outcome['finish']) {
     const [stage, { repair }] = [this.#stage, this.#scene];
     this.#scene = undefined;
     try {
@@ -195,6 +195,7 @@ export class Run {
             ? retry('the repair reaches its member', () => repair())
             : Promise.reject(error),
         );
+      await finish?.();
       await stage.healthy();
       if (row === 'healthy')
         return await until('the policy is at rest', async () => (await stage.status()).phase === 'Settled');
