@@ -6,6 +6,7 @@ import { setsOf } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { type DataProfile, discoverPartners, PROFILES, profileFor } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
+import { clusterAccess } from './cluster-access.ts';
 import { unlessForbidden } from './manifests.ts';
 import { nameOf } from './swap/objects.ts';
 import { isDeployment } from './workload.ts';
@@ -50,4 +51,25 @@ export async function readPartners(
   const policy = await readPolicyOf(client, namespace, nameOf(set)).catch(unlessForbidden);
   const { items } = await client.list({ ...STATEFUL_SETS, namespace });
   return partnersAmong(set, items as unknown as readonly StatefulSet[], policy === null ? [] : setsOf(policy));
+}
+
+/** Reads the other StatefulSets of a sharded cluster. Returns null if `set` is not a part of such a cluster. */
+export async function readShardedPartners(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile,
+): Promise<readonly StatefulSet[] | null> {
+  const { shardedBackup } = profile;
+  if (shardedBackup === undefined || isDeployment(set)) return null;
+  // A session that cannot be opened is ignored here, because the unsharded backup reports the same error.
+  const session = await clusterAccess(context, set, profile)
+    .session()
+    .catch(() => null);
+  if (session === null || !(await shardedBackup.isSharded(session))) return null;
+  const { items } = await context.client.list({ ...STATEFUL_SETS, namespace: set.metadata.namespace ?? '' });
+  const candidates = (items as unknown as readonly StatefulSet[]).filter(
+    (other) => nameOf(other) !== nameOf(set) && hasMembers(other) && profileFor(other, PROFILES)?.name === profile.name,
+  );
+  const names = await shardedBackup.findSets(clusterAccess(context, set, profile, candidates));
+  return candidates.filter((other) => names.includes(nameOf(other)));
 }

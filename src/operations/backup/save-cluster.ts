@@ -30,6 +30,8 @@ interface Cluster extends Workload {
   readonly profile: DataProfile;
   readonly commands: ClusterBackup;
   readonly metadataStore?: string | undefined;
+  /** The cluster's other StatefulSets, if the caller has already found them. */
+  readonly knownPartners?: readonly StatefulSet[];
 }
 
 const FILE_NAME = /^[a-z0-9][a-z0-9.-]*$/i;
@@ -91,8 +93,8 @@ const surveyedPod = (pods: readonly Pod[], { member }: Saved<unknown>, { members
   )[0] ?? pods[0]!;
 
 /** The cluster's StatefulSets that have members, and the manifests of all its StatefulSets. */
-async function readSets(context: Context, { set, profile }: Cluster, order: SaveOrder) {
-  const found = await readPartners(context, set, profile);
+async function readSets(context: Context, { set, profile, knownPartners }: Cluster, order: SaveOrder) {
+  const found = knownPartners ?? (await readPartners(context, set, profile));
   const partners = found.filter(hasMembers);
   const sets = [];
   for (const each of (await databaseAccess(context, set, profile, partners)).sets) {

@@ -7,6 +7,7 @@ import { whyVersionUnknown } from '../databases/known-versions.ts';
 import { ownBackupOf } from '../databases/profile.ts';
 import type { Backup } from './format.ts';
 import { OtherTopology } from './leader.ts';
+import { readShardedPartners } from './partners.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
 import { saveClaims } from './save-claims.ts';
 import { saveCluster } from './save-cluster.ts';
@@ -18,6 +19,9 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
   const { profile } = workload;
   if (profile?.clusterBackup !== undefined)
     return saveCluster(context, { ...workload, profile, commands: profile.clusterBackup }, order);
+  const knownPartners = profile && (await readShardedPartners(context, workload.set, profile));
+  if (knownPartners && profile.shardedBackup !== undefined)
+    return saveCluster(context, { ...workload, profile, commands: profile.shardedBackup, knownPartners }, order);
   try {
     return await saveDatabase(context, await openSource(context, workload, order.options.physical), order);
   } catch (error) {

@@ -105,6 +105,8 @@ export interface BackupDriver<Index = unknown> {
   load?(access: LoadAccess<Index>): Promise<void>;
   /** True if members may become Ready only after `restore`. `restore` then starts as soon as their containers run. */
   readonly restoresUnready?: boolean;
+  /** Whether this member may be unable to start until `restore` has set up the others. `restore` must wait for it. */
+  startsLate?(index: Index, member: string): boolean;
   /**
    * Runs once all members have started, and returns when the database serves the data. Before it writes, it must prove
    * that the members have not joined another cluster, such as the source. It runs again after an interruption. Clients
@@ -153,6 +155,14 @@ export interface ClusterBackup
    * not restored in place.
    */
   readonly partial?: PartialScope;
+}
+
+/** The backup of a sharded cluster whose StatefulSets have the same profile as an unsharded database. */
+export interface ShardedBackup extends ClusterBackup {
+  /** Whether the session's members run as a part of a sharded cluster. False if no member can be asked. */
+  isSharded(session: Session): Promise<boolean>;
+  /** Asks the database for the names of the cluster's StatefulSets. `access.partners` holds the candidates. */
+  findSets(access: ClusterAccess): Promise<readonly string[]>;
 }
 
 /** A backup by the database's own mechanism, as opposed to a copy of its claims. */

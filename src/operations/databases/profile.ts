@@ -5,7 +5,7 @@ import type { MemberFacts, SafetyFact } from '../base/member-facts.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import type { BackupProfile } from './backup-profile.ts';
-import type { ClusterBackup, OwnBackup } from './cluster-backup.ts';
+import type { ClusterBackup, OwnBackup, ShardedBackup } from './cluster-backup.ts';
 import type { Driver, Report, Responses, Session } from './driver.ts';
 
 export const DATA_PROFILES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'dataprofiles' };
@@ -144,6 +144,8 @@ export interface DataProfile {
   readonly physicalBackup?: BackupProfile;
   /** Built-in profiles only: replaces `backup` if a backup needs several members, or custom code. */
   readonly clusterBackup?: ClusterBackup;
+  /** Built-in profiles only: replaces `backup` if the StatefulSet runs as a part of a sharded cluster. */
+  readonly shardedBackup?: ShardedBackup;
   /** Run in the database's container before and after a member's claims are copied. */
   readonly hooks?: { readonly pre?: readonly string[]; readonly post?: readonly string[] };
   /**
@@ -154,6 +156,10 @@ export interface DataProfile {
 
 export const ownBackupOf = (profile: DataProfile | undefined): OwnBackup | undefined =>
   profile?.clusterBackup ?? profile?.backup;
+
+/** The backup method that wrote, and can restore, a backup with a driver's files. */
+export const driverBackupOf = (profile: DataProfile | undefined): ClusterBackup | undefined =>
+  profile?.clusterBackup ?? profile?.shardedBackup;
 
 /** The profile in a DataProfile object; the CRD's schema validates its structure. */
 export function profileOf({ metadata, spec }: KubeObject): DataProfile | null {

@@ -84,11 +84,15 @@ async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod
 async function restoreCluster(run: DatabaseRun, driver: BackupDriver): Promise<void> {
   const { context, target, journal } = run;
   const access = await restoreAccess(run);
-  const database = containerFor(target.set, target.profile)?.name;
-  const isRunning = ({ status }: Pod): boolean =>
-    (status.containerStatuses ?? []).some(({ name, state }) => name === database && state?.running !== undefined);
+  const isRunning = ({ metadata, status }: Pod): boolean => {
+    const database = containerFor(setOf(metadata.name ?? '', access), target.profile)?.name;
+    return (status.containerStatuses ?? []).some(
+      ({ name, state }) => name === database && state?.running !== undefined,
+    );
+  };
   if (!journal.state.isImported) {
-    await untilEach(run, access.members, driver.restoresUnready ? isRunning : isReady);
+    const early = access.members.filter((member) => !driver.startsLate?.(access.index, member));
+    await untilEach(run, early, driver.restoresUnready ? isRunning : isReady);
     await driver.restore(access).catch(failedTo(context, 'the data could not be restored'));
     await journal.save({ isImported: true });
   }

@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { isClusterBackup, loadsFiles, type OwnBackup } from '../../databases/cluster-backup.ts';
+import { driverBackupOf } from '../../databases/profile.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
 import type { ClaimMetadata } from '../claim-metadata.ts';
 import { largest } from '../claims.ts';
@@ -151,7 +152,7 @@ export function storageOf(described: Described): Storage {
       .map(({ name }) => name),
     dataPaths: backup.status.inventory?.locations?.map(({ path }) => path) ?? [],
     loadsInMember:
-      (loadsFiles(backup.status.files && described.profile?.clusterBackup) && data.some(isScratch)) ||
+      (loadsFiles(backup.status.files && driverBackupOf(described.profile)) && data.some(isScratch)) ||
       isDeployment(set),
     claimSizes: sizes,
     claimMetadata,

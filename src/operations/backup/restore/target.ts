@@ -9,7 +9,7 @@ import { listed } from '../../base/text.ts';
 import { loadsFiles, type OwnBackup } from '../../databases/cluster-backup.ts';
 import { fileCopyRuleFor, storesPeers } from '../../databases/file-copies.ts';
 import { isLogDriver } from '../../databases/log-driver.ts';
-import { profileOf } from '../../databases/profile.ts';
+import { driverBackupOf, profileOf } from '../../databases/profile.ts';
 import { type DataProfile, PROFILES, profilesIn } from '../../members/index.ts';
 import { setApart } from '../apart.ts';
 import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.ts';
@@ -112,7 +112,7 @@ async function profileIn(
 /** The profile's backup method with which this backup was taken. */
 function commandsFor({ spec, status }: Backup, profile: DataProfile | undefined): OwnBackup | undefined {
   if (spec.method !== undefined) return undefined;
-  if (status.files !== undefined) return profile?.clusterBackup;
+  if (status.files !== undefined) return driverBackupOf(profile);
   return spec.physical ? profile?.physicalBackup : profile?.backup;
 }
 

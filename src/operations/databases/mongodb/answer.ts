@@ -32,6 +32,8 @@ export interface Answer {
   readonly pod?: string;
   readonly error?: string;
   readonly unauthorized?: boolean;
+  /** True if the server is a shard member that was queried with the cluster's key file instead of a user. */
+  readonly usesKey?: boolean;
   /** A replica set state, `STANDALONE` or `MONGOS`. `REMOVED` includes a server that was never added. */
   readonly state?: string;
   /** The server's name in the replica set configuration. */

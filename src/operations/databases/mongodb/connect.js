@@ -3,14 +3,28 @@ const env = process.env;
 const LOCAL = `127.0.0.1:${env.PERDURE_PORT}`;
 const emit = (text) => print(`perdure:${text}`);
 
+// Logs in to a shard as the cluster's members do, and returns whether that succeeded. A key file holds one key or a YAML
+// list of keys, and the server ignores white space in a key.
+function logInWithKey(admin, hello) {
+  if (!env.PERDURE_KEY_FILE || hello.configsvr || hello.arbiterOnly || hello.msg === 'isdbgrid') return false;
+  try {
+    const keys = require('node:fs').readFileSync(env.PERDURE_KEY_FILE, 'utf8');
+    admin.getSiblingDB('local').auth('__system', /[^-]+/.exec(keys.replace(/#.*|[\s"']/g, ''))[0]);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 // Returns the admin database, the answer to hello, and the error of a failed login. A failed login is not fatal,
 // because the server may not require a login.
-function open(address) {
+function open(address, moreOptions = {}) {
   const options = {
     directConnection: true,
     appName: 'perdure',
     serverSelectionTimeoutMS: 2000,
     connectTimeoutMS: 2000,
+    ...moreOptions,
   };
   if (env.PERDURE_TLS === 'true') {
     // Members are reached by IP address, which their certificates do not name.
@@ -22,10 +36,11 @@ function open(address) {
   const query = Object.entries(options).map(([name, value]) => `${name}=${encodeURIComponent(value)}`);
   const admin = new Mongo(`mongodb://${address}/?${query.join('&')}`).getDB('admin');
   const hello = admin.runCommand({ hello: 1 });
+  if (!env.PERDURE_PASSWORD) return { admin, hello, usesKey: logInWithKey(admin, hello) };
   try {
-    if (env.PERDURE_PASSWORD && !hello.arbiterOnly) admin.auth(env.PERDURE_USERNAME, env.PERDURE_PASSWORD);
+    if (!hello.arbiterOnly) admin.auth(env.PERDURE_USERNAME, env.PERDURE_PASSWORD);
     return { admin, hello };
   } catch (error) {
-    return { admin, hello, loginError: error.message };
+    return logInWithKey(admin, hello) ? { admin, hello, usesKey: true } : { admin, hello, loginError: error.message };
   }
 }

@@ -28,13 +28,22 @@ ca=${PERDURE_TLS_CA:-$(setting '--(tls|ssl)CAFile' CAFile)} certificate=${PERDUR
 [ -z "$(setting '--(tls|ssl)CAFile' CAFile)" ] ||
   : "${certificate:=$(setting '--tlsCertificateKeyFile|--sslPEMKeyFile' 'certificateKeyFile|PEMKeyFile')}"
 : "${ca:=$(printf '%s\n' "${MONGODB_CLIENT_EXTRA_FLAGS:-}" | sed -n 's/.*--tlsCAFile[= ]\([^ ]*\).*/\1/p')}"
+# $cluster_role is shardsvr, configsvr or mongos in a sharded cluster, and empty otherwise.
+cluster_role=$(printf '%s\n' "$arguments" "$configured" | sed -nE 's/^(--|[^#]*clusterRole: *)(shardsvr|configsvr).*/\2/p' | tail -n 1)
+[ "$name" != mongos ] || cluster_role=mongos
+# A shard does not know the cluster's users, and often has no users of its own. connect.js then logs in with the key
+# file, unless the DataPolicy names a login.
+key_file=''
+if [ -n "$cluster_role" ] && [ -z "${PERDURE_USERNAME:-}${PERDURE_PASSWORD:-}${PERDURE_PASSWORD_FILE:-}${PERDURE_PASSWORD_VARIABLE:-}" ]; then
+  key_file=$(network='' setting --keyFile keyFile)
+fi
 secret PERDURE_USERNAME MONGO_INITDB_ROOT_USERNAME MONGODB_INITDB_ROOT_USERNAME MONGODB_ROOT_USER MONGODB_INITIAL_PRIMARY_ROOT_USER
 username=${secret:-root}
 secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}" PERDURE_PASSWORD MONGO_INITDB_ROOT_PASSWORD MONGODB_INITDB_ROOT_PASSWORD \
   MONGODB_ROOT_PASSWORD MONGODB_INITIAL_PRIMARY_ROOT_PASSWORD
 password=$secret
 export PERDURE_PORT="${port:=27017}" PERDURE_TLS="$tls" PERDURE_TLS_CA="$ca" PERDURE_TLS_CERT="$certificate"
-export PERDURE_USERNAME="$username" PERDURE_PASSWORD="$password"
+export PERDURE_USERNAME="$username" PERDURE_PASSWORD="$password" PERDURE_KEY_FILE="$key_file"
 command -v mongosh >/dev/null || { echo 'the image has no mongosh; MongoDB 5.0 or later is required' >&2; exit 1; }
 # mongo_shell SCRIPT: prints what the script passes to `emit`. Without a home directory, mongosh leaves no log file behind.
 mongo_shell() {

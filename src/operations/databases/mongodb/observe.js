@@ -95,10 +95,10 @@ function ask(pod, address) {
   let connection;
   try {
     connection = open(address);
-    const { admin, hello } = connection;
+    const { admin, hello, usesKey } = connection;
     const answer = { pod, host: hello.me, setName: hello.setName, primary: hello.primary };
     const described = describe(admin, hello, answer);
-    return { ...answer, ...described };
+    return { ...answer, ...described, ...(usesKey && { usesKey }) };
   } catch (error) {
     if (error.code !== UNAUTHORIZED) return { pod, error: error.message };
     return { pod, error: connection.loginError ?? error.message, unauthorized: true };

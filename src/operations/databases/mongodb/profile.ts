@@ -2,6 +2,7 @@ import type { Action, Task } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { beforeStop, cancelDrain, drain, type Observed, type Plan, unfreeze } from './actions.ts';
 import { mongodbBackup } from './backup/index.ts';
+import { shardedBackup } from './backup/sharded/index.ts';
 import { askAll, run } from './client.ts';
 import { answersAbout } from './replica-set.ts';
 import { reportsOf } from './reports.ts';
@@ -37,4 +38,5 @@ export const mongodb: DataProfile = {
     actions: { beforeStop: action(beforeStop), afterStart, drain: action(drain), cancelDrain: action(cancelDrain) },
   },
   backup: mongodbBackup,
+  shardedBackup,
 };

@@ -1,0 +1,183 @@
+// Loads a backup through a router, in the order of MongoDB's manual: stop the balancer, shard the empty collections, run
+// mongorestore, and start the balancer. A repeated run deletes no document, because clients may have written meanwhile.
+const { spawn } = require('node:child_process');
+const { once } = require('node:events');
+const { pipeline } = require('node:stream/promises');
+const SIMPLE = { collation: { locale: 'simple' } };
+const temporaryZone = (shard) => `perdure-restore-${shard}`;
+
+function readBytes(length) {
+  const bytes = Buffer.allocUnsafe(length);
+  for (let at = 0; at < length; ) {
+    const read = fs.readSync(STREAM, bytes, at, length - at);
+    if (read === 0) throw new Error('the backup ends too early');
+    at += read;
+  }
+  return bytes;
+}
+
+const readFrame = () => readBytes(readBytes(4).readUInt32LE());
+
+function* framesFrom(first) {
+  for (let frame = first; frame.length > 0; frame = readFrame()) yield frame;
+}
+
+async function createIndexes({ client }, { database, name, options }, wanted) {
+  // An index without a collation must not inherit the collection's collation.
+  const indexes = wanted
+    .filter((index) => index.name !== '_id_' && !index.clustered)
+    .map(({ ns: _, ...index }) => ({ ...(options.collation && SIMPLE), ...index }));
+  if (indexes.length > 0) await client.db(database).command({ createIndexes: name, indexes, ...MAJORITY });
+}
+
+// The config servers name the fields of a time series' buckets, but shardCollection expects those of its measurements.
+function shardKeyOf({ sharded: { key }, options: { timeseries } }) {
+  if (!timeseries) return key;
+  const fieldOf = (path) => (path.startsWith('control.') ? timeseries.timeField : timeseries.metaField + path.slice(4));
+  return new Map(Object.entries(key).map(([path, kind]) => [fieldOf(path), kind]));
+}
+
+// Gives each shard the key ranges that it had in the source. An empty collection gets its first chunks from its zones,
+// so temporary zones place the ranges without any migration.
+async function shard(router, collection) {
+  const { config, run } = router;
+  const { ns, sharded, ranges, indexes, options } = collection;
+  if ((await config.collection('collections').findOne({ _id: ns, unsplittable: { $ne: true } })) === null) {
+    const fields = Object.keys(sharded.key);
+    const startsWithKey = ({ key }) => fields.every((field, at) => Object.keys(key)[at] === field);
+    await createIndexes(router, collection, options.timeseries ? indexes : indexes.filter(startsWithKey));
+    for (const { min, max, shard } of ranges)
+      await run({ updateZoneKeyRange: ns, min, max, zone: temporaryZone(shard) });
+    await run({
+      shardCollection: ns,
+      key: shardKeyOf(collection),
+      unique: sharded.unique === true,
+      ...(options.collation && SIMPLE),
+    });
+  }
+  for (const { min, max } of ranges) await run({ updateZoneKeyRange: ns, min, max, zone: null });
+  if (sharded.noBalance)
+    await config.collection('collections').updateOne({ _id: ns }, { $set: { noBalance: true } }, MAJORITY);
+  if (sharded.maxChunkSizeBytes)
+    await run({ configureCollectionBalancing: ns, chunkSize: Number(sharded.maxChunkSizeBytes) / 2 ** 20 });
+}
+
+async function create(router, collection, isPresent) {
+  const { database, name, options, sharded } = collection;
+  if (!isPresent) await router.client.db(database).command({ create: name, ...options, ...MAJORITY });
+  if (sharded) await shard(router, collection);
+}
+
+// A time series has no unique index, so loading it again would duplicate its measurements.
+async function skipLoadedSeries(series, first) {
+  let saved = 0;
+  for (const frame of framesFrom(first)) for (let at = 0; at < frame.length; at += frame.readUInt32LE(at)) saved++;
+  if (Number(await series.countDocuments()) < saved)
+    throw new Error('this time series is partly loaded. Drop it, and repeat the restore');
+}
+
+// The documents take up stdin, so mongorestore reads the password from a configuration file, which is a pipe.
+const MONGORESTORE = 'exec 4<&0; printf %s "$SETTINGS" | mongorestore --config=/dev/fd/3 "$@" - 3<&0 <&4';
+
+async function loadDocuments({ client, isLoggedIn }, { database, name, type }) {
+  const first = readFrame();
+  if (first.length === 0) return;
+  const isEmpty = (await client.db(database).collection(name).findOne({}, { raw: true })) === null;
+  if (!isEmpty && type === 'timeseries') return skipLoadedSeries(client.db(database).collection(name), first);
+  const usesTls = env.PERDURE_TLS === 'true';
+  const options = [
+    [`--host=${LOCAL}`, `--db=${database}`, `--collection=${name}`],
+    type === 'timeseries' ? [] : '--bypassDocumentValidation',
+    // Without this option, mongorestore skips the documents that an earlier run has loaded.
+    isEmpty ? '--stopOnError' : [],
+    isLoggedIn ? [`--username=${env.PERDURE_USERNAME}`, '--authenticationDatabase=admin'] : [],
+    usesTls ? ['--ssl', '--tlsInsecure'] : [],
+    usesTls && env.PERDURE_TLS_CERT ? `--sslPEMKeyFile=${env.PERDURE_TLS_CERT}` : [],
+  ];
+  const child = spawn('sh', ['-c', MONGORESTORE, 'sh', ...options.flat()], {
+    env: { ...env, SETTINGS: JSON.stringify(isLoggedIn ? { password: env.PERDURE_PASSWORD } : {}) },
+    stdio: ['pipe', 'ignore', 'pipe'],
+  });
+  let log = '';
+  child.stderr.on('data', (text) => {
+    log = (log + text).slice(-1000);
+  });
+  const [closed, sent] = await Promise.allSettled([once(child, 'close'), pipeline(framesFrom(first), child.stdin)]);
+  if (closed.value?.[0] !== 0) throw closed.reason ?? new Error(`mongorestore failed: ${log}`);
+  if (sent.reason) throw sent.reason;
+}
+
+// Adds the users and roles with the command that mongorestore uses. The restore's own user keeps its ID and password,
+// so that this connection and the restored Secret stay valid.
+async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configServer) {
+  const admin = client.db('admin');
+  const own = isLoggedIn && (await admin.collection('system.users').findOne({ _id: `admin.${env.PERDURE_USERNAME}` }));
+  const withLogin = (user) =>
+    user._id === own?._id ? { ...user, userId: own.userId, credentials: own.credentials } : user;
+  const merged = users.map(withLogin);
+  if (own && !users.some(({ _id }) => _id === own._id)) merged.push(own);
+  const staged = Object.entries({ perdure_users: merged, perdure_roles: roles }).filter(
+    ([, documents]) => documents.length > 0,
+  );
+  if (staged.length === 0) return;
+  for (const [name, documents] of staged) {
+    await admin.collection(name).deleteMany({}, MAJORITY);
+    await admin.collection(name).insertMany(documents, MAJORITY);
+  }
+  await run({
+    _mergeAuthzCollections: 1,
+    ...(merged.length > 0 && { tempUsersCollection: 'admin.perdure_users' }),
+    ...(roles.length > 0 && { tempRolesCollection: 'admin.perdure_roles' }),
+    ...{ db: '', drop: true, ...MAJORITY },
+  });
+  // A router refuses to drop a collection of the database admin.
+  const { primary } = await (await connect(configServer)).run({ hello: 1 });
+  const direct = await connect(primary);
+  for (const [name] of staged) await direct.run({ drop: name, ...MAJORITY });
+}
+
+async function loadSettings({ config, run }, { shards, zones, settings, concerns }) {
+  for (const { _id, tags = [] } of shards) {
+    await run({ removeShardFromZone: _id, zone: temporaryZone(_id) });
+    for (const zone of tags) await run({ addShardToZone: _id, zone });
+  }
+  for (const { ns, min, max, tag } of zones) await run({ updateZoneKeyRange: ns, min, max, zone: tag });
+  if (Object.keys(concerns).length > 0) await run({ setDefaultRWConcern: 1, ...concerns });
+  if (!settings.some(({ _id }) => _id === 'balancer')) await run({ balancerStart: 1 });
+  for (const each of settings)
+    await config.collection('settings').replaceOne({ _id: each._id }, each, { upsert: true, ...MAJORITY });
+}
+
+// The load of a killed restore goes on until its input runs out. An abstract socket serves as the lock, because the
+// kernel frees it when its process ends.
+async function awaitEarlierLoad() {
+  for (; ; await pause(1000))
+    try {
+      return await once(require('node:net').createServer().listen('\0perdure-mongodb-load').unref(), 'listening');
+    } catch (error) {
+      if (error.code !== 'EADDRINUSE') throw error;
+    }
+}
+
+async function load({ configServer }) {
+  await awaitEarlierLoad();
+  const router = await connect();
+  const { client, run } = router;
+  const catalog = EJSON.parse(readFrame().toString(), { relaxed: false });
+  await run({ balancerStop: 1 });
+  for (const { _id } of catalog.shards) await run({ addShardToZone: _id, zone: temporaryZone(_id) });
+  const present = await router.config.collection('databases').distinct('_id');
+  for (const { _id, primary } of catalog.databases)
+    if (!present.includes(_id)) await run({ enableSharding: _id, primaryShard: primary });
+  for (const each of catalog.collections) {
+    const [found] = await client.db(each.database).listCollections({ name: each.name }, EXACT).toArray();
+    await about(each, create(router, each, found !== undefined && textOf(found.options) === textOf(each.options)));
+  }
+  for (const each of catalog.collections.filter(({ type }) => type !== 'view')) {
+    await about(each, loadDocuments(router, each));
+    await about(each, createIndexes(router, each, each.indexes));
+  }
+  await loadSettings(router, catalog);
+  await loadUsers(router, catalog, configServer);
+  return true;
+}

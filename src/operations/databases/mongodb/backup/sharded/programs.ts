@@ -1,0 +1,44 @@
+// Builds the commands that run this folder's JavaScript files in a pod. The files are plain Node.js, and use the driver
+// inside mongosh. mongosh's own API would decode every document, and mongosh would rewrite the code, which is slow.
+import { assign, shell } from '../../../shell/script.ts';
+import { LOGIN, withConnect } from '../../client.ts';
+import catalog from './catalog.js?raw' with { type: 'text' };
+import common from './common.js?raw' with { type: 'text' };
+import dump from './dump.js?raw' with { type: 'text' };
+import load from './load.js?raw' with { type: 'text' };
+import setUp from './set-up.js?raw' with { type: 'text' };
+
+const START = withConnect(`new Function('require', 'env', 'EJSON', 'open', 'LOCAL', env.PERDURE_PROGRAM)(
+  require, env, EJSON, open, LOCAL).then((result) => emit(JSON.stringify(result ?? null)))`);
+
+/** Calls the function `name` with the JSON value of `{request}`, and prints its result as JSON. */
+const call = (name: string, files: readonly string[], run = 'mongo_shell "$script"'): readonly string[] =>
+  shell(
+    [
+      ...LOGIN,
+      assign('PERDURE_PROGRAM', `${common}${files.join('')}return ${name}(JSON.parse(env.PERDURE_REQUEST));`),
+      'export PERDURE_PROGRAM PERDURE_REQUEST="$1"',
+      assign('script', START),
+      run,
+    ],
+    '{request}',
+    '{backup}',
+  );
+
+/**
+ * The dump's output goes to the store, so its summary waits in a file for the next command. /dev/shm is writable even
+ * if the root file system is not.
+ */
+const SUMMARIES = '/dev/shm/perdure-mongodb-';
+
+export const DUMP = call(
+  'dump',
+  [catalog, dump],
+  `find ${SUMMARIES}* -mmin +60 -exec rm -f {} + 2>/dev/null
+  { summary=$(mongo_shell "$script"); } 3>&1 && printf '%s' "$summary" >"${SUMMARIES}$2"`,
+);
+export const TAKE_SUMMARY = shell([`cat "${SUMMARIES}$1" && rm "${SUMMARIES}$1"`], '{backup}');
+export const COUNT = call('count', [catalog, dump]);
+export const INITIATE = call('initiate', [setUp]);
+export const ADD_SHARDS = call('addShards', [setUp]);
+export const LOAD = call('load', [load], 'loaded=$(mongo_shell "$script" 3<&0) && [ "$loaded" = true ]');

@@ -1,0 +1,66 @@
+// Restores a sharded cluster by setting up a new cluster and loading it. The backup's data names no host of the source.
+import { OperationError } from '../../../../base/context.ts';
+import type { Command } from '../../../backup-profile.ts';
+import type { CountRow, RestoreAccess } from '../../../cluster-backup.ts';
+import { DUMP_FILE, type Index, isAmong, podOf, setOf } from './layout.ts';
+import { ADD_SHARDS, COUNT, INITIATE, LOAD } from './programs.ts';
+
+type Access = RestoreAccess<Index>;
+
+interface Initiated {
+  readonly hosts: readonly string[];
+  readonly primary: string;
+}
+
+/** Long enough for a router that has crashed without its config servers, and waits for its next restart. */
+const START_MS = 10 * 60_000;
+
+export const isRouter = ({ routers }: Index, member: string): boolean => routers.includes(setOf(member));
+const routerOf = ({ index, members }: Access): string => members.find((member) => isRouter(index, member))!;
+
+/** Repeats a command until it succeeds, and returns the JSON value that it printed. */
+async function persist<T>(access: Access, goal: string, pod: string, command: Command, request: object): Promise<T> {
+  let printed = '';
+  access.progress(`waiting until ${goal}`);
+  const attempt = async (): Promise<boolean> => {
+    printed = await access.text(pod, command, { request: JSON.stringify(request) });
+    return printed !== '';
+  };
+  await access.until(goal, attempt, START_MS);
+  return JSON.parse(printed);
+}
+
+async function initiate(access: Access, { statefulSet, replicaSet, shard, needsUser }: Index['parts'][number]) {
+  const { metadata, spec } = [access.set, ...access.partners].find((each) => each.metadata.name === statefulSet)!;
+  const pods = access.members.filter((member) => setOf(member) === statefulSet);
+  const own = pods.map((pod) => `${pod}.${spec.serviceName}.${metadata.namespace}.svc`);
+  const request = { name: replicaSet, hosts: own, isConfig: shard === null };
+  const { hosts, primary } = await persist<Initiated>(
+    access,
+    `${replicaSet} has a primary`,
+    pods[0]!,
+    INITIATE,
+    request,
+  );
+  const stranger = hosts.find((host) => !isAmong(host, own));
+  if (stranger !== undefined)
+    throw new OperationError(`${pods[0]} is in a replica set with ${stranger}, which is not a restored pod`);
+  if (needsUser) await persist(access, `${replicaSet} has a user`, podOf(primary), INITIATE, { ...request, needsUser });
+  return { name: shard, address: `${replicaSet}/${hosts.join()}`, primary };
+}
+
+export async function restore(access: Access): Promise<void> {
+  const { parts, clusterId: sourceId, compatibility, logsIn } = access.index;
+  const [config, ...shards] = await Promise.all(parts.map((part) => initiate(access, part)));
+  const router = routerOf(access);
+  const request = { shards, configServer: config!.primary, sourceId, compatibility, logsIn };
+  if (!(await persist<boolean>(access, `${router} has the shards`, router, ADD_SHARDS, request)))
+    throw new OperationError(
+      `${router} is not connected to the restored config servers, so nothing was loaded. Check its --configdb`,
+    );
+  access.progress('loading the collections');
+  await access.feed(DUMP_FILE, router, LOAD, { request: JSON.stringify(request) });
+}
+
+export const count = async (access: Access, checksums: boolean): Promise<readonly CountRow[]> =>
+  JSON.parse(await access.text(routerOf(access), COUNT, { request: JSON.stringify({ checksums }) }));

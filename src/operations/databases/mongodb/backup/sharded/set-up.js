@@ -1,0 +1,55 @@
+// Turns the restored pods into a new, empty cluster. Each function can be repeated.
+
+async function within(seconds, attempt) {
+  for (const end = Date.now() + seconds * 1000; ; await pause(500))
+    try {
+      return await attempt();
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+}
+
+// MongoDB lets a client on the server's own host create the first user.
+async function withFirstUser(server) {
+  if (server.isLoggedIn) return server;
+  await server.run({ createUser: env.PERDURE_USERNAME, pwd: env.PERDURE_PASSWORD, roles: ['root'], ...MAJORITY });
+  return connect();
+}
+
+// Initiates a replica set from its first member, and returns the members' addresses as that member reports them.
+async function initiate({ name, hosts, isConfig, needsUser }) {
+  const server = await within(60, () => connect());
+  const [, domain = 'cluster.local'] = /^search.* svc\.(\S+)/m.exec(fs.readFileSync('/etc/resolv.conf', 'utf8')) ?? [];
+  // A replica set can have at most seven voters.
+  const members = hosts.map((host, _id) => ({
+    _id,
+    host: `${host}.${domain}:${env.PERDURE_PORT}`,
+    ...(_id >= 7 && { votes: 0, priority: 0 }),
+  }));
+  const hello = await within(60, async () => {
+    const answer = await server.run({ hello: 1 });
+    if (!answer.setName)
+      await server.run({ replSetInitiate: { _id: name, members, ...(isConfig && { configsvr: true }) } });
+    if (!answer.primary || (answer.primary === answer.me && !answer.isWritablePrimary))
+      throw new Error(`${name} has no primary`);
+    return answer;
+  });
+  if (needsUser && hello.isWritablePrimary) await withFirstUser(server);
+  return { hosts: [...hello.hosts, ...(hello.passives ?? [])], primary: hello.primary };
+}
+
+// Adds the shards to the router's cluster. Returns false, and adds none, unless the router's config servers are the
+// restored pods. `configServer` is the address of their primary.
+async function addShards({ shards, configServer, sourceId, compatibility, logsIn }) {
+  const first = await within(60, () => connect());
+  const router = logsIn ? await withFirstUser(first) : first;
+  const own = await connect(configServer, { readPreference: 'nearest' });
+  const idOf = async ({ config }) => String((await config.collection('version').findOne()).clusterId);
+  const id = await idOf(router);
+  if (id === sourceId || id !== (await idOf(own))) return false;
+  const { version } = (await own.run({ getParameter: 1, featureCompatibilityVersion: 1 })).featureCompatibilityVersion;
+  for (const { name, address } of shards) await router.run({ addShard: address, name });
+  const confirmation = Number.parseInt(version, 10) >= 7 ? { confirm: true } : {};
+  if (version !== compatibility) await router.run({ setFeatureCompatibilityVersion: compatibility, ...confirmation });
+  return true;
+}
