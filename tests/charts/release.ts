@@ -20,7 +20,8 @@ export class Release extends Database {
   readonly values: Record<string, string>;
 
   constructor(cluster: Cluster, api: HttpClient, namespace: string, subject: Subject) {
-    super(cluster, api, { namespace, policy: `db-${subject.chart}`, set: `db-${subject.chart}` });
+    const { set = `db-${subject.chart}` } = subject;
+    super(cluster, api, { namespace, policy: set, set });
     this.subject = subject;
     this.values = { ...subject.values };
   }
@@ -54,7 +55,9 @@ export class Release extends Database {
     return this.api.get(this.in(PERSISTENT_VOLUME_CLAIMS), `${spec.volumeClaimTemplates[0].metadata.name}-${member}`);
   }
 
-  members = async (): Promise<string[]> => (await this.pods()).map(({ metadata }) => metadata.name);
+  members = async (): Promise<string[]> =>
+    (await this.pods()).map(({ metadata }) => metadata.name).filter((name) => name.startsWith(`${this.set}-`));
+  resumeWrites = () => this.writer.call('resume', this.subject.intervalMs ?? 50);
   settled = () => until(`${this.set} has settled`, async () => (await this.changing()).length === 0, 600_000);
 
   /** Gives the writer the password that is in the Secret now. */
@@ -74,17 +77,26 @@ export class Release extends Database {
   }
 
   async install(): Promise<void> {
-    const { build, prepare, packages, upgrade } = this.subject;
+    const { build, builds = {}, objects, prepare, packages, upgrade } = this.subject;
     if (build) {
       const images = [await this.image(), ...(upgrade ? [await this.image(upgrade.tag)] : [])];
       await importAs(this.cluster.dataDir, images, build);
+    }
+    for (const [repository, each] of Object.entries(builds)) {
+      const images = new Set((await this.helm('template')).match(/(?<=image: "?)[^"\s]+/g));
+      const names = [...images].filter((image) => image.includes(`${repository}:`));
+      await importAs(this.cluster.dataDir, names, each);
+    }
+    if (objects) {
+      await this.kube.ok(['create', 'namespace', this.kube.namespace]);
+      await this.kube.apply(...objects());
     }
     await this.helm('install', '--create-namespace');
     await this.writer.startIdle({ adapter: join(import.meta.dirname, 'clients/timed.mjs'), packages });
     await this.settled();
     if (prepare) await this.exec(`${this.set}-0`, ['sh', '-c', prepare]);
     await retry('the writer has connected', () => this.logIn());
-    await this.writer.call('resume');
+    await this.resumeWrites();
     await this.writer.advances();
   }
 }

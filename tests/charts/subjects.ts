@@ -8,10 +8,16 @@ export type Values = Readonly<Record<string, string>>;
 
 export interface Subject {
   readonly chart: string;
+  /** The name of the StatefulSet. Default: `db-CHART`. */
+  readonly set?: string;
   readonly values?: Values;
+  /** The objects that the user creates before installing the chart. */
+  objects?(): object[];
   /** Entries of images.yaml. Without them, `build` makes the image. */
   entries?(): object[];
   readonly build?: Build;
+  /** The builds of a chart that has several images, keyed by repository. */
+  readonly builds?: Readonly<Record<string, Build>>;
   /** In the chart's Secret. */
   readonly passwordKey?: string;
   /** A shell command that creates the writer's table. */
@@ -19,6 +25,8 @@ export interface Subject {
   readonly adapter: string;
   readonly packages: readonly string[];
   env(password: string): Values;
+  /** The writer's pause between two writes. Default: 50. */
+  readonly intervalMs?: number;
   /** A shell command that prints `master` on the leader, for a set that has a switchover. */
   readonly role?: string;
   /** `remounts`: the chart mounts the volume elsewhere for this tag, so Helm has to restart the members. */

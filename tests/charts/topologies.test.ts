@@ -45,6 +45,15 @@ describe.skipIf(!CHARTS).each(Object.entries(TOPOLOGIES))('topology %s', (name, 
     await release.perdure(['protect', `sts/${release.set}`]);
   });
 
+  const { refusal } = topology;
+  // The rollout in the next step applies the values that follow the advice.
+  if (refusal)
+    step('is refused a backup, with advice', async () => {
+      await expect(backUp(release.kube, `sts/${release.set}`, store)).rejects.toThrow(refusal.advice);
+      await release.kube.apply(...refusal.objects);
+      Object.assign(release.values, refusal.values);
+    });
+
   step('loses no write in a rollout', async () => {
     release.values['resources.requests.cpu'] = '11m';
     expect(await release.restartedBy(() => release.helm('upgrade'))).toEqual(await release.members());
@@ -68,7 +77,7 @@ describe.skipIf(!CHARTS).each(Object.entries(TOPOLOGIES))('topology %s', (name, 
     dropped = new Set((await release.writer.call('acknowledged')).slice(saved.length));
     await retry('the writer has connected', () => release.logIn());
     expect(await release.restartedBy(() => release.helm('install'))).toEqual([]);
-    await release.writer.call('resume');
+    await release.resumeWrites();
     await keepsWrites();
   });
 
@@ -82,7 +91,7 @@ describe.skipIf(!CHARTS).each(Object.entries(TOPOLOGIES))('topology %s', (name, 
       await soon(release.status).toMatchObject({ phase: 'Held', message: expect.stringMatching(hold.reason) });
       expect(await release.members()).toHaveLength(before);
     }
-    if (hold?.remedy) await release.exec(`${release.set}-${before - 1}`, ['sh', '-c', hold.remedy]);
+    await hold?.remedy?.(release, `${release.set}-${before - 1}`);
     if (mayShrink) {
       await soon(release.members).toHaveLength(before - 1);
       await atRest();

@@ -1,23 +1,68 @@
-// The clustered databases, each with only the values that select its topology.
+// The clustered databases, each with the values that select its topology. A comment explains every other value.
 
+import { join } from 'node:path';
 import { declaration, rabbitmqImage } from '../rig/databases/rabbitmq.ts';
 import { ZOOKEEPER_CLIENT } from '../rig/databases/zookeeper.ts';
 import { adapterOf } from '../rig/writer.ts';
-import { buildGalera } from './images/index.ts';
+import { keyAndCertificate, tlsSecret } from './certificate.ts';
+import { buildGalera, buildRedis } from './images/index.ts';
 import { buildKafka, buildZookeeper } from './images/jvm.ts';
-import { SUBJECTS, type Subject } from './subjects.ts';
+import { opensearchEntry } from './images/search.ts';
+import type { Release } from './release.ts';
+import { SUBJECTS, type Subject, type Values } from './subjects.ts';
 
 export interface Topology extends Subject {
-  /** Why a scale-down is held, and a shell command for the last member that follows the advice. */
-  readonly hold?: { readonly reason: RegExp; readonly remedy?: string };
+  /** Why a scale-down is held, and how the user follows the advice. */
+  readonly hold?: { readonly reason: RegExp; remedy?(release: Release, leaving: string): Promise<unknown> };
+  /** Why the backup is refused with the default values, and the objects and values that follow the advice. */
+  readonly refusal?: { readonly advice: RegExp; readonly objects: readonly object[]; readonly values: Values };
   /** Its online backup has no messages. */
   readonly restoresEmpty?: boolean;
 }
 
 const hosts = (chart: string, port = '') => [0, 1, 2].map((n) => `db-${chart}-${n}.db-${chart}-headless${port}`).join();
 
+const SEARCH = {
+  adapter: join(import.meta.dirname, 'clients/search.mjs'),
+  packages: [],
+  intervalMs: 250,
+  refusal: {
+    advice: /Mount one ReadWriteMany volume in every member, and set path\.repo/,
+    objects: [
+      {
+        ...{ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'shared' } },
+        ...{ provisioner: 'perdure.dev/local', parameters: { scope: 'cluster' } },
+      },
+      {
+        ...{ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: { name: 'snapshots' } },
+        spec: {
+          storageClassName: 'shared',
+          accessModes: ['ReadWriteMany'],
+          resources: { requests: { storage: '1Gi' } },
+        },
+      },
+    ],
+    values: {
+      'extraVolumes[0].name': 'snapshots',
+      'extraVolumes[0].persistentVolumeClaim.claimName': 'snapshots',
+      'extraVolumeMounts[0].name': 'snapshots',
+      'extraVolumeMounts[0].mountPath': '/snapshots',
+      'extraEnvs[0].name': 'path.repo',
+      'extraEnvs[0].value': '/snapshots',
+    },
+  },
+};
+
 export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
   sentinel: SUBJECTS.sentinel,
+  'redis-tls': {
+    ...SUBJECTS.sentinel,
+    values: { ...SUBJECTS.sentinel.values, 'tls.enabled': 'true', 'tls.existingSecret': 'tls' },
+    entries: undefined,
+    builds: { redis: buildRedis },
+    objects: () => [tlsSecret('tls')],
+    env: (password) => ({ ...SUBJECTS.sentinel.env(password), PEM: keyAndCertificate() }),
+  },
   'redis-cluster': {
     ...SUBJECTS.redis,
     // Three shards are the minimum, so the seventh member is the one that can leave.
@@ -60,7 +105,12 @@ export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
     restoresEmpty: true,
     hold: {
       reason: /is declared with 3 replicas/,
-      remedy: 'rabbitmq-queues shrink $RABBITMQ_NODENAME && rabbitmq-streams delete_replica log $RABBITMQ_NODENAME',
+      remedy: (release, leaving) =>
+        release.exec(leaving, [
+          'sh',
+          '-c',
+          'rabbitmq-queues shrink $RABBITMQ_NODENAME && rabbitmq-streams delete_replica log $RABBITMQ_NODENAME',
+        ]),
     },
   },
   kafka: {
@@ -72,5 +122,12 @@ export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
     env: (PASSWORD) => ({ BROKERS: hosts('kafka', ':9092'), PASSWORD, CREATES_TOPIC: 'true' }),
     // Every member is a voter of a static quorum, and has a replica of each partition.
     hold: { reason: /voter|replica/ },
+  },
+  opensearch: {
+    ...SEARCH,
+    chart: 'opensearch',
+    set: 'opensearch-cluster-master',
+    entries: () => [opensearchEntry()],
+    env: () => ({ URL: 'http://opensearch-cluster-master:9200' }),
   },
 };

@@ -40,6 +40,14 @@ export function mongoEntry(version: string, tag = version) {
 /** Fills a root file system, and returns the image's Dockerfile instructions. */
 export type Build = (files: RootFilesystem) => string[];
 
+/** The chart mounts its certificates below /etc/redis, which the pod's user may not be allowed to enter on the host. */
+export const buildRedis: Build = (files) => {
+  const prefix = join(fromConda('redis-server=7.4.0', 'redis-server'), '../..');
+  const programs = ['server', 'sentinel', 'cli', 'check-rdb'].map((name) => join(prefix, `bin/redis-${name}`));
+  files.addBinaries(programs, '/usr/bin', prefix);
+  return ['ENV LD_LIBRARY_PATH=/usr/local/lib', 'WORKDIR /data'];
+};
+
 /** The host's own settings must stay out of sight. */
 export const buildMariadb: Build = (files) => {
   const tools = ['', '-admin', '-check', '-dump', '-install-db', '-upgrade'].map((name) => `/usr/bin/mariadb${name}`);
