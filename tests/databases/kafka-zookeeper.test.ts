@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect } from 'vitest';
 import { perdure } from '../rig/cli.ts';
 import { readManifests } from '../rig/database.ts';
-import { backUp } from '../rig/databases/commands.ts';
 import { zookeeperImage } from '../rig/databases/zookeeper.ts';
 import { signalServer } from '../rig/host/signal.ts';
 import { kafkaRelease, LEAN_JVM } from '../rig/images/kafka/release.ts';
@@ -79,8 +78,7 @@ describeTrial({
   afterTakeBack: async (t) => expect(await replicas(t)).toEqual(assignment),
   afterScaleDown: async (t) => expect(await topics(t, '--describe')).not.toMatch(new RegExp(`Replicas: \\S*${ids[2]}`)),
   extra: {
-    async 'refuses an online backup, and an upgrade to Kafka 4'({ kube }) {
-      await expect(backUp(kube, 'sts/kafka', `${kube.kubeconfig}.store`)).rejects.toThrow(/needs KRaft mode/);
+    async 'refuses an upgrade to Kafka 4'({ kube }) {
       const flags = ['--image', 'apache/kafka:4.0.2', '--no-backup', '--kubeconfig', kube.kubeconfig];
       await expect(perdure('upgrade', 'sts/kafka', ...flags)).rejects.toThrow(/migrate it to KRaft/);
     },

@@ -28,7 +28,7 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
   kafka: {
     needs: 'stopped',
     because: 'brokers that are copied at different moments disagree about partitions and metadata',
-    instead: 'Or, in KRaft mode, take its own backup, which saves the records',
+    instead: 'Or take its own backup, which saves the records',
   },
   rabbitmq: {
     needs: 'stopped',

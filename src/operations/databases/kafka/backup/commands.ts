@@ -12,6 +12,13 @@ export const RECORDS = 'records';
 
 export const SURVEY: Command = shell([ROWS, JAVA, server, survey]);
 
+/** Prints nothing in KRaft mode, where the configuration may still have the setting. */
+export const ZOOKEEPER_CONNECT: Command = shell([
+  JAVA,
+  server,
+  'case $roles in *zookeeper) setting zookeeper.connect ;; esac',
+]);
+
 /** The first line of `compiled` is the hash of the Java sources. */
 export const program = (action: 'describe' | 'save' | 'load' | 'load-test' | 'count', report = ''): Command =>
   shell([CREDENTIALS, JAVA, server, login, scratch, run], compiled.split('\n')[1]!, action, report);

@@ -1,5 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { countsOf, foreignHosts, hiddenTopics, indexOf, whyNotWhole, whyRolesUnfit } from './decide.ts';
+import {
+  countsOf,
+  foreignHosts,
+  hiddenTopics,
+  indexOf,
+  isSource,
+  whyNotWhole,
+  whyRolesUnfit,
+  whyZooKeeperUnfit,
+  zooKeeperHosts,
+} from './decide.ts';
 
 const report = (...lines: readonly string[]): string => lines.join('\n').replaceAll(' ', '\t');
 const node = (id: number, isBroker = true, isController = true) => ({
@@ -25,11 +35,32 @@ describe('a backup of Kafka', () => {
       { replicas: 1, nodes: [node(0, false)], facts: [] },
       { nodes: [node(0), node(1, true, false)] },
       { nodes: [node(0), { ...node(1), cluster: 'b' }] },
-      { nodes: [{ ...node(0), usesZooKeeper: true }] },
+      { nodes: [{ ...node(0), usesZooKeeper: true }, node(1)] },
       { nodes: [node(0, true, false)] },
       { facts: [{ voters: 5 }] },
     ])
       expect(whyRolesUnfit({ ...oneDown, ...change })).not.toBeNull();
+  });
+
+  it('needs the StatefulSet of ZooKeeper, and Kafka 3.1 or later', () => {
+    const brokers = (version: string) => ({
+      ...oneDown,
+      nodes: [{ ...node(0, true, false), usesZooKeeper: true, version }],
+    });
+    expect(whyRolesUnfit(brokers('3.1.0'))).toBeNull();
+    expect(whyZooKeeperUnfit(oneDown, undefined)).toBeNull();
+    expect(whyZooKeeperUnfit(brokers('3.1.0'), undefined)).toContain('zookeeper.connect');
+    const versions = ['2.8.2', '3.0.2', '3.1.0', '6.1.0', '7.0.1', '7.1.0'];
+    expect(versions.filter((each) => whyZooKeeperUnfit(brokers(each), 'zk') === null)).toEqual(['3.1.0', '7.1.0']);
+    expect(['a:2181, b.c/kafka/x\n', '\n'].map(zooKeeperHosts)).toEqual([['a', 'b.c'], []]);
+  });
+
+  it("recognizes its source by a topic's ID, or by the cluster ID in ZooKeeper", () => {
+    const [known, unknown] = [report('topic a id'), report(`topic b ${'A'.repeat(22)}`)];
+    const index = indexOf(`${known}\n${unknown}`);
+    expect(isSource(index, ['new'], known)).toBe(true);
+    expect(isSource(index, ['new', null], unknown)).toBe(false);
+    expect(isSource({ ...index, zooKeeperCluster: 'old' }, ['new', 'old'], '')).toBe(true);
   });
 
   it('finds the topics that an authorizer hides', () => {

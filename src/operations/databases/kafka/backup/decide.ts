@@ -8,10 +8,12 @@ import type { Node } from '../answers.ts';
 /** This index is stored in backups, so later releases must be able to read it. */
 export interface Index {
   /**
-   * Only the topic IDs identify the source cluster. The cluster ID does not, because a restored copy gets the same
-   * cluster ID from the manifests.
+   * In KRaft mode, only the topic IDs identify the source cluster. The cluster ID does not, because a restored copy gets
+   * the same cluster ID from the manifests.
    */
   readonly topicIds: readonly string[];
+  /** The source's cluster ID, if ZooKeeper generated it. A broker with this cluster ID uses the source's ZooKeeper. */
+  readonly zooKeeperCluster?: string;
   readonly replicationFactor: number;
   /** The partitions whose offsets change in a restore. */
   readonly renumbered: readonly string[];
@@ -29,7 +31,7 @@ export const names = (report: string, kind: string): readonly string[] => rows(r
 export interface Membership {
   readonly replicas: number;
   /** The members that responded. */
-  readonly nodes: readonly Pick<Node, 'id' | 'cluster' | 'isBroker' | 'isController' | 'usesZooKeeper'>[];
+  readonly nodes: readonly Pick<Node, 'id' | 'cluster' | 'isBroker' | 'isController' | 'usesZooKeeper' | 'version'>[];
   readonly facts: readonly Pick<MemberFacts, 'voters'>[];
 }
 
@@ -37,12 +39,12 @@ const LIST_ALL = 'List all its StatefulSets in one DataPolicy';
 
 /**
  * Returns a reason if the members' roles rule out a backup. A controller outside the backup rules it out, because the
- * restored brokers would join that controller. The same applies to ZooKeeper.
+ * restored brokers would join that controller.
  */
 export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | null {
-  if (nodes.some(({ usesZooKeeper }) => usesZooKeeper))
-    return 'an online backup needs KRaft mode. Scale the brokers to zero and back them up with their ZooKeeper, or use MirrorMaker';
   if (new Set(nodes.flatMap(({ cluster }) => cluster ?? [])).size > 1) return 'the members have different cluster IDs';
+  if (nodes.some(({ usesZooKeeper }) => usesZooKeeper))
+    return nodes.every(({ usesZooKeeper }) => usesZooKeeper) ? null : 'a migration to KRaft is in progress';
   const down = Math.max(0, replicas - nodes.length);
   if (down === 0 && !nodes.some(({ isBroker }) => isBroker))
     return `the cluster's brokers are outside this backup. ${LIST_ALL}`;
@@ -52,6 +54,33 @@ export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | 
   return facts.every(({ voters }) => (voters ?? 0) <= controllers + down)
     ? null
     : `the cluster has controllers outside this backup. ${LIST_ALL}`;
+}
+
+/** The host names in a value of `zookeeper.connect`, such as `a:2181,b:2181/kafka`. */
+export const zooKeeperHosts = (setting: string): readonly string[] =>
+  (setting.replace(/\/.*/s, '').match(/[^\s,]+/g) ?? []).map((address) => address.replace(/:\d+$/, ''));
+
+/** The releases before Kafka 3.1, whose libraries lack methods that java/ calls. Confluent numbers them 5.x to 7.0. */
+const TOO_OLD = /^([0-256]\.|[37]\.0\.)/;
+
+/**
+ * Returns a reason if brokers that use ZooKeeper cannot be backed up. `store` is the name of ZooKeeper's StatefulSet,
+ * if it was found.
+ */
+export function whyZooKeeperUnfit({ nodes }: Membership, store: string | undefined): string | null {
+  const brokers = nodes.filter(({ usesZooKeeper }) => usesZooKeeper);
+  if (brokers.length === 0) return null;
+  if (brokers.some(({ version }) => TOO_OLD.test(version ?? '')))
+    return 'an online backup needs Kafka 3.1 or later. Scale the brokers to zero and back them up with their ZooKeeper';
+  return store === undefined ? 'no broker has reported its zookeeper.connect. Run the backup again' : null;
+}
+
+/** Explains why none of these members is a healthy broker. */
+export function whyNoBroker(members: readonly Pick<MemberFacts, 'healthy' | 'silent'>[]): string {
+  const reasons = members.flatMap(({ healthy, silent }) => healthy?.why?.message ?? silent ?? []);
+  return reasons.some((reason) => /describeMetadataQuorum.*timed out/s.test(reason))
+    ? 'no active controller responds, so the leaders of the partitions are unknown'
+    : `no broker is healthy: ${listed([...new Set(reasons)])}`;
 }
 
 /**
@@ -88,6 +117,14 @@ export function foreignHosts(description: string, addresses: readonly string[], 
     [...addresses, '127.0.0.1'].some((each) => each === address || each === host) || local.test(host) ? [] : host,
   );
 }
+
+/** Every topic has this ID while `inter.broker.protocol.version` is below 2.8. */
+const NO_TOPIC_ID = 'AAAAAAAAAAAAAAAAAAAAAA';
+
+/** Whether brokers with these cluster IDs and this description belong to the cluster that was backed up. */
+export const isSource = (index: Index, clusters: readonly Node['cluster'][], description: string): boolean =>
+  clusters.some((id) => id === index.zooKeeperCluster) ||
+  rows(description, 'topic').some(([, id = '']) => id !== NO_TOPIC_ID && index.topicIds.includes(id));
 
 export const indexOf = (report: string): Index => ({
   topicIds: rows(report, 'topic').map(([, id = '']) => id),

@@ -4,6 +4,7 @@ import { SURVEY } from './commands.ts';
 import { type Index, whyUnfit } from './decide.ts';
 import { count, restore } from './restore.ts';
 import { save } from './save.ts';
+import { zooKeeperStore } from './zookeeper.ts';
 
 const driver: BackupDriver<Index> = { save, whyUnfit, restore, count };
 
@@ -11,6 +12,7 @@ export const kafkaBackup: ClusterBackup = {
   driver,
   survey: SURVEY,
   spansSets: true,
+  metadataStore: zooKeeperStore,
   keepsPosition: false,
-  namesPeers: (line) => /controller[._]quorum[._](voters|bootstrap)/i.test(line),
+  namesPeers: (line) => /controller[._]quorum[._](voters|bootstrap)|zookeeper[._]connect\b/i.test(line),
 };

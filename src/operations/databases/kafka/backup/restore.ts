@@ -3,7 +3,7 @@ import { listed } from '../../../base/text.ts';
 import type { CountRow, RestoreAccess } from '../../cluster-backup.ts';
 import { Client } from '../client.ts';
 import { program, RECORDS } from './commands.ts';
-import { countsOf, foreignHosts, type Index, names, rows } from './decide.ts';
+import { countsOf, foreignHosts, type Index, isSource, names } from './decide.ts';
 
 const FORMING_MS = 10 * 60_000;
 
@@ -13,7 +13,11 @@ const brokersOf = async (access: RestoreAccess<Index>) => {
   if (silent !== undefined) throw new Error(silent);
   return client
     .members(({ isBroker }) => isBroker)
-    .map((peer) => ({ ...peer, id: `${client.nodes.get(peer.name)!.id}` }));
+    .map((peer) => ({
+      ...peer,
+      id: `${client.nodes.get(peer.name)!.id}`,
+      cluster: client.nodes.get(peer.name)!.cluster,
+    }));
 };
 
 /**
@@ -33,10 +37,14 @@ async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
   const isForeign =
     names(description, 'broker').length > brokers.length ||
     foreignHosts(description, addresses, access.set.metadata.namespace ?? '').length > 0 ||
-    rows(description, 'topic').some(([, id = '']) => access.index.topicIds.includes(id));
+    isSource(
+      access.index,
+      brokers.map(({ cluster }) => cluster),
+      description,
+    );
   if (isForeign)
     throw new OperationError(
-      'the members lead to brokers of another cluster, so nothing was restored. Check advertised.listeners and the controller quorum',
+      'the members lead to brokers of another cluster, so nothing was restored. Check advertised.listeners, and the controller quorum or zookeeper.connect',
     );
   return brokers[0]!.name;
 }

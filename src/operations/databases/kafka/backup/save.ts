@@ -11,8 +11,10 @@ import {
   indexOf,
   names,
   rows,
+  whyNoBroker,
   whyNotWhole,
   whyRolesUnfit,
+  whyZooKeeperUnfit,
 } from './decide.ts';
 
 function refuse(why: string | null): void {
@@ -26,17 +28,14 @@ function refuse(why: string | null): void {
 function healthyBroker({ data }: SaveAccess, client: Client): string {
   const found = data.members.find(({ name, healthy }) => healthy?.value === true && client.nodes.get(name)?.isBroker);
   if (found !== undefined) return found.name;
-  const reasons = data.members.flatMap(({ healthy, silent }) => healthy?.why?.message ?? silent ?? []);
-  if (reasons.some((reason) => /describeMetadataQuorum.*timed out/s.test(reason)))
-    throw new OperationError('no active controller responds, so the leaders of the partitions are unknown');
-  throw new OperationError(`no broker is healthy: ${listed([...new Set(reasons)])}`);
+  throw new OperationError(whyNoBroker(data.members));
 }
 
 const directoriesOf = async (client: Client): Promise<readonly string[]> =>
   [...(await client.space()).values()].flatMap(({ partitions }) => [...partitions.keys()]);
 
 export async function save(access: SaveAccess): Promise<Saved<Index>> {
-  const { set, data } = access;
+  const { set, data, metadataStore } = access;
   const session = await access.session();
   const client = await Client.of(session);
   const membership = {
@@ -44,7 +43,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
     nodes: [...client.nodes.values()],
     facts: data.members,
   };
-  refuse(whyRolesUnfit(membership));
+  refuse(whyRolesUnfit(membership) ?? whyZooKeeperUnfit(membership, metadataStore));
   const member = healthyBroker(access, client);
   access.defer('remove temporary files', (later) =>
     Promise.all([...client.nodes.keys()].map((name) => later.text(name, CLEAN))),
@@ -74,12 +73,19 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
   await access.save(RECORDS, member, program('save', name));
   const report = await access.text(member, readReport(name));
   const maySplit = rows(report, 'moving').length > 0 && names(description, 'topic').includes('__transaction_state');
+  const missing = rows(report, 'missing').map(([name = '', reason = '']) => ({ name, reason }));
+  if (metadataStore !== undefined)
+    missing.push({
+      name: `other applications' znodes in sts/${metadataStore}`,
+      reason: 'a restore starts ZooKeeper empty',
+    });
+  const { usesZooKeeper, cluster } = client.nodes.get(member)!;
   return {
-    index: indexOf(report),
+    index: { ...indexOf(report), ...(usesZooKeeper && cluster !== null && { zooKeeperCluster: cluster }) },
     member,
     guarantee: `each partition has every record that was committed before the backup, and consumer offsets are no newer than the records${maySplit ? '; a transaction that committed during the backup may be incomplete' : ''}`,
     isConsistent: !maySplit,
     counts: countsOf(report, false),
-    missing: rows(report, 'missing').map(([name = '', reason = '']) => ({ name, reason })),
+    missing,
   };
 }

@@ -1,0 +1,66 @@
+// Kafka 3 with ZooKeeper. The broker names ZooKeeper with its namespace, which a restore has to replace.
+import { join } from 'node:path';
+import { expect } from 'vitest';
+import { readManifests } from '../rig/database.ts';
+import { backUp, restore } from '../rig/databases/commands.ts';
+import { kafkaBackupTrial } from '../rig/databases/kafka-backup.ts';
+import { zookeeperImage } from '../rig/databases/zookeeper.ts';
+import { signalServer } from '../rig/host/signal.ts';
+import { root } from '../rig/paths.ts';
+import { describeBackup } from '../rig/trials/backup-trial.ts';
+import { restoresAllSets } from '../rig/trials/joint-backup.ts';
+
+const trial = kafkaBackupTrial('3.9.1', 1);
+const START = String.raw`env | sed -nE '/CONTROLLER_|_ROLES=|_OPTS=/d; s/^KAFKA_([^=]*)/\L\1/p' |
+  sed -E ':more; s/^([^=_]*)_/\1./; t more' >/tmp/server.properties
+exec kafka-server-start.sh /tmp/server.properties`;
+
+function manifests() {
+  const [zooConfig, service, , zookeeper] = readManifests(join(root, 'examples/zookeeper/zookeeper.yaml'));
+  zooConfig.data['zoo.cfg'] = zooConfig.data['zoo.cfg'].replace(/^server\..*\n/gm, '');
+  zookeeper.spec.replicas = 1;
+  const objects = trial.manifests().filter(({ metadata }) => metadata.name === 'kafka');
+  const [config, kafka] = ['ConfigMap', 'StatefulSet'].map((kind) => objects.find((each) => each.kind === kind));
+  Object.assign(config.data, {
+    KAFKA_ZOOKEEPER_CONNECT: 'zookeeper-0.zookeeper.source.svc:2181/kafka',
+    KAFKA_ZOOKEEPER_SESSION_TIMEOUT_MS: '40000',
+    KAFKA_INTER_BROKER_LISTENER_NAME: 'INTERNAL',
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT',
+    KAFKA_AUTHORIZER_CLASS_NAME: 'kafka.security.authorizer.AclAuthorizer',
+  });
+  const [container] = kafka.spec.template.spec.containers;
+  container.command = ['sh', '-c', START];
+  container.env = container.env.filter(({ name }) => name !== 'KAFKA_PROCESS_ROLES');
+  container.env.find(({ name }) => name === 'KAFKA_LISTENERS').value = 'PLAINTEXT://:9092,INTERNAL://:9093';
+  container.env.find(({ name }) => name === 'KAFKA_ADVERTISED_LISTENERS').value += ',INTERNAL://$(POD_NAME).kafka:9093';
+  kafka.metadata.labels = { app: 'shop' };
+  return [zooConfig, service, zookeeper, ...objects];
+}
+
+let path = '';
+
+describeBackup({
+  ...{ ...trial, manifests, variant: 'backup-zookeeper', isBrief: true, otherImages: [zookeeperImage('3.8.4')] },
+  troubles: {
+    async 'is restored beside its source, with its own ZooKeeper'(source) {
+      ({ path } = await source.backUp());
+      await restoresAllSets(source, path);
+    },
+    async "is refused while the source's ZooKeeper hangs"(source) {
+      await signalServer(source, 'zookeeper-0', 'java', 'SIGSTOP');
+      await source.refuses(/no ZooKeeper server of sts\/zookeeper reports/);
+      await signalServer(source, 'zookeeper-0', 'java', 'SIGCONT');
+    },
+    async 'leaves nothing in a namespace that is reserved for tests'({ kube }) {
+      await kube.ok(['create', 'namespace', 'tests']);
+      await kube.ok(['label', 'namespace', 'tests', 'perdure.dev/restore-test=true']);
+      expect(await restore(kube, path, '--test-in', 'tests')).toMatchObject({ verified: true });
+      expect(await kube.in('tests').ok(['get', 'sts,pvc,service', '-o', 'name'])).toBe('');
+    },
+    async 'is refused as part of an application'({ kube }) {
+      await expect(backUp(kube, 'app/shop', `${kube.kubeconfig}.store`, '-l', 'app=shop')).rejects.toThrow(
+        /Back up sts\/kafka by itself/,
+      );
+    },
+  },
+});
