@@ -53,7 +53,7 @@ export function repositoryRoot(nodes: readonly NodeSettings[]): string | undefin
 
 export function noRepository(registered: readonly string[]): string {
   const existing = registered.length > 0 ? ` (registered: ${listed(registered)})` : '';
-  return `a snapshot needs a repository. Mount one ReadWriteMany volume in every member, and set path.repo to its absolute path; a single node can use an emptyDir. Or register a repository, and annotate the StatefulSet with ${REPOSITORY_ANNOTATION}=NAME${existing}`;
+  return `a snapshot needs a repository. Mount one ReadWriteMany volume in every member, and set path.repo to its absolute path; a single node can use an emptyDir. List that volume in the pod annotation backup.velero.io/backup-volumes-excludes. Or register a repository, and annotate the StatefulSet with ${REPOSITORY_ANNOTATION}=NAME${existing}`;
 }
 
 const streamOf = (index: string): string | undefined => /^\.ds-(.+?)(-\d{4}\.\d\d\.\d\d)?-\d{6}$/.exec(index)?.[1];
