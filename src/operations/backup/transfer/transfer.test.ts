@@ -52,6 +52,11 @@ const isRunning = (pid: number): boolean => {
 };
 
 describe.skipIf(process.platform !== 'linux')('a transfer', () => {
+  it('does not quote its script when the container is killed', async () => {
+    const exec = ({ command }) => Promise.reject(new Error(`error executing [${command.join(' ')}], exit code 137`));
+    await expect(run(['true'], {}, { exec })).rejects.toThrow('error executing [sh], exit code 137');
+  });
+
   it('passes any argument on unchanged', async () => {
     const words = ['', ' a  b ', "it's", '$HOME `x` "y"', 'a\\nb\\', '\\c', '%s', 'two\nlines\n\n', 'é\t*'];
     const { output, bytes } = collector();

@@ -88,6 +88,12 @@ const withoutShell = (message: string): Error | undefined =>
       )
     : undefined;
 
+/** A container runtime quotes the whole command when it reports an exit code. The script would bury the cause. */
+function withoutScript(error: Error): Error {
+  const message = error.message.replace(BOOTSTRAP.join(' '), 'sh');
+  return message === error.message ? error : Object.assign(error, { message });
+}
+
 /**
  * Runs a command in a container, and proves that its output or input arrived whole: length and SHA-256 are computed at both ends.
  * The status of the exec request itself is not trusted. The container needs `sh`, `cat`, `tee`, `wc`, and `sha256sum` or `openssl`.
@@ -160,7 +166,7 @@ export async function transfer(
     const streams = { input: stdin, output: stdout, errors: stderr, signal: connection.signal };
     await client.exec({ ...request, command: BOOTSTRAP }, streams).catch((error: unknown) => {
       // Once everything has arrived, it does not matter how the connection ends.
-      if (!isAcknowledged) throw withoutShell((error as Error).message) ?? error;
+      if (!isAcknowledged) throw withoutShell((error as Error).message) ?? withoutScript(error as Error);
     });
   } finally {
     tail?.cancel();
