@@ -60,6 +60,10 @@ export async function restore(access: Access): Promise<void> {
     );
   access.progress('loading the collections');
   await access.feed(DUMP_FILE, router, LOAD, { request: JSON.stringify(request) });
+  // Another router may still be waiting for a restart, which the restore's next step would report as a crash loop.
+  const areReady = async (): Promise<boolean> =>
+    (await access.session()).members.filter(({ ready }) => ready).length >= access.members.length;
+  await access.until('all pods are Ready', areReady, START_MS);
 }
 
 export const count = async (access: Access, checksums: boolean): Promise<readonly CountRow[]> =>
