@@ -53,6 +53,20 @@ export async function readPartners(
   return partnersAmong(set, items as unknown as readonly StatefulSet[], policy === null ? [] : setsOf(policy));
 }
 
+/** Whether the members report that they are a part of a sharded cluster. */
+export async function isSharded(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile | undefined,
+): Promise<boolean> {
+  if (profile?.shardedBackup === undefined || isDeployment(set)) return false;
+  // A session that cannot be opened is ignored here, because the caller's next query reports the same error.
+  const session = await clusterAccess(context, set, profile)
+    .session()
+    .catch(() => null);
+  return session !== null && profile.shardedBackup.isSharded(session);
+}
+
 /** Reads the other StatefulSets of a sharded cluster. Returns null if `set` is not a part of such a cluster. */
 export async function readShardedPartners(
   context: Context,
@@ -60,12 +74,7 @@ export async function readShardedPartners(
   profile: DataProfile,
 ): Promise<readonly StatefulSet[] | null> {
   const { shardedBackup } = profile;
-  if (shardedBackup === undefined || isDeployment(set)) return null;
-  // A session that cannot be opened is ignored here, because the unsharded backup reports the same error.
-  const session = await clusterAccess(context, set, profile)
-    .session()
-    .catch(() => null);
-  if (session === null || !(await shardedBackup.isSharded(session))) return null;
+  if (shardedBackup === undefined || !(await isSharded(context, set, profile))) return null;
   const { items } = await context.client.list({ ...STATEFUL_SETS, namespace: set.metadata.namespace ?? '' });
   const candidates = (items as unknown as readonly StatefulSet[]).filter(
     (other) => nameOf(other) !== nameOf(set) && hasMembers(other) && profileFor(other, PROFILES)?.name === profile.name,

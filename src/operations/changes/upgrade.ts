@@ -1,5 +1,5 @@
 import { metadataHostsOf } from '../backup/metadata-store.ts';
-import { hasMembers, readPartners } from '../backup/partners.ts';
+import { hasMembers, isSharded, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
 import { databaseOf } from '../databases/identify.ts';
@@ -117,7 +117,13 @@ function wayBackRisk(isReversible: boolean, hasBackup: boolean, rules: ReleaseRu
   return rules.defersFormat ? `once it is finalized, ${restore}. --no-finalize defers that` : restore;
 }
 
-async function plan(run: Run, view: View, options: UpgradeOptions, earlier: ChangeState | undefined): Promise<Upgrade> {
+async function plan(
+  run: Run,
+  view: View,
+  options: UpgradeOptions,
+  earlier: ChangeState | undefined,
+  sharded: boolean,
+): Promise<Upgrade> {
   const { snapshot } = view;
   const { image, name } = options;
   const present = dataImage(snapshot.facts.set, snapshot);
@@ -138,6 +144,8 @@ async function plan(run: Run, view: View, options: UpgradeOptions, earlier: Chan
     );
   const series = rules && checkPath(snapshot, wanted, rules);
   const isNewSeries = series !== undefined && compare(from.version, series) < 0;
+  if (isNewSeries && sharded && begun === undefined)
+    refuse('a sharded cluster must be upgraded as a whole: config servers, shards, then routers. Follow its manual');
   const isPostgres = ['postgresql', 'patroni'].includes(snapshot.profile?.name ?? '');
   const upkeep = {
     steps: [],
@@ -218,9 +226,13 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
     mayUndo: true,
     needsHealth: true,
     async plan(run, view, earlier) {
-      planned = { run, view, work: await plan(run, view, options, earlier) };
       const { facts, profile } = view.snapshot;
+      const sharded = await isSharded(run.context, facts.set, profile);
+      // One part of a sharded cluster can be neither restored nor finalized by itself.
+      const usable = sharded ? { ...options, rehearsal: false, finalize: false } : options;
+      planned = { run, view, work: await plan(run, view, usable, earlier, sharded) };
       hasPartners =
+        sharded ||
         (await readPartners(run.context, facts.set, profile)).some(hasMembers) ||
         (await metadataHostsOf(run.context, facts.set, profile)).length > 0;
       return planned.work;
