@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { startCli } from '../rig/cli.ts';
+import { perdure, startCli } from '../rig/cli.ts';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../rig/cluster.ts';
 import { connect, Database } from '../rig/database.ts';
 import { backUp, restore } from '../rig/databases/commands.ts';
@@ -108,6 +108,13 @@ describe.skipIf(!kubectl || !image)('a sharded MongoDB', () => {
     await db.writer.advances();
     await hold.release();
     ({ path } = await saving);
+  });
+
+  it('is upgraded only to a patch release, without a rehearsal', async () => {
+    const flags = ['--dry-run', `--backup-to=${store}`, '-n', 'shop', '--kubeconfig', cluster.kubeconfig];
+    const plan = (version: string) => perdure('upgrade', 'sts/first', `--image=mongo:${version}`, ...flags);
+    await expect(plan('8.2.0')).rejects.toThrow('upgraded as a whole');
+    expect(await plan('8.0.99')).toContain('there is no rehearsal');
   });
 
   it('passes a restore test', async () => {
