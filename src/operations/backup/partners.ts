@@ -53,18 +53,17 @@ export async function readPartners(
   return partnersAmong(set, items as unknown as readonly StatefulSet[], policy === null ? [] : setsOf(policy));
 }
 
-/** Whether the members report that they are a part of a sharded cluster. */
+/** Whether the members report that they are a part of a sharded cluster. Null if no member says. */
 export async function isSharded(
   context: Context,
   set: StatefulSet,
   profile: DataProfile | undefined,
-): Promise<boolean> {
+): Promise<boolean | null> {
   if (profile?.shardedBackup === undefined || isDeployment(set)) return false;
-  // A session that cannot be opened is ignored here, because the caller's next query reports the same error.
-  const session = await clusterAccess(context, set, profile)
+  return clusterAccess(context, set, profile)
     .session()
+    .then(profile.shardedBackup.isSharded)
     .catch(() => null);
-  return session !== null && profile.shardedBackup.isSharded(session);
 }
 
 /** Reads the other StatefulSets of a sharded cluster. Returns null if `set` is not a part of such a cluster. */

@@ -122,7 +122,7 @@ async function plan(
   view: View,
   options: UpgradeOptions,
   earlier: ChangeState | undefined,
-  sharded: boolean,
+  sharded: boolean | null,
 ): Promise<Upgrade> {
   const { snapshot } = view;
   const { image, name } = options;
@@ -144,6 +144,7 @@ async function plan(
     );
   const series = rules && checkPath(snapshot, wanted, rules);
   const isNewSeries = series !== undefined && compare(from.version, series) < 0;
+  if (sharded === null && begun === undefined) refuse('no member says whether it is a part of a sharded cluster');
   if (isNewSeries && sharded && begun === undefined)
     refuse('a sharded cluster must be upgraded as a whole: config servers, shards, then routers. Follow its manual');
   const isPostgres = ['postgresql', 'patroni'].includes(snapshot.profile?.name ?? '');

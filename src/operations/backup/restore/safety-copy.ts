@@ -104,12 +104,13 @@ export async function canCopyFilesInstead(context: Context, { set, profile }: Wo
   if (!profile?.clusterBackup) return false;
   const { isInMemory, survey } = profile.clusterBackup;
   if (isInMemory || fileCopyRuleFor(set, profile)?.needs === 'never') return false;
-  for (const pod of runningPods(set, await podsIn(context, set.metadata.namespace ?? ''))) {
+  const pods = runningPods(set, await podsIn(context, set.metadata.namespace ?? ''));
+  for (const pod of pods) {
     const container = containerFor(set, profile, pod.spec.containers)!;
     const found = await surveyOf(memberOf(context, set, profile, nameOf(pod)), survey, container).catch(() => null);
     if (!found?.data.length || !areOnClaims(set, found.data)) return false;
   }
-  return true;
+  return pods.length > 0;
 }
 
 /** Takes a database-native backup if the database is running. @throws OperationError if the backup fails */

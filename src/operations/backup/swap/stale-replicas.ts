@@ -26,8 +26,9 @@ export async function whyReplicaMayLead(context: Context, kept: VolumeSet): Prom
   const set = typed((await liveVersionOf(context, kept.namespace, kept.workload)) ?? kept.workload);
   const { profile } = await workloadOf(context, set);
   const present = profile && (await findLeader(context, set, profile).catch(() => undefined));
-  // The next master is either the member that starts first, or the member that the Sentinels name now.
-  const rival = [firstMemberOf(set), present?.facts.name ?? leader].find((each) => each !== leader);
+  // The next master is either the member that starts first, or the member that the Sentinels name now. If the
+  // present master is unknown, it could be any member.
+  const rival = [firstMemberOf(set), present?.facts.name ?? 'A replica'].find((each) => each !== leader);
   return (
     rival &&
     `on ${setName(kept)}, ${leader} was the master and a replica was behind. ${rival} could start as the master and erase the newer data. Nothing was changed. To get that data back: perdure restore ${shellQuote(backup)} --in-place -n ${kept.namespace}`

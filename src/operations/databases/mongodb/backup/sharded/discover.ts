@@ -12,7 +12,7 @@ const TOPOLOGY = shell([...LOGIN, mongosh(topology)]);
 
 /** Reads the members' role from the server's options, without starting mongosh. Empty outside a sharded cluster. */
 const roleOf = (session: Session, members: readonly Peer[]): Promise<string> =>
-  askAny(members, async (member) => (await session.exec(member, ROLE, { timeoutMs: ROLE_MS })).trim()).catch(() => '');
+  askAny(members, async (member) => (await session.exec(member, ROLE, { timeoutMs: ROLE_MS })).trim());
 
 export const isSharded = async (session: Session): Promise<boolean> =>
   /^(shardsvr|configsvr|mongos)$/.test(await roleOf(session, session.members));
@@ -33,7 +33,7 @@ export async function findRouters(access: ClusterAccess): Promise<readonly [Rout
   const failures: string[] = [];
   for (const name of new Set(session.members.map((each) => setOf(each.name)))) {
     const members = session.members.filter((each) => setOf(each.name) === name);
-    if ((await roleOf(session, members)) !== 'mongos') continue;
+    if ((await roleOf(session, members).catch(() => '')) !== 'mongos') continue;
     await askAny(members, async (member) =>
       routers.push({ pod: member.name, ...JSON.parse(await session.exec(member, TOPOLOGY)) }),
     ).catch(({ message }: Error) => failures.push(`the routers of sts/${name} cannot list the shards: ${message}`));
