@@ -5,9 +5,10 @@ import { declaration, rabbitmqImage } from '../rig/databases/rabbitmq.ts';
 import { ZOOKEEPER_CLIENT } from '../rig/databases/zookeeper.ts';
 import { adapterOf } from '../rig/writer.ts';
 import { keyAndCertificate, tlsSecret } from './certificate.ts';
+import { buildBitnamiCassandra, buildBitnamiKafka, buildBitnamiZookeeper } from './images/bitnami.ts';
 import { buildGalera, buildRedis } from './images/index.ts';
 import { buildKafka, buildZookeeper } from './images/jvm.ts';
-import { opensearchEntry } from './images/search.ts';
+import { elasticsearchEntry, opensearchEntry } from './images/search.ts';
 import type { Release } from './release.ts';
 import { SUBJECTS, type Subject, type Values } from './subjects.ts';
 
@@ -129,5 +130,43 @@ export const TOPOLOGIES: Readonly<Record<string, Topology>> = {
     set: 'opensearch-cluster-master',
     entries: () => [opensearchEntry()],
     env: () => ({ URL: 'http://opensearch-cluster-master:9200' }),
+  },
+  elasticsearch: {
+    ...SEARCH,
+    chart: 'elasticsearch',
+    set: 'elasticsearch-master',
+    values: {
+      // Without this value, the chart generates a new password in every upgrade.
+      'secret.password': 'change-me',
+      // This privileged container would change a kernel setting of the host.
+      'sysctlInitContainer.enabled': 'false',
+    },
+    entries: () => [elasticsearchEntry()],
+    env: () => ({ URL: 'https://elasticsearch-master:9200', PASSWORD: 'change-me', NODE_TLS_REJECT_UNAUTHORIZED: '0' }),
+  },
+  'kafka-zookeeper': {
+    chart: 'kafka-zookeeper',
+    set: 'db-kafka',
+    values: {
+      ...{ replicaCount: '3', defaultReplicationFactor: '2', offsetsTopicReplicationFactor: '2' },
+      // On a small host, three brokers may need more than the default 30 s to start.
+      'livenessProbe.failureThreshold': '30',
+    },
+    builds: { 'bitnami/kafka': buildBitnamiKafka, 'bitnami/zookeeper': buildBitnamiZookeeper },
+    adapter: adapterOf('kafka'),
+    packages: ['kafkajs@2.2.4'],
+    intervalMs: 250,
+    env: () => ({ BROKERS: 'db-kafka:9092', CREATES_TOPIC: 'true' }),
+  },
+  cassandra: {
+    chart: 'cassandra',
+    // Each probe starts a JVM, which is too costly every 10 s on a small host.
+    values: { replicaCount: '2', 'readinessProbe.periodSeconds': '30' },
+    build: buildBitnamiCassandra,
+    adapter: join(import.meta.dirname, 'clients/cassandra.mjs'),
+    packages: ['cassandra-driver@4.8.0'],
+    intervalMs: 250,
+    env: () => ({ HOST: 'db-cassandra' }),
+    hold: { reason: /system_(distributed|traces)/, remedy: ({ writer }) => writer.call('forward', 'lowerReplication') },
   },
 };

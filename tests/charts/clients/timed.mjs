@@ -22,6 +22,9 @@ export async function write(n) {
 
 export const readAll = () => adapter.readAll();
 
+/** Calls another function of the wrapped adapter. */
+export const forward = (name) => adapter[name]();
+
 /** The longest time between two acknowledgements since the last call. */
 export function takePause() {
   const seconds = longestMs / 1000;

@@ -9,7 +9,7 @@ import { fromConda, KEPT } from '../../rig/images/releases.ts';
 import { RootFilesystem } from '../../rig/images/root-filesystem.ts';
 import { imageOf } from '../../rig/trials/trial.ts';
 
-const script = (path: string) => readFileSync(join(import.meta.dirname, path), 'utf8');
+export const script = (path: string) => readFileSync(join(import.meta.dirname, path), 'utf8');
 const homeOf = (name: string) => join(KEPT, 'chart-images', name);
 
 function withEntrypoint(image, name: string, path: string) {

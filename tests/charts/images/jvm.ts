@@ -8,10 +8,12 @@ import { KEPT } from '../../rig/images/releases.ts';
 import type { RootFilesystem } from '../../rig/images/root-filesystem.ts';
 import type { Build } from './index.ts';
 
-const MODULES = 'java.se,jdk.unsupported,jdk.management.agent,jdk.security.auth,jdk.crypto.ec,jdk.zipfs';
+const MODULES = 'java.se,jdk.unsupported,jdk.management.agent,jdk.security.auth,jdk.crypto.ec,jdk.zipfs,jdk.naming.rmi';
 
-function addJava(files: RootFilesystem): void {
-  const runtime = join(KEPT, 'chart-images', 'java');
+export const asInstructions = (env: object) => Object.entries(env).map(([name, value]) => `ENV ${name}="${value}"`);
+
+export function addJava(files: RootFilesystem): void {
+  const runtime = join(KEPT, 'chart-images', 'jre');
   if (!existsSync(runtime)) {
     execFileSync('jlink', ['--add-modules', MODULES, '--no-header-files', '--no-man-pages', '--output', runtime]);
     execFileSync(join(runtime, 'bin/java'), ['-Xshare:dump']);
@@ -46,5 +48,5 @@ export const buildZookeeper: Build = (files) => {
 export const buildKafka: Build = (files) => {
   addJava(files);
   cpSync(join(kafkaRelease('4.1.2'), '../..'), join(files.path, 'opt/kafka'), { recursive: true });
-  return Object.entries(LEAN_JVM).map(([name, value]) => `ENV ${name}="${value}"`);
+  return asInstructions(LEAN_JVM);
 };
