@@ -1,4 +1,5 @@
 // Kafka 3 with ZooKeeper. The broker names ZooKeeper with its namespace, which a restore has to replace.
+
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { readManifests } from '../rig/database.ts';
@@ -6,14 +7,12 @@ import { backUp, restore } from '../rig/databases/commands.ts';
 import { kafkaBackupTrial } from '../rig/databases/kafka-backup.ts';
 import { zookeeperImage } from '../rig/databases/zookeeper.ts';
 import { signalServer } from '../rig/host/signal.ts';
+import { START_WITH_ZOOKEEPER } from '../rig/images/kafka/release.ts';
 import { root } from '../rig/paths.ts';
 import { describeBackup } from '../rig/trials/backup-trial.ts';
 import { restoresAllSets } from '../rig/trials/joint-backup.ts';
 
 const trial = kafkaBackupTrial('3.9.1', 1);
-const START = String.raw`env | sed -nE '/CONTROLLER_|_ROLES=|_OPTS=/d; s/^KAFKA_([^=]*)/\L\1/p' |
-  sed -E ':more; s/^([^=_]*)_/\1./; t more' >/tmp/server.properties
-exec kafka-server-start.sh /tmp/server.properties`;
 
 function manifests() {
   const [zooConfig, service, , zookeeper] = readManifests(join(root, 'examples/zookeeper/zookeeper.yaml'));
@@ -24,15 +23,13 @@ function manifests() {
   Object.assign(config.data, {
     KAFKA_ZOOKEEPER_CONNECT: 'zookeeper-0.zookeeper.source.svc:2181/kafka',
     KAFKA_ZOOKEEPER_SESSION_TIMEOUT_MS: '40000',
-    KAFKA_INTER_BROKER_LISTENER_NAME: 'INTERNAL',
-    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT',
+    KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SASL_PLAINTEXT',
     KAFKA_AUTHORIZER_CLASS_NAME: 'kafka.security.authorizer.AclAuthorizer',
   });
   const [container] = kafka.spec.template.spec.containers;
-  container.command = ['sh', '-c', START];
+  container.command = START_WITH_ZOOKEEPER;
   container.env = container.env.filter(({ name }) => name !== 'KAFKA_PROCESS_ROLES');
-  container.env.find(({ name }) => name === 'KAFKA_LISTENERS').value = 'PLAINTEXT://:9092,INTERNAL://:9093';
-  container.env.find(({ name }) => name === 'KAFKA_ADVERTISED_LISTENERS').value += ',INTERNAL://$(POD_NAME).kafka:9093';
+  container.env.find(({ name }) => name === 'KAFKA_LISTENERS').value = 'PLAINTEXT://:9092';
   kafka.metadata.labels = { app: 'shop' };
   return [zooConfig, service, zookeeper, ...objects];
 }

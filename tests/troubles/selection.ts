@@ -3,6 +3,7 @@ import { cassandra } from './databases/cassandra.ts';
 import { etcd } from './databases/etcd.ts';
 import { galera } from './databases/galera.ts';
 import { kafka } from './databases/kafka.ts';
+import { kafkaWithZooKeeper } from './databases/kafka-zookeeper.ts';
 import { mongodb } from './databases/mongodb.ts';
 import { mariadb, mysql } from './databases/mysql.ts';
 import { opensearch } from './databases/opensearch.ts';
@@ -20,6 +21,7 @@ const SUBJECTS = [
   cassandra,
   opensearch,
   kafka,
+  kafkaWithZooKeeper,
   mongodb,
   rabbitmq,
   patroni,

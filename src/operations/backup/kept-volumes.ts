@@ -130,9 +130,12 @@ export function useWorkloadVolumes(options: VolumesOptions, given: OperationCont
     const workload = referenceTo(typed(set.workload));
     if (set.isUnused)
       throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
-    // An unfinished swap must remain reversible, because the workload is down until then.
-    const danger = isSwapping(set, sets) ? undefined : await whyReplicaMayLead(context, set);
-    if (danger !== undefined) throw new OperationError(danger);
+    const danger = await whyReplicaMayLead(context, set);
+    if (danger !== undefined) {
+      // The workload is down during an unfinished swap, so undoing that swap only gets a warning.
+      if (!isSwapping(set, sets)) throw new OperationError(`nothing was changed: ${danger}`);
+      context.warn(danger);
+    }
     await unmount(context, set);
     context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
     const kept = await useSet(context, set, `replaced by ${options.name}`);

@@ -73,7 +73,12 @@ export async function readShardedPartners(
   profile: DataProfile,
 ): Promise<readonly StatefulSet[] | null> {
   const { shardedBackup } = profile;
-  if (shardedBackup === undefined || !(await isSharded(context, set, profile))) return null;
+  const sharded = await isSharded(context, set, profile);
+  if (sharded === null)
+    context.warn(
+      `no member reports whether sts/${nameOf(set)} is a shard. If it is, the backup lacks the other shards`,
+    );
+  if (shardedBackup === undefined || !sharded) return null;
   const { items } = await context.client.list({ ...STATEFUL_SETS, namespace: set.metadata.namespace ?? '' });
   const candidates = (items as unknown as readonly StatefulSet[]).filter(
     (other) => nameOf(other) !== nameOf(set) && hasMembers(other) && profileFor(other, PROFILES)?.name === profile.name,

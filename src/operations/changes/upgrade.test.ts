@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { wayBackFrom } from './upgrade.ts';
+import { checkSharding, wayBackFrom } from './upgrade.ts';
 
 it('goes back in place, unless the cluster has several StatefulSets', () => {
   const command = (hasPartners) =>
@@ -9,4 +9,11 @@ it('goes back in place, unless the cluster has several StatefulSets', () => {
     'perdure restore /b/db-1 --in-place -n shop',
     'perdure restore /b/db-1 -n shop-restored',
   ]);
+});
+
+it('applies only patch releases to a shard, and nothing if the sharding role is unknown', () => {
+  expect(() => checkSharding(false, true)).not.toThrow();
+  expect(() => checkSharding(true, false)).not.toThrow();
+  expect(() => checkSharding(true, true)).toThrow(/as a whole/);
+  expect(() => checkSharding(null, false)).toThrow(/no member says/);
 });

@@ -117,6 +117,13 @@ function wayBackRisk(isReversible: boolean, hasBackup: boolean, rules: ReleaseRu
   return rules.defersFormat ? `once it is finalized, ${restore}. --no-finalize defers that` : restore;
 }
 
+/** Refuses to take one part of a sharded cluster to a new release series. `sharded` is null if it is unknown. */
+export function checkSharding(sharded: boolean | null, isNewSeries: boolean): void {
+  if (sharded === null) refuse('no member says whether it is a part of a sharded cluster');
+  if (sharded && isNewSeries)
+    refuse('a sharded cluster must be upgraded as a whole: config servers, shards, then routers. Follow its manual');
+}
+
 async function plan(
   run: Run,
   view: View,
@@ -144,9 +151,7 @@ async function plan(
     );
   const series = rules && checkPath(snapshot, wanted, rules);
   const isNewSeries = series !== undefined && compare(from.version, series) < 0;
-  if (sharded === null && begun === undefined) refuse('no member says whether it is a part of a sharded cluster');
-  if (isNewSeries && sharded && begun === undefined)
-    refuse('a sharded cluster must be upgraded as a whole: config servers, shards, then routers. Follow its manual');
+  if (begun === undefined) checkSharding(sharded, isNewSeries);
   const isPostgres = ['postgresql', 'patroni'].includes(snapshot.profile?.name ?? '');
   const upkeep = {
     steps: [],

@@ -3,7 +3,7 @@ import { imageOf } from '../../rig/trials/trial.ts';
 import { retry, until } from '../../rig/waiting.ts';
 import { adapterOf } from '../../rig/writer.ts';
 import type { Stage } from '../stage.ts';
-import type { Subject } from '../subject.ts';
+import type { Cast, Cause, Subject } from '../subject.ts';
 import { fullDisk, SOLE, swapVolume } from './common.ts';
 
 /** The brokers of the writer's partition. */
@@ -19,7 +19,7 @@ const create = (s: Stage, topic: string, replicas: number[]) =>
   });
 const partition = async (s: Stage) =>
   (await admin(s, 'fetchTopicMetadata', { topics: ['orders'] })).topics[0].partitions[0];
-const leavesIsr = (s: Stage, pod: string) =>
+export const leavesIsr = (s: Stage, pod: string) =>
   until(`${pod} has left the ISR`, async () => !(await partition(s)).isr.includes(IDS[pod]));
 /** Replaces all dynamic settings of a topic or broker. */
 const configure = (s: Stage, type: number, name: string, settings: object) =>
@@ -39,13 +39,22 @@ async function addBallast(s: Stage) {
 }
 
 /** Cuts off the plain broker. Between two controllers, either side of the cut could be the one that is fenced. */
-async function cutLink(s: Stage, leader: string) {
+async function cutLink(s: Stage, { leader }: Cast) {
   const member = 'kafka-broker-0';
   await s.faults.partition(member, leader === member ? s.members.slice(0, -1) : [leader]);
   await s.witness.acceptsWrites(`without ${member}`);
   await leavesIsr(s, member);
   return { member };
 }
+
+/** Kafka has no read-only mode. It refuses writes while a partition has too few replicas in sync. */
+export const refusesWritesAfter =
+  (loseReplica: Cause): Cause =>
+  async (s, cast) => {
+    const { member } = await loseReplica(s, cast);
+    await configure(s, TOPIC, 'orders', { 'min.insync.replicas': '3' });
+    return { member, writes: 'refused', repair: () => configure(s, TOPIC, 'orders', {}) };
+  };
 
 /** Three nodes that are both controller and broker, and one broker. The leader is that of the writer's partition. */
 export const kafka: Subject = {
@@ -85,7 +94,7 @@ export const kafka: Subject = {
   leader: (s) => partition(s).then(({ leader }) => Object.keys(IDS).find((pod) => IDS[pod] === leader)),
   replicates: async (s) => (await partition(s)).isr.length === 3,
   troubles: {
-    'stopped-link': (s, { leader }) => cutLink(s, leader),
+    'stopped-link': cutLink,
     async 'far-behind'(s, { replica }) {
       const repair = await throttle(s, replica);
       await s.faults.pause(replica);
@@ -94,12 +103,7 @@ export const kafka: Subject = {
       await leavesIsr(s, replica);
       return { repair };
     },
-    // Kafka has no read-only mode. It refuses writes while a partition has too few replicas in sync.
-    async 'read-only'(s, { leader }) {
-      const { member } = await cutLink(s, leader);
-      await configure(s, TOPIC, 'orders', { 'min.insync.replicas': '3' });
-      return { member, writes: 'refused', repair: () => configure(s, TOPIC, 'orders', {}) };
-    },
+    'read-only': refusesWritesAfter(cutLink),
     async 'sole-copy'(s) {
       await create(s, 'single', [100]);
       await retry('the record is written', () => s.writer.call('write', SOLE, 'single'));

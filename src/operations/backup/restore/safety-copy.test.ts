@@ -7,7 +7,8 @@ vi.mock('../proof/survey.ts');
 vi.mock('../pods/claims.ts');
 vi.mock('../workload.ts', async (original) => ({
   ...(await original()),
-  runningPods: ({ spec }) => ['db-0', 'db-1'].map((name) => ({ metadata: { name }, spec: spec.template.spec })),
+  runningPods: ({ spec }) =>
+    ['db-0', 'db-1'].slice(0, spec.replicas).map((name) => ({ metadata: { name }, spec: spec.template.spec })),
 }));
 
 const onClaim = async () => ({ data: [{ volume: 'data' }] });
@@ -26,4 +27,6 @@ it.each([
   };
   surveyOf.mockImplementation(({ name }) => (name === 'db-0' ? onClaim() : secondSurvey()));
   expect(await canCopyFilesInstead({}, { set, profile: profileFor(set, PROFILES) })).toBe(expected);
+  const stopped = { ...set, spec: { ...set.spec, replicas: 0 } };
+  expect(await canCopyFilesInstead({}, { set: stopped, profile: profileFor(set, PROFILES) })).toBe(false);
 });

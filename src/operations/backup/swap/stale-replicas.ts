@@ -19,6 +19,13 @@ export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: S
   data.members.filter((each) => each.role === 'follower' && whyNotHealthy(each, data, 0) === null).length <
   replicas - 1;
 
+/**
+ * Returns a member other than `leader` that could start as the master. That is either the member that starts first, or
+ * the `present` master, which the Sentinels name. If the present master is unknown, it could be any replica.
+ */
+export const rivalOf = (leader: string, set: StatefulSet, present: string | undefined): string | undefined =>
+  [firstMemberOf(set), present ?? 'A replica'].find((each) => each !== leader);
+
 /** Returns a reason if a stale replica could become the master on these kept volumes. */
 export async function whyReplicaMayLead(context: Context, kept: VolumeSet): Promise<string | undefined> {
   if (kept.staleReplicas === undefined) return undefined;
@@ -26,11 +33,9 @@ export async function whyReplicaMayLead(context: Context, kept: VolumeSet): Prom
   const set = typed((await liveVersionOf(context, kept.namespace, kept.workload)) ?? kept.workload);
   const { profile } = await workloadOf(context, set);
   const present = profile && (await findLeader(context, set, profile).catch(() => undefined));
-  // The next master is either the member that starts first, or the member that the Sentinels name now. If the
-  // present master is unknown, it could be any member.
-  const rival = [firstMemberOf(set), present?.facts.name ?? 'A replica'].find((each) => each !== leader);
+  const rival = rivalOf(leader, set, present?.facts.name);
   return (
     rival &&
-    `on ${setName(kept)}, ${leader} was the master and a replica was behind. ${rival} could start as the master and erase the newer data. Nothing was changed. To get that data back: perdure restore ${shellQuote(backup)} --in-place -n ${kept.namespace}`
+    `on ${setName(kept)}, ${leader} was the master and a replica was behind. ${rival} could start as the master and erase the newer data. To get that data back: perdure restore ${shellQuote(backup)} --in-place -n ${kept.namespace}`
   );
 }

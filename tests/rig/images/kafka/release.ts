@@ -52,3 +52,12 @@ export function kafkaRelease(version: string): string | null {
 export const LEAN_JVM = {
   KAFKA_JVM_PERFORMANCE_OPTS: '-XX:+UseSerialGC -XX:TieredStopAtLevel=1',
 };
+
+/** A container command that turns the KAFKA_* variables into settings, except for those of KRaft. */
+export const START_WITH_ZOOKEEPER = [
+  'sh',
+  '-c',
+  String.raw`env | sed -nE '/CONTROLLER_|_ROLES=|_OPTS=/d; s/^KAFKA_([^=]*)/\L\1/p' |
+  sed -E ':more; s/^([^=_]*)_/\1./; t more' >/tmp/server.properties
+exec kafka-server-start.sh /tmp/server.properties`,
+];

@@ -54,14 +54,10 @@ export class Api {
     return responses as T[];
   }
 
-  /** The members that report the UUID of another cluster. A node that has never joined a cluster reports `_na_`. */
-  async inOtherClusters(members: readonly Peer[]): Promise<readonly string[]> {
-    const found = members.map(async (member) => {
-      const [root] = await this.#send(member, 'GET', ['?filter_path=cluster_uuid']).catch(() => []);
-      const { cluster_uuid: uuid = '_na_' } = (root ?? {}) as { cluster_uuid?: string };
-      return uuid === '_na_' || uuid === this.state.uuid ? [] : member.name;
-    });
-    return (await Promise.all(found)).flat();
+  /** The cluster UUID that a member reports. Undefined if the member does not respond. */
+  async clusterOf(member: Peer): Promise<string | undefined> {
+    const [root] = await this.#send(member, 'GET', ['?filter_path=cluster_uuid']).catch(() => []);
+    return (root as { cluster_uuid?: string } | undefined)?.cluster_uuid;
   }
 
   repositories(): Promise<Readonly<Record<string, Repository>>> {

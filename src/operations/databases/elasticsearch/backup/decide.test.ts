@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import type { ClusterState } from '../state.ts';
 import { sourceRow, unchangedQueries } from './count.ts';
-import { planRestore, repositoryRoot, type Snapshot, whyNoSnapshot, whyPartial } from './decide.ts';
+import { judgeMembership, planRestore, repositoryRoot, type Snapshot, whyNoSnapshot, whyPartial } from './decide.ts';
 import { files } from './files.ts';
 
 const snapshot: Snapshot = { uuid: 'u', state: 'SUCCESS', indices: ['shop'], shards: { total: 2, successful: 2 } };
@@ -20,6 +20,21 @@ describe('a snapshot', () => {
     const state = { shards: [] } as unknown as ClusterState;
     expect(whyNoSnapshot(state, [])).toBeNull();
     expect(whyNoSnapshot(state, ['manager-0'])).toContain('manager-0');
+  });
+
+  it.each([
+    [['a', 'a', 'a'], {}],
+    [['a', 'a', 'b'], { refusal: expect.stringMatching(/not in the same cluster.* db-2$/) }],
+    [['a', 'a', undefined], { warning: expect.stringContaining('db-2 is unknown') }],
+    [['a', undefined], { warning: expect.stringContaining('db-1 is unknown') }],
+    [['a', '_na_', undefined], { refusal: expect.stringContaining('may have formed a new cluster') }],
+  ])('depends on the cluster UUIDs %j', (uuids, verdict) => {
+    expect(
+      judgeMembership(
+        'a',
+        uuids.map((uuid, n) => ({ name: `db-${n}`, uuid })),
+      ),
+    ).toEqual(verdict);
   });
 
   it.each([

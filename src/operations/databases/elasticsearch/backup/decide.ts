@@ -56,6 +56,35 @@ export function noRepository(registered: readonly string[]): string {
   return `a snapshot needs a repository. Mount one ReadWriteMany volume in every member, and set path.repo to its absolute path; a single node can use an emptyDir. List that volume in the pod annotation backup.velero.io/backup-volumes-excludes. Or register a repository, and annotate the StatefulSet with ${REPOSITORY_ANNOTATION}=NAME${existing}`;
 }
 
+/** A node reports this UUID until it has joined a cluster. */
+const NO_CLUSTER = '_na_';
+
+/**
+ * Decides from the members' cluster UUIDs whether `cluster` is their only cluster. A member that has lost its volume may
+ * found a new, empty cluster, and a snapshot of that cluster would look complete.
+ */
+export function judgeMembership(
+  cluster: string,
+  members: readonly { readonly name: string; readonly uuid?: string | undefined }[],
+): { readonly refusal?: string; readonly warning?: string } {
+  const named = (matches: (uuid: string) => boolean): readonly string[] =>
+    members.flatMap(({ name, uuid = NO_CLUSTER }) => (matches(uuid) ? name : []));
+  const own = named((uuid) => uuid === cluster);
+  const unknown = named((uuid) => uuid === NO_CLUSTER);
+  const foreign = named((uuid) => uuid !== cluster && uuid !== NO_CLUSTER);
+  if (foreign.length > 0)
+    return {
+      refusal: `the members are not in the same cluster, so a snapshot would lack the data of ${listed(foreign)}`,
+    };
+  if (unknown.length === 0) return {};
+  const doubt = `the cluster UUID of ${listed(unknown)} is unknown`;
+  return unknown.length > own.length
+    ? {
+        refusal: `${doubt}, so the other members may have formed a new cluster. Start the missing members, or scale down`,
+      }
+    : { warning: `${doubt}. The snapshot has every shard of the cluster that the other members form` };
+}
+
 const streamOf = (index: string): string | undefined => /^\.ds-(.+?)(-\d{4}\.\d\d\.\d\d)?-\d{6}$/.exec(index)?.[1];
 
 /** Whether the server or a plugin may create this index by itself. */

@@ -7,6 +7,7 @@ import { countSource, positionsOf } from './count.ts';
 import {
   type Index,
   isInternal,
+  judgeMembership,
   noRepository,
   REPOSITORY_ANNOTATION,
   SECURITY_INDEX,
@@ -102,18 +103,15 @@ async function checkSource(api: Api): Promise<string> {
   return api.state.uuid;
 }
 
-/** A member that has lost its volume may found a new, empty cluster. A snapshot of that cluster would look complete. */
-async function checkOneCluster(access: SaveAccess, api: Api): Promise<void> {
+async function checkOneCluster(access: SaveAccess, api: Api, cluster: string): Promise<void> {
   const { members, absent } = await access.session();
-  const [joined, all] = [api.state.nodes.length, members.length + absent.length];
-  if (joined >= all) return;
-  const others = await api.inOtherClusters(members);
-  if (others.length > 0)
-    throw new OperationError(
-      `${api.via.name} is not in the same cluster as ${listed(others)}, so a snapshot could lack their data`,
-    );
-  if (joined * 2 <= all)
-    access.warn(`only ${joined} of ${all} members are in the cluster, and the others may have data that it lacks`);
+  if (api.state.nodes.length >= members.length + absent.length) return;
+  const answers = await Promise.all(
+    members.map(async (each) => ({ name: each.name, uuid: await api.clusterOf(each) })),
+  );
+  const { refusal, warning } = judgeMembership(cluster, [...answers, ...absent.map((name) => ({ name }))]);
+  if (refusal !== undefined) throw new OperationError(refusal);
+  if (warning !== undefined) access.warn(warning);
 }
 
 async function omittedFrom(api: Api): Promise<readonly string[]> {
@@ -136,7 +134,7 @@ export async function save(access: SaveAccess, user: string): Promise<Saved<Inde
     throw new OperationError(`no member reports the cluster state: ${error.message}`);
   });
   const cluster = await checkSource(api);
-  await checkOneCluster(access, api);
+  await checkOneCluster(access, api, cluster);
   const name = access.name.toLowerCase().replace(/[^a-z0-9.-]/g, '-');
   const named = access.set.metadata.annotations?.[REPOSITORY_ANNOTATION];
   const { repository, missing, keep } = await (named
