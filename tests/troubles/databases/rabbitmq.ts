@@ -66,7 +66,7 @@ export const rabbitmq: Subject = {
       const setCookie = (value: string) =>
         Promise.all(s.members.map((pod) => s.exec(pod, ['sh', '-c', `printf %s "${value}" > ~/.erlang.cookie`])));
       await setCookie('other');
-      return { repair: () => setCookie('$COOKIE') };
+      return { backupRefusal: /cookie/, repair: () => setCookie('$COOKIE') };
     },
     async 'read-only'(s, { replica }) {
       const limit = (size: string) => s.exec(replica, ['rabbitmqctl', 'set_disk_free_limit', size]);

@@ -6,11 +6,15 @@ import SURVEY from './survey.erl?raw' with { type: 'text' };
 
 export const ACTION_TIMEOUT_MS = 120_000;
 
+/** If a tool cannot connect, it prints general advice before its diagnosis. This sed script drops the advice. */
+const DIAGNOSIS =
+  's/ Please see diagnostics.*//; /^Most common reasons/,/^[^ ]*@.*:$/d; /\\* connected to epmd/d; / uses port /d';
+
 /**
  * The tools authenticate with the Erlang cookie. They use less CPU with a single Erlang scheduler and no busy waiting.
  */
 export const TOOL = `export RABBITMQ_CTL_ERL_ARGS="+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none \${RABBITMQ_CTL_ERL_ARGS:-}"
-reply=$("$@" 2>&1) || { printf '%s\\n' "$reply" | grep . | head -n 3 | cut -c 1-300 >&2; exit 1; }
+reply=$("$@" 2>&1) || { printf '%s\\n' "$reply" | sed '${DIAGNOSIS}' | grep . | head -n 3 | cut -c 1-300 >&2; exit 1; }
 printf '%s\\n' "$reply"`;
 
 export const tool = (session: Session, member: Peer, ...words: readonly string[]): Promise<string> =>
