@@ -5,8 +5,8 @@ import type { Place } from '../operations/check/index.ts';
 import { KUSTOMIZATIONS } from './manifests.ts';
 
 /**
- * The real path of a file, because code scanning does not follow symbolic links. The path is relative if the file is
- * below the working directory, and absolute otherwise.
+ * Returns a file's path for a code scanning alert. Code scanning does not follow symbolic links, so they are resolved
+ * here. The path is relative if the file is below the working directory, and absolute otherwise.
  */
 function repositoryPath(file: string): string {
   const absolute = existsSync(file) ? realpathSync(file) : resolve(file);

@@ -68,8 +68,9 @@ export interface TwoLeaders extends Span {
 }
 
 /**
- * The times in which two members both acknowledged writes. An acknowledgement that merely arrives late proves nothing, so each
- * member must have acknowledged a write that was sent after the other's first acknowledgement.
+ * Finds the periods in which two members both acted as the leader. A former leader's acknowledgement may simply arrive
+ * late, so overlapping acknowledgements are not enough. Each member must have acknowledged a write that was sent after
+ * the other member's first acknowledgement.
  */
 export function twoLeadersIn(writes: readonly Write[]): readonly TwoLeaders[] {
   const tenures = tenuresOf(writes).toSorted((a, b) => a.fromMs - b.fromMs);

@@ -10,8 +10,8 @@ import { OTHER_SHARD } from './workloads/shared.ts';
 export const MIN_WRITES = 10;
 const MIN_STREAK_MS = 1000;
 /**
- * Each time a write fails after an earlier success, this many more consecutive writes must be acknowledged. A flaky
- * database therefore cannot pass by luck.
+ * A flaky database could reach MIN_WRITES by luck. So each time writes start to fail again, the required streak grows
+ * by this many writes.
  */
 const WRITES_PER_RELAPSE = 4;
 const MAX_WRITES = 100;
@@ -51,8 +51,8 @@ export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
 }
 
 /**
- * Checks that each shard accepts writes. A streak of client writes can miss a small shard, so this function uses the
- * writer inside each shard leader's pod. Only that writer's latest write counts.
+ * Checks that each shard accepts writes. The client pods cannot show that, because all their writes may miss a small
+ * shard. This check instead looks at the latest write made from inside each shard leader's pod.
  */
 export function whyShardFails(
   writes: readonly Write[],

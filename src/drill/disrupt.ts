@@ -42,8 +42,8 @@ interface Active {
 }
 
 /**
- * If a step has no `for` field, its fault lasts until clients have been writing again for RESUMED_MS. Such a fault
- * never lasts longer than MAX_HOLD_MS.
+ * If a step gives no duration (`for`), its fault is healed RESUMED_MS after clients can write again. The fault never
+ * lasts longer than MAX_HOLD_MS.
  */
 const RESUMED_MS = 10_000;
 const MAX_HOLD_MS = 45_000;

@@ -23,8 +23,8 @@ export function withDataSpared({ kind, pods, evidence, dataVolumes }: Disruption
 }
 
 /**
- * The steps that hit no member. Annotation steps are exempt. So is a step aimed at another pod, such as a Sentinel,
- * provided that some other step hit a member.
+ * Returns the steps that missed the database, because they affected no member. An annotation step never counts as a
+ * miss. A step that hit another pod, such as a Sentinel, counts as a miss only if no step hit a member.
  */
 export function missesIn(disruptions: readonly Disruption[]): readonly Disruption[] {
   const hitMember = disruptions.some(({ pods }) => pods.length > 0);
@@ -54,7 +54,8 @@ export function unexercisedIn(
     const failedOver = twoLeaders.length > 0 || leaders.some((leader) => !former.includes(leader));
     for (const each of result === 'inconclusive' ? [] : disruptions) {
       const { kind, pods, evidence, dataVolumes = {} } = each;
-      // Count only faults. API operations cause a clean switchover instead of a failover, and they have no evidence.
+      // An API operation causes a clean switchover, which does not test a failover. Only faults count here, and they
+      // are recognized by their non-empty `evidence`.
       if (failedOver && evidence.length > 0 && pods.some((pod) => former.includes(pod))) risks.add('failover');
       // The power cut must hit every member, because a surviving member can supply the writes that the others lose.
       const hitAll = Object.keys(dataVolumes).every((member) => pods.includes(member));

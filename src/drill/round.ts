@@ -70,7 +70,8 @@ async function recover(
   let reported: Reason | undefined;
   let look: Look | undefined;
   let readyMs = healedMs;
-  // A write counts only if it began after the last pod became Ready; otherwise the end of a pause could be missed.
+  // Writes can succeed for a while, and then pause again while a pod is still recovering. To avoid missing that pause,
+  // count only the writes that began after the last pod became Ready.
   const whyNotServing = (): Reason | undefined => {
     const unready = whyPodsAreWeak(database.sets, database.pods.list(), isRolling);
     if (unready !== undefined) readyMs = now();
@@ -92,7 +93,8 @@ async function recover(
     );
     if (reported === undefined) return whyNotServing();
     context.report({ kind: 'waiting', reason: reported.message });
-    // Restart the streak: writes accepted by a second leader do not prove that the final leader is reachable.
+    // The database is not healthy yet, so the writes so far may have gone to a second leader that will step down. They
+    // do not prove that clients can reach the remaining leader, so start counting again.
     [readyMs, streakMs] = [now(), undefined];
     return reported;
   });

@@ -118,7 +118,8 @@ async function runRounds(
     });
     if (!isIntact(measured) || (round === BASELINE && measured.data.lost.length > 0))
       skipped = FINDINGS.Skipped({ after: name });
-    // Flush the new database's files to disk. A long-running database would not have them only in the page cache.
+    // The database was only just created, so its files may still be only in the page cache. Flush them to disk, where a
+    // long-running database would already have them.
     if (round === BASELINE) await cluster.flush();
     carried = ran.carried;
   }

@@ -64,9 +64,9 @@ export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: b
 }
 
 /**
- * The problems listed here are ignored, because they come from the configuration and no recovery clears them. Archiving
- * often fails because a throwaway cluster rarely has a WAL archive. If data outside a volume is lost, the drill's own
- * data check reports the loss.
+ * Problems that the drill ignores. They come from the configuration, so they would never clear during a recovery.
+ * - PostgresArchiveFailing is common, because a throwaway cluster rarely has a WAL archive.
+ * - DataOutsideVolume matters only if that data is lost, and the drill's own data check reports such a loss.
  */
 const OF_THE_SET_UP = ['PostgresArchiveFailing', 'DataOutsideVolume'];
 

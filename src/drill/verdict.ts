@@ -68,8 +68,8 @@ export function resultOf(findings: readonly Finding[]): Result {
 }
 
 /**
- * If the drill process itself was stalled for this share of the recovery time, a missed recovery limit is attributed to
- * the stall.
+ * A recovery can miss its time limit just because the host is overloaded. The drill assumes that this happened if its
+ * own process was stalled for this share of the recovery time.
  */
 const OVERLOADED_SHARE = 0.1;
 
@@ -133,7 +133,10 @@ function effectFindings({ disruptions }: Measured, writes: readonly Write[]): Fi
   ];
 }
 
-/** Makes the last round inconclusive if all rounds passed, but the drill as a whole proved too little. */
+/**
+ * A drill can pass all its rounds without proving much, for example if no step disturbed a member. In that case, this
+ * function marks the last round as inconclusive.
+ */
 export function withOverallDoubts(
   rounds: readonly RoundReport[],
   writes: readonly Write[],

@@ -178,8 +178,8 @@ export class WriteLoop {
       const { outcome } = await this.#using(attachment, client.command(value), (process) => {
         const ended = () =>
           process.ended.then((error) => (error === null ? ACKNOWLEDGED : unknown(shortened(error, 300))));
-        // Stop the write timeout from growing further. Longer timeouts only serve to avoid leaked server connections,
-        // and this kind of client closes its connection when its process is ended.
+        // The write timeout normally keeps doubling, because each abandoned write may leak a server connection. This
+        // client runs one process per write, and its connection closes with the process, so cap the doubling.
         this.#writeTimeouts = Math.min(this.#writeTimeouts, 1);
         return this.#write(process, ended, value);
       });

@@ -55,7 +55,8 @@ export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport)
 const TEST_FOR = { crash: 'a power cut of all members', failover: 'a fault that causes a failover' };
 
 /**
- * Returns lines for the unsafe settings that no round tested, and for those that no round lists in `settingsToChange`.
+ * Returns a line for each unsafe setting that no round lists in `settingsToChange`. A setting that no round tested
+ * always gets a line, which says how to test it.
  */
 export const otherSettings = ({ unsafeSettings, unexercisedSettings, rounds }: DrillReport): readonly string[] =>
   unsafeSettings.flatMap((unsafe) => {

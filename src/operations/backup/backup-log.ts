@@ -184,8 +184,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
     throw new OperationError(
       `${base} is ${recipients === null ? '' : 'not '}encrypted. Use --key-file for both, or for neither.`,
     );
-  // List the pieces before marking the log. Otherwise a piece saved by a concurrent run would seem to be ahead of the
-  // database.
+  // List the archived pieces before asking the database where its log ends. In the opposite order, a concurrent run
+  // could save a piece in between, and the archive would seem to be ahead of the database.
   const last = (await piecesOfLog(store, backup)).at(-1);
   const archive = { destination, source, set, base, span, backups, last };
   const saved = await (isLogDriver(log) ? saveByDriver(context, archive, log) : saveByCommands(context, archive, log));

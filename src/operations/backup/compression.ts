@@ -57,8 +57,9 @@ async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
 }
 
 /**
- * Wraps data in a zstd frame without compressing it (RFC 8878). All files of a backup have the same format, so an older
- * Node.js needs this for the small files that no container compresses.
+ * Wraps data in a zstd frame without compressing it (RFC 8878). When containers compress a backup's data with zstd, the
+ * small files that this process writes must be in the same format. An older Node.js has no zstd compressor, so it uses
+ * this function for those files.
  */
 export async function* rawZstdFrame(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   // The magic number, no optional fields, and a window of 128 KiB.

@@ -43,8 +43,8 @@ export interface Backup {
 }
 
 /**
- * If the backup has no `data` file, its lengths and checksums are derived from its volumes or parts. Their lengths are
- * summed, and their checksums are combined.
+ * The inherited length and checksum describe the `data` file. A backup without that file has the total length and a
+ * combined checksum of its volumes or parts instead.
  */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by this time. */
@@ -84,7 +84,10 @@ export interface BackupStatus extends Measured {
    * for the backups from before the loss.
    */
   readonly mayLackData?: true;
-  /** Set with `mayLackData`. If two backups have different IDs, more data may have been lost between them. */
+  /**
+   * Identifies the loss behind `mayLackData`. If this ID differs between two backups, the database may have lost data
+   * again between them.
+   */
   readonly lossId?: string;
   /** Set if the backup, or a part of it, leaves out a database's main data. */
   readonly partial?: PartialScope;

@@ -132,7 +132,7 @@ export function useWorkloadVolumes(options: VolumesOptions, given: OperationCont
       throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
     const danger = await whyReplicaMayLead(context, set);
     if (danger !== undefined) {
-      // The workload is down during an unfinished swap, so undoing that swap only gets a warning.
+      // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
       if (!isSwapping(set, sets)) throw new OperationError(`nothing was changed: ${danger}`);
       context.warn(danger);
     }

@@ -14,7 +14,10 @@ export interface Mark {
    */
   readonly database: string;
   readonly time: string;
-  /** A replay up to `position` reaches at least this point. */
+  /**
+   * The log position of the mark itself. A restore that replays the log up to `position` must get at least this far, or
+   * the replay is incomplete.
+   */
   readonly marked: number;
   readonly position: number;
   readonly term: number;
@@ -48,8 +51,8 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
 /**
- * Returns the log position up to which both arguments have the same history. Returns -1 if the second argument does not
- * descend from the first argument's term.
+ * Returns the last position that an earlier log has in common with the log in `later`. Returns -1 if the earlier log's
+ * term is not in the history of `later`.
  */
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
@@ -125,9 +128,11 @@ export function cursorSpan(
 }
 
 /**
- * The places where the next piece of a driver's log may begin, best first. `backups` has the newest backup, followed by
- * all other backups that ended after the last piece. If a backup is no longer part of the leader's history, the piece
- * must begin after it. Otherwise a restore would replay the piece onto that backup.
+ * Returns the places where the next piece of a driver's log may begin, best first. `backups` has the newest backup,
+ * followed by all other backups that ended after the last piece.
+ *
+ * A backup may hold writes that the leader no longer has, for example after a failover. A restore must not replay the
+ * new piece onto such a backup, so the piece has to begin after that backup's end.
  */
 export function cursorStarts(
   backups: readonly [LogSpan, ...LogSpan[]],

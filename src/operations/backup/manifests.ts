@@ -200,8 +200,9 @@ interface Reference {
 }
 
 /**
- * Reduces a RoleBinding to this account. The subject's namespace is omitted and defaults to the binding's, so the
- * source account gains no permissions in the target.
+ * Returns a copy of a RoleBinding with this ServiceAccount as its only subject. The subject has no namespace, so it
+ * refers to the account in whichever namespace the binding is restored to. Otherwise the restored binding would grant
+ * its permissions to the account in the source namespace.
  */
 function bindingFor(account: string, binding: KubeObject): readonly KubeObject[] {
   const own = binding.metadata.namespace;
@@ -223,8 +224,8 @@ export function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, 
     return metadata.name === set.metadata.name || labelSelectorMatcher(set.spec.selector).matches(metadata.labels);
   const podLabels = pods.map((pod) => pod.metadata.labels ?? {});
   if (podLabels.some((each) => selector.every(([key, value]) => each[key] === value))) return true;
-  // No pod matches the selector now. The Service still belongs to the workload if it selects a role that no member has
-  // at the moment.
+  // No pod matches the selector now, but the Service may still belong to the workload. For example, it may select
+  // `role=replica` while no member has that role.
   return (
     selector.some(([key]) => key in labels) &&
     selector.every(([key, value]) => (key in labels ? labels[key] === value : podLabels.some((each) => key in each)))
@@ -243,8 +244,9 @@ function withoutPolicyPartition(set: KubeObject, hasPolicy: boolean): KubeObject
 }
 
 /**
- * Strips cluster-specific fields. The namespace is chosen at restore time. In the target, a missing owner would get the
- * object deleted, and no controller would remove a finalizer.
+ * Strips the metadata that makes sense only at the source. The namespace is chosen at restore time. Owner references
+ * would point to missing objects, so the garbage collector would delete the restored object. Finalizers would have no
+ * controller to remove them.
  */
 function portable(object: KubeObject): KubeObject {
   const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;

@@ -1,5 +1,6 @@
-// Finds the StatefulSet in which a database keeps its metadata, such as Kafka's ZooKeeper. A backup saves only its
-// manifests. A restore starts it empty, so that the restored members never register with the source's.
+// Some databases keep their metadata in a separate StatefulSet, as Kafka does in ZooKeeper. This file finds that
+// metadata store. A backup saves only the store's manifests. A restore starts a new, empty store from them, so that the
+// restored members never register with the source's store.
 import { SERVICES, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
@@ -32,7 +33,10 @@ function mentions(manifests: readonly KubeObject[], wanted: string): boolean {
   return isFound;
 }
 
-/** Whether the pods' own DNS settings would resolve the host to the source, even in another namespace. */
+/**
+ * Whether `hostAliases` or a DNS search domain ties this host name to the source. A copy in another namespace would
+ * then still connect to the source.
+ */
 const isPinned = (host: string, { manifests, namespace }: Surroundings): boolean =>
   manifests.filter(isWorkload).some(({ spec }) => {
     const { hostAliases = [], dnsConfig } = spec.template.spec;
@@ -42,7 +46,10 @@ const isPinned = (host: string, { manifests, namespace }: Surroundings): boolean
     );
   });
 
-/** The StatefulSets behind a host name, provided that a restored copy resolves the name in its own namespace. */
+/**
+ * Returns the StatefulSets that a host name leads to. The result is empty if the name could still lead to the source
+ * after a restore into another namespace.
+ */
 function setsBehind(host: string, surroundings: Surroundings): readonly StatefulSet[] {
   const { namespace, services, sets, manifests } = surroundings;
   const leadsTo = (set: StatefulSet, { metadata: { name }, spec: { selector = {}, type } }: KubeObject): boolean => {
@@ -51,7 +58,8 @@ function setsBehind(host: string, surroundings: Surroundings): readonly Stateful
     ).exec(host);
     return (
       match !== null &&
-      // A restore can replace the namespace in a host name only if the backup has the text that contains the name.
+      // A host name such as `zk.shop.svc` includes the namespace, so a restore has to rewrite it. That is possible only
+      // if the name appears in the saved manifests.
       (match[1] === undefined || mentions(manifests, `${name}.`)) &&
       type !== 'ExternalName' &&
       Object.keys(selector).length > 0 &&

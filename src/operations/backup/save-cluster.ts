@@ -119,7 +119,10 @@ async function readSets(context: Context, { set, profile, knownPartners }: Clust
   };
 }
 
-/** Chooses zstd on an older Node.js too, if the members can compress the data themselves. */
+/**
+ * An older Node.js cannot write zstd, so the destination falls back to gzip. This function switches it to zstd if the
+ * members can compress the data in their own containers.
+ */
 async function destinationFor(
   context: Context,
   profile: DataProfile,

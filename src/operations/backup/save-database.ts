@@ -128,8 +128,9 @@ async function destinationFor(
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
   const { name, holdsUntil, options } = order;
   const { set, leader } = given;
-  // The log is marked twice, and each mark commits a transaction. A transaction between the survey and the count would
-  // make an idle database look busy. So the first mark comes before the survey, and the second comes after the count.
+  // The log is marked before and after the copy, and each mark commits a transaction. If such a transaction fell
+  // between the survey and the final count, an idle database would look busy. So the order is: mark, survey, copy,
+  // count, mark.
   const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);

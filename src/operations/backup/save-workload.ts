@@ -31,9 +31,9 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
 }
 
 /**
- * Whether a clustered database is backed up by copying its claims instead of by its backup driver. Claims are preferred
- * wherever hooks or snapshots make the copy a valid backup. Users' scripts rely on that default: such a backup can be
- * restored by member or by path, and works in setups that a driver refuses.
+ * Whether to back up a clustered database by copying its claims, even though it has a backup driver. Copying is the
+ * default whenever hooks or snapshots make the copy a valid backup. Users' scripts rely on that default, because a copy
+ * can be restored by member or by path, and works in setups that the driver refuses.
  */
 async function prefersClaims(context: Context, { set, profile }: Workload, options: SaveOptions): Promise<boolean> {
   if (profile?.clusterBackup === undefined) return false;

@@ -35,8 +35,8 @@ function asSaved({ status, ...rest }: Backup): Backup {
 }
 
 /**
- * An encrypted backup needs a key, and an unencrypted backup is rejected if a key is given. Otherwise anyone who can
- * write to the store could substitute unencrypted data.
+ * Returns the secret keys for a backup, or null if it is not encrypted. If the user gave a key, the backup must be
+ * encrypted. Otherwise anyone who can write to the store could replace it with unencrypted data of their own.
  */
 function identitiesFor(backup: Backup, keyFile: string | undefined): readonly Identity[] | null {
   const isEncrypted = backup.spec.encryption !== undefined;

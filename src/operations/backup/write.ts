@@ -154,8 +154,8 @@ export async function writeBackup(
     const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
-    // An encrypted backup includes an encrypted copy of its description, so the key is needed to pair the
-    // description with other data.
+    // An encrypted backup also stores its description among the encrypted manifests. Someone without the key therefore
+    // cannot pass off other data under this description.
     const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
     const readable: Backup =
       recipients === null

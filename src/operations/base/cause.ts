@@ -10,7 +10,10 @@ import type { World } from './world.ts';
  * `next`.
  */
 export interface Found {
-  /** `follows`: the worst severity found under `next`, or `blocks` if nothing is found there. */
+  /**
+   * With `follows`, the finding takes the worst severity of the findings about the objects in `next`. If there are no
+   * such findings, the severity is `blocks`.
+   */
   readonly severity: Severity | 'follows';
   readonly says: Reason;
   /** The command that overrides a hold once. */

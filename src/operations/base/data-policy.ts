@@ -193,7 +193,7 @@ export interface TimelineEntry extends StoredReason {
 export const HEALTH_STATES = ['healthy', 'degraded', 'failing', 'unknown'] as const;
 export type DataHealth = (typeof HEALTH_STATES)[number];
 
-/** The assessment of the database's health. It dates from the last query that gave a different result. */
+/** The assessment of the database's health. It is not rewritten while further queries give the same result. */
 export interface HealthStatus {
   readonly state: DataHealth;
   readonly problems: readonly (Reason & {

@@ -113,8 +113,8 @@ export interface KnownData {
   readonly items?: number;
   readonly observedAt: string;
   /**
-   * Members that still have their data from before a loss that the user accepted. MariaDB reuses GTIDs, so these
-   * members can resume replication while still holding the lost data.
+   * Set after the leader lost data and the user accepted the loss. It lists the members that may still hold the lost
+   * data. MariaDB reuses the lost GTIDs, so these members can resume replication even though their data differs.
    */
   readonly survivors?: readonly string[];
   /**
@@ -158,7 +158,10 @@ export interface MemberFacts extends SafetyFacts {
    * positions.
    */
   readonly lag?: number;
-  /** How far the member's log is ahead of its leader's, even though the leader was queried later. */
+  /**
+   * How far the member's log is ahead of its leader's. The leader was queried after the member, so the difference
+   * cannot come from writes between the two queries.
+   */
   readonly ahead?: number;
   /** Problems that the health assessment should mention, although no gate depends on them. */
   readonly notices?: readonly { readonly severity: 'warning' | 'risk'; readonly why: Reason }[];
@@ -223,6 +226,6 @@ export interface SetDataFacts {
   readonly absent?: readonly string[];
   /** The safety facts that this kind of database has, but the profile does not report. */
   readonly notChecked?: readonly SafetyFact[];
-  /** The DataPolicy's record of the data, compared with these reports. */
+  /** The DataPolicy's record of the leaders' data, updated from these reports. It also shows any data loss. */
   readonly history?: readonly KnownData[];
 }

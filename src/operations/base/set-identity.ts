@@ -2,9 +2,11 @@
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
- * An annotation on a StatefulSet that was recreated around its running pods. The value is `FIRST/OWN`: the UIDs of the
- * original object and of this object. `OWN` is empty until the new UID is known. After that, a StatefulSet created from
- * a copy of the manifest cannot inherit `FIRST`, because its UID does not match `OWN`.
+ * Records the original UID of a StatefulSet that was recreated while its pods kept running. The value has the form
+ * `ORIGINAL/CURRENT`, where `CURRENT` is the recreated object's UID, and is empty until that UID is known.
+ *
+ * If a user creates another StatefulSet from a copy of the manifest, its UID does not match `CURRENT`. It is therefore
+ * not mistaken for the original.
  */
 export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
 

@@ -24,15 +24,15 @@ export interface ChangeOptions {
    */
   readonly allowDowntime?: boolean | undefined;
   /**
-   * The user confirms that the members keep their roles across a restart, although the leader was chosen outside the
-   * StatefulSet.
+   * After a manual failover, a startup script may make the first member the leader again. With this option, the user
+   * confirms that the members keep their current roles when they restart.
    */
   readonly trustRoles?: boolean | undefined;
   /**
    * Restarts a member despite these risks:
    * - It may fail to come back.
    * - Its image or settings may change.
-   * - Its paused replication may lose the state at which it was paused.
+   * - If its replication was paused to preserve older data, the restart may resume replication.
    */
   readonly acceptRisks?: boolean | undefined;
 }

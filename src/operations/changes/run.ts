@@ -29,7 +29,10 @@ export interface Change {
   readonly command: string;
   /** The change repairs a broken member, so it does not wait for a member that an interrupted change left down. */
   readonly isRepair?: boolean;
-  /** The change may undo an interrupted change. It counts as `isRepair` if the two commands differ. */
+  /**
+   * True if this command can be used to undo an interrupted change. If the interrupted change had a different command
+   * line, this change is treated as a repair (see `isRepair`).
+   */
   readonly mayUndo?: boolean;
   /** True if `plan` refuses a database with an unhealthy member. Such a member gets a few seconds to recover first. */
   readonly needsHealth?: boolean;

@@ -88,8 +88,8 @@ function checkPath(snapshot: PolicySnapshot, { image, version }: Rollout['to'], 
     seriesOf(version, rules) ??
     refuse(`the release series of ${image} is not known. Use a more exact tag, or pass --to-version`);
   const reports = reportsOf(snapshot);
-  // If the data format changes only when an upgrade is finalized, all members share that format. Take it from any
-  // member, because an arbiter reports no format.
+  // An arbiter reports no data format, so use another member's format for it. All members have the same format in a
+  // database that changes it only when an upgrade is finalized.
   const shared = reports.find(({ format }) => format !== null)?.format ?? null;
   const [why] = reports.flatMap(
     (report) => whyNoPath({ ...report, format: report.format ?? shared }, version, rules) ?? [],

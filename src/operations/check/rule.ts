@@ -67,8 +67,9 @@ const OVERRIDES = {
   operator: ({ set }: Target) => operatorCaveat(set),
 
   /**
-   * A running pod shows what admission did to the template. If no pod runs, only an annotation can hint that admission
-   * changes the pods.
+   * Admission webhooks may change the fields that a check reads. If a pod exists, the check is repeated on that pod's
+   * spec, and the finding gets a caveat if the pod passes. Without a pod, the only hint is an annotation that requests
+   * injection.
    */
   admission(target: Target, { find }: Pick<Declaration, 'find'>): Caveat | undefined {
     const [pod] = currentPods(target);

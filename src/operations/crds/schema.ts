@@ -42,8 +42,8 @@ export const listOf = (
   typed('array')(description, { items: { type: 'object', properties, ...(required.length > 0 && { required }) } });
 
 /**
- * kstatus treats an object without a status as ready, so the API server supplies a default status until the controller
- * writes its own.
+ * Builds a status schema that defaults to `observedGeneration: -1`. Without the default, a new object would have no
+ * status until the controller wrote one, and kstatus would treat it as ready.
  */
 export const observedStatus = (description: string, properties: Readonly<Record<string, Schema>>): Schema =>
   object(

@@ -81,8 +81,8 @@ function lossOf(
 
   if (mount !== undefined && persistent.includes(mount)) {
     if (changesWithPod(mount, container)) return { ...directory, storage: 'per-pod-path', mount };
-    // The runtime mounts an anonymous volume for an image's VOLUME, unless the container has a mount at exactly that
-    // path.
+    // The image may declare a VOLUME below the mount path, such as /data/db below a claim at /data. The runtime then
+    // mounts an anonymous volume there, so the data never reaches the claim.
     if (imageVolume === undefined || isWithin(mount.mountPath, imageVolume)) return null;
     const caveat = directory.caveat ?? (image?.exact ? undefined : { kind: 'Image', name: container.image ?? '' });
     return { ...directory, caveat, storage: 'image-volume', mount, imageVolume, misplaced: mount };
@@ -98,8 +98,8 @@ function lossOf(
 }
 
 /**
- * Checks for data loss when the image's data directory is not known. A persistent volume counts if it is at a usual
- * path, or if a setting names it.
+ * Checks for data loss when the image's data directory is not known. The data is assumed to be safe if a persistent
+ * volume is mounted at one of the database's usual paths, or at a path that a setting names.
  */
 function lossAtUsualPaths(database: Database, container: Container, set: StatefulSet, world: World): DataLoss | null {
   const usual = atUsualPaths(database, container);

@@ -61,8 +61,8 @@ function settingsFor(
     caveat: scriptCaveat(database, container),
   };
   if (how.precedence === undefined) return [line, ...variables, ...files];
-  // The final empty value ends the search for a setting, so that the image's default directory is not used when a
-  // configuration file is mounted.
+  // With `file-only`, mounting a configuration file disables the image's default directory. The empty value at the end
+  // of the list keeps the caller from falling back to that default.
   if (how.precedence === 'file-only' && text !== '') return [line, ...files, { value: '' }];
   return [line, ...files, ...variables];
 }

@@ -70,8 +70,9 @@ export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefin
 }
 
 /**
- * Whether a database that starts on copied files could connect to its source, even from new addresses. A restore does
- * not isolate such a copy. It isolates only a database's own backup.
+ * Whether a database's files may hold the addresses of its members. A server that starts on a copy of the files could
+ * then connect to the source, even if it has a new address itself. A restore prevents that for a database-native
+ * backup, but not for copied files.
  */
 export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
   ownBackupOf(profile) !== undefined ||

@@ -101,7 +101,10 @@ export interface DataProfile {
    * report counts as unknown.
    */
   readonly reports?: readonly SafetyFact[];
-  /** Built-in profiles only: an answer that has a role, but lacks one of these facts, counts as no answer. */
+  /**
+   * Built-in profiles only: the facts that a member must report along with its role. If any is missing, the member is
+   * treated as if it had not answered.
+   */
   readonly requires?: readonly ('term' | 'received' | 'voters')[];
   /**
    * Built-in profiles only: why a member would not load its files if its container changed from `before` to `after`.

@@ -6,8 +6,8 @@ import type { Amendment, SetUpdate } from '../policy/amend.ts';
 import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
 
 /**
- * The field managers of tools that edit the stored object instead of applying a manifest. If such a tool leaves a size
- * unchanged, that does not mean that the user wants that size.
+ * The field managers of tools that edit the stored object instead of applying a manifest. Their updates carry the
+ * stored size even if the user only changed another field, so they never count as a rollback to that size.
  */
 const EDITORS = ['', 'kubectl-patch', 'kubectl-edit'];
 
@@ -22,9 +22,9 @@ function withSize(template: KubeObject, storage: string): KubeObject {
 }
 
 /**
- * Lets an update that changes claim sizes pass validation, by restoring the stored sizes and recording the larger
- * requests for the controller. Any other change to the templates is still rejected. The result depends only on the
- * update, so a dry run has no side effects.
+ * Kubernetes rejects an update that changes the size in a volumeClaimTemplate. This function puts the stored sizes back
+ * so that the update passes, and records any larger sizes in an annotation for the growth controller. Other changes to
+ * the templates are still rejected. The result depends only on the update, so a dry run has no side effects.
  */
 export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<SetUpdate, 'now'>): Amendment | null {
   if (subresource !== '' || !followsManifest(next)) return null;
@@ -50,8 +50,8 @@ export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<S
     [REQUESTER_ANNOTATION]: requester,
     ...others
   } = next.metadata.annotations ?? {};
-  // A rollback to the stored size looks like any unrelated update, except that it comes from the client that requested
-  // the larger size.
+  // While a request is pending, the template still has the old size, so a rollback to that size changes nothing in it.
+  // The only sign of a rollback is that the update comes from the client that requested the larger size.
   const isRollback = requester === fieldManager && !EDITORS.includes(fieldManager);
   if (deepEqual(templates, claimTemplates(next)) && !isRollback) return null;
   if (pending !== undefined && larger.size === 0)

@@ -24,9 +24,9 @@ import {
 
 const STEP = 1.5;
 /**
- * A file system counts as dedicated to a claim if its size, as a share of the claim's capacity, is within this range.
- * The range is narrower than one growth step. A file system that does not grow with the claim, such as the node's disk,
- * therefore leaves the range after one expansion, and triggers no second expansion.
+ * A file system counts as dedicated to a claim if its size divided by the claim's capacity is within this range. A
+ * shared file system, such as the node's disk, may be in the range by chance, but does not grow with the claim. The
+ * range is narrower than one growth step, so such a claim is expanded at most once.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;
@@ -151,7 +151,8 @@ export function decideGrowth(facts: GrowthFacts): GrowthDecision {
     const goals: Goal[] = size === undefined ? [] : [{ size, why: (claim) => growth.SizeRequested({ claim, size }) }];
     warnings.push(...claims.flatMap((claim) => whyStalled(claim, facts) ?? []));
     if (limit !== undefined && threshold !== null) {
-      // Consider only mounted claims, because the claim of a scaled-down member may predate a shrink.
+      // Consider only mounted claims. The volumes may have been shrunk after a member was scaled away, and that
+      // member's larger claim must not make the others grow again.
       for (const claim of claims.filter((each) => facts.mounted.has(nameOf(each)))) {
         const outcome = byUsage(claim, facts, threshold, limit);
         if (outcome !== null && 'size' in outcome) goals.push(outcome);

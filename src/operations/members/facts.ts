@@ -32,8 +32,9 @@ const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
   profile.reports ?? SAFETY_FACTS.filter((name) => declares(profile, DECLARED_BY[name]));
 
 /**
- * The safety facts that a profile does not check. Two kinds of database need no separate check of links, commits and
- * sole copies. One kind gives its own verdicts. The other uses a quorum, so these facts follow from its log positions.
+ * Returns the safety facts that a profile should check, but does not. Only `identity` and `writes` are expected from a
+ * database that gives its own verdicts or uses a quorum. Its verdicts or log positions already cover links, commits and
+ * sole copies.
  */
 export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
   const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;
@@ -58,8 +59,9 @@ function unlessIncomplete(report: Report, { requires = [] }: DataProfile): Repor
 }
 
 /**
- * Raises the received position to the applied position. A PostgreSQL standby that has just connected reports the start
- * of a WAL segment as received, until the leader next writes.
+ * A PostgreSQL standby that has just connected can report that it has received less than it has applied. Until the
+ * leader's next write, it gives the start of a WAL segment as its received position. In that case, this function uses
+ * the applied position instead.
  */
 function withAppliedReceived(report: Report): Report {
   const { received, applied, link } = report;

@@ -78,8 +78,8 @@ function recordAfter(
       const { run: lastRun, ...lost } = known.lost;
       if (lastRun === undefined) return known;
       if (loss !== null) return { ...known, lost: { ...lost, run } };
-      // Keep reporting the loss until the leader restarts. New writes move the leader past the old position, but only a
-      // restart can bring the lost data back.
+      // The leader no longer looks behind, but it has not restarted, and only a restart could bring the lost data back.
+      // New writes have merely taken it past the recorded position, so keep reporting the loss.
       if (lastRun === run) return { ...known, lost };
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
@@ -132,8 +132,8 @@ export function withLossAccepted(
     history.filter(({ lost }) => lost === undefined),
     sets,
   );
-  // The members that still have the old data are listed only if each server has its own identity. A shared identity
-  // already shows which members have the old data.
+  // The other members may still have the old data. In most databases, their data ID then differs from the leader's. In
+  // MySQL, every server has a different ID anyway, so those members have to be listed in `survivors`.
   const isPerServer = data.members.some(({ identity }) => identity?.known && identity.value.of === 'server');
   if (!isPerServer || !history.some(({ lost }) => lost)) return accepted;
   if (accepted.history === undefined) return { ...data, history };
@@ -148,8 +148,8 @@ export function whyDataLost({ history = [] }: SetDataFacts): Reason | null {
 }
 
 /**
- * Returns an ID that changes when a database that has lost data may have lost data again. A loss needs a restart or a
- * new leader, so the ID is derived from the leaders and their current containers.
+ * Returns an ID that tells one data loss from the next. Data can be lost only through a restart or a change of leader,
+ * so the ID is a hash of the leaders and their current containers.
  */
 export function lossIdOf({ members }: SetDataFacts): string {
   const leaders = members.filter(({ role }) => role === 'leader');

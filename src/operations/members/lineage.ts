@@ -65,9 +65,9 @@ interface Lags {
 const NO_LAGS: Lags = { received: null, applied: null };
 
 /**
- * A member's lag behind the leader, or null if unknown. The longest log of the latest term is used only if there is no
- * leader. The leader is preferred because members are not queried at the same instant: a follower that is queried later
- * may seem to be ahead.
+ * Returns a member's lag behind the leader, or null if unknown. If there is no leader, the lag is measured against the
+ * longest log of the latest term. That is only a fallback, because a follower's log may be the longest just because the
+ * follower was queried last.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;
@@ -83,8 +83,9 @@ export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
 }
 
 /**
- * The lags to display, omitting misleading values. Without a single leader all followers may be equally far behind, and
- * a disconnected follower will miss the next write.
+ * Returns the lags to display. They are hidden in two cases where a lag of 0 would be misleading:
+ * - There is no single leader to compare with, so all followers may be equally far behind.
+ * - The follower has caught up but is disconnected, so it will miss the next write.
  */
 export function shownLags(member: MemberFacts, data: SetDataFacts): Lags {
   if (!data.votes && data.verdicts !== true && leadersIn(data).length !== 1) return NO_LAGS;

@@ -37,7 +37,10 @@ function changesOf(pod: Pod, now: MemberInterval['state']): readonly Change[] {
   });
 }
 
-/** Events prove only that an earlier pod with the same name existed between its first and last event. */
+/**
+ * Infers from events when earlier pods with this member's name existed. Each interval runs from a pod's first event to
+ * its last. The pod's state during that time is unknown.
+ */
 function earlierPods({ name, pod }: MemberNow, events: readonly Event[]): readonly MemberInterval[] {
   const found = new Map<string, MemberInterval>();
   for (const event of events) {

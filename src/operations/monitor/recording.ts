@@ -144,8 +144,8 @@ export class Recording {
       lines.push(...this.#covered.map(coverLine));
       const fits = bytesOf(lines) <= this.#maxBytes / 2;
       if (!fits && keepMs > 0) continue;
-      // If even the current values exceed the size limit, store nothing, not even the header. Observed periods without
-      // their samples would be misread on loading.
+      // If even the current values exceed the size limit, store nothing, not even the header. Storing only the observed
+      // periods would tell the next run that those periods were fully recorded.
       const kept = fits ? lines : [];
       this.#bytes = bytesOf(kept);
       this.#store?.replace(kept);

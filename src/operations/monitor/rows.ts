@@ -11,7 +11,7 @@ const RECENT_FAILOVER_MS = 3_600_000;
 
 export type Diagnosis = Pick<SetRow, 'health' | 'cause'>;
 
-/** A set is not reported as healthy while any object that could show a problem is unread. */
+/** Reports a set as healthy only if every object that could reveal a problem was read. */
 export function diagnosisOf(findings: readonly Finding[], unseen: Observed['unseen']): Diagnosis {
   const state = stateOf(findings);
   const { secretValues: _, ...gaps } = unseen;

@@ -158,8 +158,8 @@ export class SetTable {
     }
     const row = rowOf(state, this.#sources);
     const before = this.#entries.get(key)?.row;
-    // The previous diagnosis applies until the next one, except that a set whose members have changed no longer counts
-    // as healthy.
+    // Keep showing the previous diagnosis until the next one is ready. But if the set was healthy and its members'
+    // states have changed, show its health as unknown.
     const stands = before !== undefined && (before.cause !== undefined || deepEqual(before.cells, row.cells));
     const diagnosis: Diagnosis = stands ? { health: before.health, cause: before.cause } : { health: 'unknown' };
     const entry = { row: { ...row, ...diagnosis }, dueMs: 0 };
@@ -169,8 +169,8 @@ export class SetTable {
   }
 
   /**
-   * The checks cache a World for as long as its StatefulSet objects are alive. The World therefore gets copies instead
-   * of the long-lived cached objects, so that it can be garbage-collected.
+   * Builds a World with copies of the StatefulSets. The checks cache a World for as long as its StatefulSet objects are
+   * alive. The originals stay in the cluster cache, so they would keep the World from being garbage-collected.
    */
   #worldOf(namespace: string): World {
     const observed = observedIn([namespace], this.#sources);

@@ -124,7 +124,7 @@ export class VolumeFill {
     const { usage: before, pods, error } = this.#nodes.get(node) ?? NOT_ASKED;
     if (error !== next?.error || !deepEqual(pods, next?.pods)) setsOnNode(this.#cache, node).forEach(this.#onChange);
     const available = new Map(before.map((each) => [keyOf(each), `${each.availableBytes} ${each.inodesFree}`]));
-    // Keep the entry of a claim that has moved, because it now holds the figures from the new node.
+    // Delete this node's old figures. If a claim has moved, its entry may already come from the new node, and stays.
     for (const each of before) if (this.#claims.get(keyOf(each)) === each) this.#claims.delete(keyOf(each));
     for (const each of next?.usage ?? []) {
       this.#claims.set(keyOf(each), each);

@@ -18,8 +18,8 @@ const MAX_LIST_LENGTH = 90_000;
 const POD_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
 const SET_NAME = `(request.resource.resource == 'statefulsets' ? request.name : ${POD_NAME}.substring(0, ${POD_NAME}.lastIndexOf('-')))`;
 /**
- * Cleanup must not depend on the operator. Cleanup means deleting terminated pods, and pods whose node, namespace or
- * owner was deleted.
+ * Matches cleanup requests, which must succeed even while the operator is down. These requests delete pods that have
+ * terminated, or whose node, namespace or owner is gone.
  */
 const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
   ['namespace-controller', 'generic-garbage-collector', 'pod-garbage-collector'].map(
@@ -42,9 +42,10 @@ function isProtected(policies: readonly string[]): string {
 }
 
 /**
- * The webhooks that the configuration should have. With `failurePolicy: Ignore`, a review that is sent to a replica on a dead node
- * passes unchecked. So requests about StatefulSets with a policy go to a copy of the webhook that has `Fail`, and all others to the
- * original. No request matches both.
+ * Returns the webhooks that the configuration should have. With `failurePolicy: Ignore`, a request is admitted
+ * unchecked if its review goes to an operator replica on a dead node. To prevent that, the webhook is split in two. A
+ * copy with `failurePolicy: Fail` gets the requests about StatefulSets that have a DataPolicy. The original gets only
+ * the remaining requests.
  */
 export function withFailClosed(configuration: KubeObject, policies: readonly string[]): readonly Webhook[] {
   const isWanted = configuration.metadata.annotations?.[FAIL_CLOSED_ANNOTATION] === 'true' && policies.length > 0;

@@ -23,8 +23,8 @@ const USUAL_TIMEOUT_SECONDS = 10;
  */
 const SHARE_OF_TIMEOUT = 0.8;
 /**
- * Idle connections stay open longer than the API server's 90 s, so that the API server closes them first. A review that
- * was sent on a connection that we are closing would be admitted unchecked.
+ * The API server closes idle connections after 90 s, and our timeout must be longer. If we closed a connection just as
+ * the API server sent a review on it, the call would fail and the request would be admitted unchecked.
  */
 const IDLE_MS = 120_000;
 const READY_WITHIN_MS = 3000;

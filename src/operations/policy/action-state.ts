@@ -83,8 +83,8 @@ function advance(action: ActionStatus, permit: Permit | undefined, snapshot: Pol
     }
     case 'cancelDrain': {
       if (action.done === true) return undefined;
-      // The member is being scaled away again. Let the undo finish if it can, because a new drain expects a full
-      // member.
+      // The member may be scaled away again while its drain is being undone. A new drain expects a full member, so let
+      // the undo finish first, unless it is stuck.
       const isStuck = pod === null || action.blocked === true || action.error !== undefined;
       return !stays && isStuck ? then('drain') : action;
     }

@@ -57,9 +57,10 @@ function running(action: ActionStatus, subject: string, snapshot: PolicySnapshot
 }
 
 /**
- * Waits for the stored action. There are two exceptions, both for an action on the next member to be disrupted. The
- * action may be part of that planned disruption. Or the member is due for an update that should not wait, because it is
- * down or the user has overridden the gates.
+ * Waits for the stored action, or returns null if there is no need to wait. An action on the next member to be
+ * disrupted is not waited for in these cases:
+ * - The action is part of that disruption, such as the `beforeStop` for the member's update.
+ * - The member is due for an update, and is either down or named in the user's override.
  */
 export function awaitAction(
   next: { readonly pod: Pod | null; readonly action: 'beforeStop' | 'drain' } | undefined,

@@ -94,9 +94,9 @@ function withoutOwnership({ next }: SetUpdate): Amendment {
 }
 
 /**
- * Clients consider a partitioned rollout complete as soon as the controller has observed it. Those that use kstatus
- * (Helm 4, Flux) keep waiting while a `Reconciling` condition is true, so the condition has to arrive in the same write
- * as `observedGeneration`.
+ * Adds a `Reconciling` condition to the StatefulSet until all its pods are updated. The policy's partition makes a
+ * rollout look complete as soon as `observedGeneration` is current. Clients that use kstatus (Helm 4, Flux) keep
+ * waiting if they see the condition. Both fields must change in one write, or a client could stop waiting in between.
  */
 function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
   const isOurs = ({ type, reason }: Condition): boolean => type === RECONCILING.type && reason === RECONCILING.reason;

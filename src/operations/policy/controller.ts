@@ -36,9 +36,9 @@ import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 /**
- * The limits for slow reconciliations. A dead node leaves many policies waiting for a member's timeout, and those
- * policies must not occupy all workers. `limit` matters when the API server itself is slow, because the reconciliations
- * share a connection pool with the Lease renewal.
+ * The limits for slow reconciliations. When a node dies, many policies wait for a query to time out, and they must not
+ * occupy all workers. When the API server is slow, every reconciliation is slow. `limit` then keeps them from using up
+ * the connection pool, which the Lease renewal needs too.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;
@@ -251,7 +251,11 @@ export class DataPolicies {
     return isOff ? Number.POSITIVE_INFINITY : this.#remaining(key, idleMs * idleShare);
   }
 
-  /** The first idle query is staggered, even if there are other queries before it. */
+  /**
+   * Returns the share of the idle interval to wait before the next idle query. Each policy starts with a different
+   * share, to spread the load. That share applies until the first idle query, even if the members are queried for other
+   * reasons before then.
+   */
   #nextIdleShare(key: string, snapshot: ObjectSnapshot): number {
     const last = this.#queries.get(key);
     if (last === undefined) return firstIdleShare(this.#queries.size, this.#policies.size);

@@ -24,8 +24,8 @@ export function withoutProfile({ facts }: ObjectSnapshot): Reason {
 }
 
 /**
- * Whether the database's container runs. If all containers are ready but the pod is not, the container does not count
- * as running. That is how a pod on a lost node looks, because its containers keep their last state.
+ * Whether the database's container is running. On a lost node, a pod becomes not Ready while its containers keep their
+ * last status. So if the pod is not Ready but all its containers are, their status is not trusted.
  */
 export function isRunning(pod: Pod, { facts, profile }: ObjectSnapshot): boolean {
   const { containerStatuses = [] } = pod.status;
@@ -181,8 +181,8 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
 }
 
 /**
- * Checks the other members that are being scaled away. One of them could be a second leader, and would be left as the
- * only replica if its own removal were then held.
+ * Checks the other members that are being scaled away. One of them could be a second leader. Its own removal would be
+ * held later, and by then it might be the only replica left.
  */
 function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {

@@ -57,7 +57,8 @@ export function decide(snapshot: PolicySnapshot): Decision {
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
-  // Even if the decision changes or ends the permit, a permit must keep track of the other members that are still down.
+  // The permit's `beside` field lists other members that are still down, and they must not be forgotten. Carry the list
+  // over to the new permit. If the decision has no permit, create one for these members.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
   const { permit } = decision;
@@ -137,9 +138,9 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
     revision,
     events: starts ? [...events, ofSet(progress.RolloutStarted({ revision }))] : events,
   };
-  // A rollout was undone, and the members that it updated must pass the gates again to be reverted. Raise the partition
-  // first to enforce that. This is safe only while the current and update revisions are equal. Otherwise members below
-  // the partition would be recreated at the old revision.
+  // The user has rolled back an unfinished rollout, and the partition is still lowered. Raise it, so that the updated
+  // members must pass the gates again before they are reverted. This is safe only because the current and update
+  // revisions are equal. If they differed, members below the partition would be recreated at the old revision.
   if (starts && currentRevision === revision && partition !== IDLE_PARTITION)
     return {
       ...base,

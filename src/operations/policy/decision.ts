@@ -81,8 +81,8 @@ export const permitFor = (
 });
 
 /**
- * Ends a permit that was not used. If the pod is not Ready, a `Stop` permit remains, so that the other members wait for
- * the pod to recover. The pod may still be down from an earlier disruption.
+ * Ends a permit that was not used. The pod may still be down from an earlier disruption. In that case the permit
+ * becomes a `Stop` permit instead, which makes the other members wait until the pod has recovered.
  */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
@@ -145,9 +145,11 @@ export const isStale = (
 
 /**
  * Handles a pod that was approved for deletion but still exists. The StatefulSet controller usually deletes the pod at
- * once. It does not delete a pod that is not Ready (kubernetes#67250), and it backs off if an earlier attempt was
- * refused. In those cases the policy deletes the pod. If a gate has closed in the meantime, this returns null to revoke
- * the permit, but only after the webhook has stopped honouring the permit.
+ * once. But it does not delete a pod that is not Ready (kubernetes#67250), and it backs off after a refused attempt.
+ * The policy then deletes the pod itself.
+ *
+ * If a gate has closed in the meantime, the policy waits until the permit is too old for the webhook to honour. This
+ * function then returns null, which revokes the permit.
  */
 export function overdue(
   permit: Permit,

@@ -143,9 +143,9 @@ export class Executor {
 }
 
 /**
- * Whether the policy still has to adopt the StatefulSet. An adopted set has the partition annotation and belongs to
- * this policy. The controller must also have given up field ownership of the partition, which it still has after an
- * upgrade.
+ * Whether the policy still has to adopt the StatefulSet. That is the case if the set lacks the partition annotation, or
+ * belongs to another policy. It is also the case if `managedFields` still lists our controller as an owner of the
+ * partition, as it does after an upgrade of Perdure.
  */
 function needsAdoption(facts: SetFacts, policy = facts.name): boolean {
   const set = objectOf(facts);

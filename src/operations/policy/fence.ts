@@ -7,9 +7,9 @@ export const outdatedOf = ({ members, updateRevision }: PolicySnapshot['facts'])
   members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
 
 /**
- * Returns the index of the first pod above all pods that run the current revision, or -1 if there is no such pod. If
- * the pods from that index up were below the partition, they would be recreated at the current revision, which is older
- * than theirs.
+ * Returns the index from which all pods are newer than the current revision, or -1 if there is none. For example, the
+ * result is 2 if db-0 and db-1 run the current revision and db-2 has been updated. With a partition above that index,
+ * db-2 would go back to the older revision when it is recreated.
  */
 export function firstAhead({ members, currentRevision }: PolicySnapshot['facts']): number {
   const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);
@@ -17,17 +17,16 @@ export function firstAhead({ members, currentRevision }: PolicySnapshot['facts']
 }
 
 /**
- * The lowest partition at which no member gets the new template without a permit. The partition is below it only if another client
- * has lowered it, or if a permit has ended unused.
+ * Returns the lowest partition at which no member gets the new template without a permit. The actual partition can be
+ * lower for two reasons: another client has lowered it, or it was lowered for a permit that was never used.
  */
 export function lowestSafePartition(facts: PolicySnapshot['facts'], permit: Permit | undefined): number {
   const next = outdatedOf(facts).at(-1);
   if (next === undefined) return 0;
   const isPermitted = permit?.member === next.name && (permit.reason === 'Update' || permit.reason === 'LetGo');
   const fence = facts.members.indexOf(next) + (isPermitted ? 0 : 1);
-  // Keep members that may have run a newer revision at or above the partition. Below it, a pod is recreated at the
-  // current revision, which may be unable to read the newer revision's data. A member without a pod may also have run a
-  // newer revision.
+  // Never raise the partition past a member that may have run a newer revision, which includes a member without a pod.
+  // That member would be recreated at the older, current revision, which may be unable to read its data.
   const moved = facts.members.findIndex(
     ({ pod }, index) => index >= facts.partition && (pod === null || revisionLabel(pod) !== facts.currentRevision),
   );

@@ -12,7 +12,9 @@ const countsOf = (snapshot: PolicySnapshot) =>
   });
 
 /**
- * The members whose voter count has not dropped. Any decrease is enough, as voters outside the StatefulSet count too.
+ * Returns the members that still count the deleted member as a voter. Any voter count below `before` shows that the
+ * deleted member was forgotten. The count need not fall to the number of pods, because there may be voters outside the
+ * StatefulSet.
  */
 function remembering(before: number, snapshot: PolicySnapshot) {
   const pods = snapshot.facts.members.length + snapshot.facts.condemned.length;

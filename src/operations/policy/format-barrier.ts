@@ -29,9 +29,12 @@ function compareVersions(one: string, other: string): number | null {
 }
 
 /**
- * Why an image must not start on these members' data. An image is assumed to read any format that was observed with
- * that image or with an older image. It is assumed not to read a format that was observed only with newer images. Once
- * the image itself has been observed, the same goes for a format observed only with unversioned images.
+ * Returns a reason if an image might be unable to read these members' data. The answer depends on which images have
+ * been seen running with the data's format:
+ * - This image or an older one: the format counts as readable.
+ * - Only newer images: the format counts as unreadable.
+ * - Only images without a version, such as `latest`: the format counts as readable, unless this image has been seen
+ *   running with another format.
  */
 export function formatBarrier(
   names: readonly string[],

@@ -131,7 +131,8 @@ function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
     if (outdated.length === 0 || spec.allowDowntime || data?.votes === true) return null;
     return gate.SwitchoverUnsupported({ outdated: outdated.map(({ name }) => name), profile: profile?.name ?? '' });
   }
-  // Switch over to the lowest ordinal, which is updated last. When its turn comes, switch to an updated member.
+  // While other members are outdated, switch over to the lowest ordinal, because it is updated last. When that member
+  // is the only one left to update, switch over to an updated member.
   const candidates = outdated.length > 0 ? outdated.slice(0, 1) : others.toReversed();
   const { handOvers: attempts = 0 } = status;
   if (attempts >= MAX_SWITCHOVERS) return gate.SwitchoverLimitReached({ attempts, candidate: candidates[0]!.name });
@@ -163,8 +164,8 @@ export function switchoverTo(
 }
 
 /**
- * Checks whether a leader needs a switchover before it is evicted or deleted. Without a switchover, its database would
- * fail over to a follower that is not ready.
+ * Checks whether a leader needs a switchover before it is evicted or deleted. If the leader simply stopped, the
+ * database could fail over to a follower that is not ready to take over.
  */
 export function stepDownGate(name: string, snapshot: PolicySnapshot): GateResult {
   const { profile, spec } = snapshot;

@@ -163,9 +163,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store the data history, so that the member can be checked against it when it comes back. Skip a history that
-      // shows a loss. The guard may have reused a query that predates the stored history, which would look like a loss.
-      // Only the controller records losses.
+      // Store the data history, so that the member can be checked against it when it comes back. But leave it to the
+      // controller to record a loss. The guard may have reused answers that are older than the stored history, and the
+      // leader would then only seem to have lost data.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };

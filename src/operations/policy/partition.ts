@@ -57,8 +57,9 @@ async function patchPartition(
     ...(partition !== partitionOf(set) && { spec: { updateStrategy: { rollingUpdate: { partition } } } }),
   };
   const written = await client.patch(target, name, 'merge', patch, '', options);
-  // A chart that sets the partition must still apply without a conflict, so the field is left without an owner. The
-  // mutating webhook does that within the write above; the code below is for clusters without the webhook.
+  // The patch can make us the field manager of the partition, and a chart that sets the partition would then get a
+  // server-side apply conflict. The mutating webhook normally removes our ownership during the patch. On clusters
+  // without the webhook, remove it here.
   const index = (written.metadata.managedFields ?? []).findIndex(holdsPartition);
   if (index < 0) return;
   const path = `/metadata/managedFields/${index}`;

@@ -59,8 +59,8 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
       if (kept === undefined) return { events: [about(name, progress.MemberRemoved(params))] };
       return { permit: kept, waitingFor: progress.MemberStillCounted(params), events: [] };
     }
-    // A member may have got the permit for a restart, and then been scaled away. Once it is Ready again, release the
-    // permit, so that members are removed in ordinal order.
+    // A member can be scaled away while it holds the permit for a restart. That must not let it leave ahead of higher
+    // ordinals, so release the permit once the member is Ready again.
     const isNext =
       surplus === facts.condemned[0] && (surplus.metadata.uid === permit.uid || !stillDown(permit, snapshot));
     if (!isTerminating(surplus) && !isNext && isReady(surplus)) return RELEASED;

@@ -103,7 +103,8 @@ export class PolicyReader {
       ...discovered.map((set) => ({ facts: setFacts(set, world), governed: false })),
     ];
     const spec = policySpec(policy);
-    // An action is finished by the profile that began it, even if no member responds to name that profile.
+    // An action must be finished by the profile that began it. Detecting that profile again may need answers from
+    // members that are now down, so use the profile name that is stored with the action.
     const profile =
       status.action === undefined
         ? profileFor(facts.set, profiles, spec.connection.container)
@@ -164,8 +165,9 @@ export class PolicyReader {
   }
 
   /**
-   * Picks up a renewal of `beforeStop` that was stored since the policy was read. Every eviction retry writes a
-   * renewal, so if a query is slower than the client's retries, each decision would otherwise end in a conflict.
+   * Each retry of an eviction renews the `beforeStop` action, which writes to the policy's status. If querying the
+   * members takes longer than the retry interval, every decision would end in a Conflict. To avoid that, this method
+   * reads the policy again, and picks up such a renewal.
    */
   async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
     const { metadata, status } = target.policy;

@@ -14,7 +14,8 @@ function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnap
   const mount = container && mountHolding(directory, container);
   const volume = pod.spec.volumes?.find(({ name }) => name === mount?.name);
   if (!container || !mount || volume === undefined || 'emptyDir' in volume || 'ephemeral' in volume) return false;
-  // The runtime mounts an anonymous volume for an image's VOLUME that lies below the claim's mount path.
+  // The image may declare a VOLUME below the claim's mount path. The runtime then mounts an anonymous volume there, and
+  // the files in it are deleted with the pod.
   const database = databaseOf(facts.set)?.database;
   const image = database && knownImageOf(database, container, '');
   if (!image?.volumes?.some((path) => isWithin(directory, path) && !isWithin(mount.mountPath, path))) return true;

@@ -90,9 +90,9 @@ export function isVoter(name: string, snapshot: PolicySnapshot): boolean {
 }
 
 /**
- * Removes a voter from the membership before its pod is deleted; otherwise it would count towards the quorum for good.
- * Until then the permit names no pod, so nothing can delete the pod. Null once that is done, or if the members do not
- * vote.
+ * Removes a voter from the database's membership before its pod is deleted. Otherwise it would count towards the quorum
+ * forever. During the removal the permit has no pod UID, so it does not yet allow the pod's deletion. Returns null once
+ * the voter is removed, or if the members do not vote.
  */
 function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision): Decision | null {
   const found = votersOf(name, snapshot);
@@ -121,8 +121,9 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
 }
 
 /**
- * The gate for a removal that was approved earlier. A pod that is out of the membership may be deleted whatever the
- * state of the others, unless it has restarted and its start script has added it to the membership again.
+ * Rechecks a removal that was approved earlier. Once a pod is out of the membership, it may be deleted whatever the
+ * state of the other members. But if the pod has restarted, its start script may have added it to the membership again,
+ * which closes the gate.
  */
 export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const objection = databaseGate(snapshot) ?? leaveGate(pod.metadata.name ?? '', snapshot);

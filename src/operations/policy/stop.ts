@@ -88,8 +88,8 @@ const permitOf = (pod: Pod, { facts, status: { permit } }: ObjectSnapshot): Perm
     : undefined;
 
 /**
- * Whether a pod may be due for an update. The StatefulSet controller deletes a pod for a new template before it reports
- * the new revision.
+ * Whether a pod may be due for an update. After a template change, the StatefulSet controller deletes the first pod
+ * before it writes the new revision to the status. Until the status is current, any pod may therefore be outdated.
  */
 const mayBeOutdated = (pod: Pod, { facts }: ObjectSnapshot): boolean =>
   !isObserved(facts) || revisionLabel(pod) !== facts.updateRevision;
@@ -150,8 +150,8 @@ export function judgeWithoutQuery(
   const own = permitOf(pod, snapshot);
   if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
   const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
-  // Allow the stop without a new query if the controller has just granted the permit, because it queried the members
-  // then. A permit from an eviction does not count, so a retried eviction is judged again.
+  // If the policy controller has just granted the permit, it has also just queried the members, so no new query is
+  // needed. This does not apply to a permit that was granted for an eviction: each retry is judged again.
   if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {

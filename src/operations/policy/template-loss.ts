@@ -28,8 +28,8 @@ function configuredIn(container: Container, set: StatefulSet): readonly string[]
 }
 
 /**
- * Why the new template would hide a member's data. A member that does not respond is not held, as the update may
- * correct the path.
+ * Returns a reason if the member would no longer find its data with the new template. A member that does not respond is
+ * not checked. Its current data path may be wrong, and the update may be the fix.
  */
 export function lossByTemplate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { facts, profile, spec } = snapshot;

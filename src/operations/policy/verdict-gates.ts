@@ -9,8 +9,8 @@ import { unlessDowntimeAllowed } from './reasons.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /**
- * Whether a member is down: its pod is not Ready, and the database does not report it as healthy. Readiness alone is
- * not enough, because some readiness probes test the whole cluster.
+ * Whether a member is down: its pod is not Ready, and the database does not report it as healthy. Both are required
+ * because some readiness probes test the whole cluster, and so can fail on a healthy member.
  */
 export const isDown = (pod: Pod, snapshot: Pick<PolicySnapshot, 'data'>): boolean =>
   !isReady(pod) && reportOf(pod.metadata.name ?? '', snapshot)?.healthy?.value !== true;

@@ -15,7 +15,10 @@ export interface Verdict {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** When a task becomes late, which is at the second scheduled time after its last success. */
+/**
+ * Returns when a task becomes late: at the second scheduled time after its last success. For example, a nightly backup
+ * that last succeeded on Monday night becomes late on Wednesday night.
+ */
 function lateAt({ spec, metadata }: BackupSchedule, task: Task, lastSuccess: string | undefined): number {
   const next = timeAfter(spec, task, parseTime(lastSuccess ?? metadata.creationTimestamp));
   return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;

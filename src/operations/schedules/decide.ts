@@ -93,8 +93,8 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
     draft.set({ lastTest, ...(verified && { verifiedAt: endedAt }) });
     return;
   }
-  // If the pod's report is gone, use the time at which the backup was due, because the backup cannot have started
-  // earlier.
+  // If the pod's report is gone, use the time at which the backup was due. The backup cannot have started earlier, so
+  // it holds at least the writes up to that time.
   const holdsUntil = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
   if (task === 'backup')

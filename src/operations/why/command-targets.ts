@@ -81,7 +81,7 @@ export function targetsOf(commands: readonly string[], world: World) {
   const all = commands.map((command) => commandTargets(command, world));
   const pods = (list: 'replaced' | 'removed' | 'restarted'): Pod[] => all.flatMap((each) => each[list] ?? []);
   const deleted = [...new Set([...pods('replaced'), ...pods('removed')])];
-  // A claim that was deleted while in use lasts only as long as its pod.
+  // A terminating claim exists only as long as a pod uses it, so deleting the pod also deletes the claim.
   const released = deleted.flatMap((pod) => claimsOf(pod, world)).filter(({ metadata }) => metadata.deletionTimestamp);
   const claims = new Set([...all.flatMap((each) => each.claims ?? []), ...released]);
   return {

@@ -179,8 +179,8 @@ function containerEvidence(subject: Subject, pod: Pod, world: World): readonly E
     const logs = (world.observed.logs ?? []).filter(
       (log) => log.namespace === subject.namespace && log.pod === subject.name && log.container === container,
     );
-    // If the run that just ended has a log, omit the previous run's log, which says the same. The log can be empty if
-    // the container restarted after the pod was listed.
+    // A crashing container logs the same error in each run, so show only the run that just ended. If the container
+    // restarted after the pod was listed, that log may be empty. In that case, show the previous run's log too.
     const latest = terminated && logs.find((log) => !log.previous && 'text' in log && log.text.trim() !== '');
     return [...items, ...(latest ? [latest] : logs).map((log) => logEvidence(subject, log, world))];
   });

@@ -36,8 +36,8 @@ export function patchCommand({ kind, namespace, name }: Subject, podSpec: object
 }
 
 /**
- * Whether a change of the template replaces a pod that is not Ready. With OrderedReady the rollout waits for that pod
- * instead.
+ * Whether the controller replaces an unready pod by itself after a template change. A StatefulSet with OrderedReady
+ * does not: it waits for the pod to become Ready first.
  */
 function rollsOut(workload: Subject, pod: Pod, world: World): boolean {
   const { podManagementPolicy, updateStrategy } = world.find(workload)?.spec ?? {};

@@ -100,8 +100,8 @@ export async function inspect(client: InspectClient, subject: Subject, clock: Cl
   const { roots, findings } = analyse(subject, world);
   const { pods, others, omitted } = evidenceSubjects(roots, findings, world);
   const troubled = pods.flatMap(({ namespace, name }) => world.pod(namespace, name) ?? []);
-  // The events of deleted pods are still quoted, so their Secrets must be masked. The workload's template names those
-  // Secrets.
+  // Events about deleted pods are quoted too, and may contain secret values. The pods are gone, so use the workload's
+  // template to find the Secrets to mask.
   const workloads = pods.length > troubled.length ? others.filter(isWorkload) : [];
   const mounting = [...troubled, ...roots.flatMap((root) => podsOfSubject(root, world))];
   // Findings can quote the termination message of a pod that is omitted from the evidence, so its Secrets are read too.

@@ -83,8 +83,8 @@ export function threatToPeers(set: StatefulSet, emptied: readonly string[], worl
   const exposed = emptied.filter((name) => !isCovered(name));
   if (exposed.length === 0) return undefined;
   const database = roleOf(set, world);
-  // Two kinds of database do not copy from an empty member. A quorum-based database does not elect that member as
-  // leader, and a leaderless database has no leader to copy from.
+  // An empty member can wipe the others only by becoming their leader. A quorum-based database would not elect it, and
+  // some databases have no leader at all. In both cases, only the member's own data is at risk.
   if (data?.votes || database?.votes || database?.hasLeader === false)
     return `${listed(exposed)} may hold data that no other member has`;
   const leader = leaders.find(({ name }) => exposed.includes(name));

@@ -125,8 +125,8 @@ async function saveParts(
 }
 
 /**
- * Copies the claims that workloads share with a database. An application restore does not load these copies, because it
- * restores the databases to those claims.
+ * A workload can keep its files on a claim that a database also uses. This function saves such claims separately.
+ * Restoring the application does not load these copies, because it fills the claims from the database's backup.
  */
 async function saveSharedClaims(context: Context, parts: readonly SavedPart[], order: SaveOrder) {
   const copies: SavedPart[] = [];

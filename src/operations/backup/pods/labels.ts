@@ -25,7 +25,10 @@ export async function selectorsIn(
   return (await Promise.all(lists).catch(unlessForbidden))?.flatMap(({ items }) => items.map(selectorOf)) ?? null;
 }
 
-/** The workload's own selectors. A matching helper pod would be adopted, or would keep a member off its node. */
+/**
+ * Returns the workload's own selectors, which a helper pod must not match. A pod that matches `spec.selector` would be
+ * adopted. A pod that matches an anti-affinity or spread selector would keep members off its node.
+ */
 function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
   const { affinity, topologySpreadConstraints = [] } = spec.template.spec;
   const apart = affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
@@ -51,8 +54,8 @@ export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[
   const byValue = keys.filter((key) => used.every((each) => each.key !== key || each.values.length > 0));
   return [
     changing(selected, byValue),
-    // Also try changing one label at a time. An admission policy may require the original value of a label, such as a
-    // team, that a selector also uses.
+    // An admission policy may require a label, such as `team`, to keep its value. If a selector uses that label too,
+    // the variant above changes it and is rejected. So also try changing just one label at a time.
     ...(live === null || selected.length < 2 ? [] : selected.map((key) => changing([key]))),
   ].filter((labels) => !selectors.some((each) => each.matches(labels)));
 }

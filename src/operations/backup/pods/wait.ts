@@ -17,7 +17,10 @@ const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 /** The timeout for work that the control plane does by itself. */
 const SOON_MS = 5 * 60_000;
 const LOG_LINES = 5;
-/** A claim may have been created up to this long before its pod. */
+/**
+ * Events count from this long before a pod's creation. The pod's claims are created first, so their events can be
+ * slightly older than the pod.
+ */
 const CLAIMS_FIRST_MS = 5000;
 
 /** A condition throws this error to make `until` stop polling, because the condition can never become true. */

@@ -84,8 +84,8 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
 function compareValues(recorded: Contents, restored: readonly Counted[], counts: string, hasClients: boolean): Outcome {
   const { objects = [], objectCount = objects.length } = recorded;
   const found = new Map(restored.map((each) => [each.name, each]));
-  // A checksum covers the rows that the backup must hold. It cannot be compared if the restored object legitimately has
-  // more rows.
+  // The source's checksum covers `atLeast` rows. A restored object may have more rows, which were written during the
+  // backup. Its checksum would then differ even though nothing is wrong, so it is not compared.
   const comparable = objects.filter(({ name, checksum, atLeast }) => {
     const copy = found.get(name);
     return checksum !== undefined && copy?.checksum !== undefined && copy.count === atLeast;

@@ -60,8 +60,8 @@ async function runVerifiers(
   member: Member,
 ): Promise<Record<string, number>> {
   const expected: Record<string, number> = {};
-  // Verifiers do not prove the contents of a database that was rebuilt from a dump, because its structure is sound even
-  // if rows are missing.
+  // Verifiers check a database's structure. A database that was rebuilt from a dump has a sound structure even if rows
+  // are missing, so passing the verifiers does not prove its contents.
   const { commands } = run.target;
   const isRebuilt = commands.keepsPosition === false && !run.stored.backup.spec.physical;
   const proves = stage === 'files' || isRebuilt || isClusterBackup(commands) ? 'bytes' : 'contents';

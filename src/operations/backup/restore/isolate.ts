@@ -91,8 +91,9 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
 }
 
 /**
- * Reduces the test unless its NetworkPolicy is known to be enforced. With a database-native backup, the database starts
- * without the addresses of other hosts. With a volume backup, only the files are checked.
+ * Unless the test's NetworkPolicy is known to be enforced, the copy might reach its source, so the test is restricted.
+ * With a database-native backup, the database starts with the addresses of other hosts removed. With a volume backup,
+ * the workload is not started, and only its files are checked.
  */
 export async function isolate(run: Run): Promise<void> {
   const { context, target } = run;

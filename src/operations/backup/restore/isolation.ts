@@ -7,8 +7,8 @@ import { kindOf, sourceOf, type Volume, volumesOf } from '../proof/volumes.ts';
 
 export const ISOLATION = 'perdure-restore-test';
 /**
- * Network plugins differ in whether an address rule matches the API server, so traffic to the API server is allowed by
- * port.
+ * Traffic to the API server is allowed by port instead of by address. With some network plugins, a rule for the API
+ * server's address would not match that traffic.
  */
 const API_PORTS = [443, 6443, 8443];
 

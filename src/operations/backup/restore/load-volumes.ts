@@ -113,7 +113,8 @@ export async function loadVolumes(run: Run): Promise<void> {
           return [...claims, ...shared].some(({ metadata }) => metadata.name === claim) ? { volume, claim } : [];
         },
       );
-      // Do not apply the members' placement rules to a scaled-down ordinal, for which there may be no spare node.
+      // This ordinal may have been scaled away, leaving only its claims. The members' placement rules could then
+      // require a spare node that does not exist, so they are not applied.
       const placesMember = replicas === 0 || (ordinal >= start && ordinal < start + replicas);
       const mover = await movers.start({
         mounts,

@@ -22,8 +22,9 @@ import type { Target } from './target.ts';
 const STOP_MS = 30 * 60_000;
 
 /**
- * Returns the rollback state that a new restore takes over from an interrupted restore. The result is empty if a
- * workload may have served clients from the claims in the meantime.
+ * A new restore takes over the rollback state of an interrupted restore, and this function returns that state. The
+ * result is empty if the workload was recreated and the restore was abandoned long ago, because clients may have
+ * written to the claims since.
  */
 export async function inheritedFrom(
   context: Context,
@@ -39,8 +40,8 @@ export async function inheritedFrom(
 }
 
 /**
- * Records the workload before it is stopped. The record of an interrupted run is kept, unless that workload has been
- * started again.
+ * Records the workload in the journal before it is stopped. An interrupted run may already have recorded and stopped
+ * the workload. That earlier record is kept, unless the same workload has been scaled up again.
  */
 async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const { context, journal, undoes } = run;

@@ -13,8 +13,8 @@ import type { Request } from './plan.ts';
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
 
 /**
- * Whether an object is omitted from a copy. These objects would take the source's traffic or repeat its jobs. Release
- * records are omitted too, because they describe the source.
+ * Whether an object must be left out of a restored copy. The listed kinds would take the source's traffic or repeat its
+ * jobs. Helm's release records are left out because they describe the source.
  */
 const belongsToSource = (object: KubeObject): boolean =>
   ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);

@@ -131,7 +131,8 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
   await changedObjects(context, target);
   const workload = set as unknown as KubeObject;
   await client.create({ ...resourceOf(set), namespace }, workload, { dryRun: true }).catch((error: Error) => {
-    // Ignore name and quota conflicts: both are checked after validation, and come from the workload being replaced.
+    // The old workload still exists, so the dry run may conflict with its name or exceed a quota. Ignore both errors.
+    // The API server checks for them last, so they mean that the manifest passed validation.
     if (!isStatus(error, 'AlreadyExists') && !String(error).includes('exceeded quota'))
       rejected(context, workload)(error);
   });

@@ -47,8 +47,8 @@ export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: 
 }
 
 /**
- * Tests the NetworkPolicy with two mover pods. The policy treats movers as outsiders, so removing a pod's mover label
- * confines that pod.
+ * Tests the NetworkPolicy by connecting one mover pod to another. The policy does not apply to pods with the mover
+ * label. Removing that label from the connecting pod should therefore block the connection.
  */
 export async function probeEnforcement(run: Run): Promise<Enforcement> {
   const { context, target, journal } = run;

@@ -69,7 +69,8 @@ function selectingLabels(
   live: readonly LabelMatcher[] | null,
 ): readonly (readonly [string, string])[] {
   const own: Readonly<Record<string, string>> = workload.spec.template.metadata?.labels ?? {};
-  // A selector may also require a label that a pod gets later, such as its role.
+  // A selector may require a label that is added to the pods at run time, such as a role. So a label that is missing
+  // from the template does not rule out a match.
   const maySelect = ({ requirements }: LabelMatcher): boolean =>
     requirements.every(({ key, operator, values }) => operator !== '=' || !(key in own) || values[0] === own[key]);
   const selectors = [...objects.map(selectorOf), ...(live ?? []).filter(maySelect)];

@@ -16,8 +16,8 @@ import type { Target } from './target.ts';
 const GONE_MS = 2 * 60_000;
 const CONTROLLERS = ['statefulsets', 'deployments', 'replicasets'];
 /**
- * A rollback deletes these resources first, and waits until they are gone. A member needs its RBAC objects until it has
- * stopped. A new restore also needs the names to be free.
+ * A rollback deletes these resources first, and waits until they are gone. That way, members keep their RBAC
+ * permissions until they have stopped, and the names are free for the next restore.
  */
 const WORKLOAD = [...CONTROLLERS, 'pods', 'persistentvolumeclaims'];
 

@@ -97,8 +97,8 @@ async function saveRunningCluster(
 }
 
 /**
- * Whether a copy of the stopped cluster's claims can replace a backup that its driver refused. Every running member
- * must report that its data is on claims.
+ * If a backup driver refuses to take a backup, the fallback is to stop the database and copy its claims. This function
+ * returns whether that is safe. Every running member must report that its data is on claims.
  */
 export async function canCopyFilesInstead(context: Context, { set, profile }: Workload): Promise<boolean> {
   if (!profile?.clusterBackup) return false;

@@ -81,7 +81,10 @@ export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined,
   return Array.from({ length }, (_, index) => `${set.metadata.name}-${startOf(set) + index}`);
 }
 
-/** Returns copies of the StatefulSet and its storage in which the member at `index` is the first member. */
+/**
+ * Returns copies of the StatefulSet and its storage, with the start ordinal raised by `index`. Code that loads the
+ * first member then loads the member at `index` instead.
+ */
 export function startingAt(index: number, set: StatefulSet, storage: Storage) {
   const start = startOf(set) + index;
   const newClaims = memberClaims(set, start, storage.claimSizes, storage.claimMetadata);

@@ -124,8 +124,8 @@ export async function discardStaged(
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
   for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set);
   const id = state.swap?.kept;
-  // Delete a leftover Secret of the kept volume set. That Secret is created before the volume set's record and deleted
-  // after the record, so an interruption can leave only the Secret.
+  // A volume set's Secret is created before its record, and deleted after it. An interruption can therefore leave a
+  // Secret without a record. Delete such a Secret.
   if (id && !sets.some((each) => each.id === id))
     await context.client
       .delete({ ...SECRETS, namespace }, recordName({ id, workload: { metadata: { name: workload } } as KubeObject }))

@@ -52,8 +52,8 @@ export interface RetentionRules {
    */
   readonly keepSince?: string | undefined;
   /**
-   * The names of backups after which the user deliberately deleted or replaced data. The normal retention rules then
-   * apply to these backups, and to earlier backups of the same data.
+   * Retention normally keeps a backup that has data which newer backups lack. If the data was deleted or replaced on
+   * purpose, name that backup here. The normal rules then apply to it, and to earlier backups of the same data.
    */
   readonly acceptChanges?: readonly string[] | undefined;
 }
@@ -107,8 +107,9 @@ const hasLog = ({ backup }: Candidate): boolean => backup.status.log !== undefin
 const isApplication = ({ backup }: Candidate): boolean => backup.spec.method === 'application';
 
 /**
- * Returns a time that has passed according to two clocks: the earlier of the new backup's timestamp and the API
- * server's time. If the API server's time is unknown, the previous backup's timestamp stands in for it.
+ * Returns the time that retention treats as now. One clock could be ahead, so this is the earlier of two times: the new
+ * backup's timestamp and the API server's time. If the API server's time is unknown, the previous backup's timestamp is
+ * used in its place.
  */
 function agreedTime({ taken, others, clusterTime }: RetentionFacts): number {
   const second = clusterTime ?? Math.max(...others.map(timeOf).filter((time) => time < timeOf(taken)));
@@ -136,8 +137,8 @@ export function suspensionOf(facts: RetentionFacts): Suspension | undefined {
 type Survivors = Map<Candidate, ReadonlySet<Candidate>>;
 
 /**
- * The kept backups that replace a backup, directly or through other backups. Indirect replacement counts, so that the
- * data may shrink gradually.
+ * Returns the kept backups that replace a backup. If B replaces A, and C replaces B, then C counts as replacing A too.
+ * This lets a database shrink gradually, even if C is too small to replace A directly.
  */
 function successorsOf(survivors: Survivors, isReplacedBy: (newer: Candidate) => boolean): ReadonlySet<Candidate> {
   const found = new Set<Candidate>();
@@ -189,7 +190,10 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
 
 type Reasons = ReadonlyMap<string, RetentionReason>;
 
-/** Backups with these verdicts are superseded, so their log is not kept. Otherwise it would grow without limit. */
+/**
+ * Backups with these verdicts have been superseded, so retention keeps no archived log for them. Such a backup may stay
+ * in the store indefinitely, and its log would grow without limit.
+ */
 const WITHOUT_LOG: readonly (RetentionReason | undefined)[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
 
 function unneededLog({ taken, others, listing }: RetentionFacts, reasons: Reasons): readonly string[] {

@@ -30,7 +30,8 @@ export async function planRetention(
     const subject = await (isApplication ? findApplication(context, options) : findWorkload(context, options));
     const { name, holdsUntil } = await freeName(context, store, statefulSet);
     const backups = (await backupsIn(store, statefulSet)).map(({ backup }) => backup);
-    // If no backup is good, a backup that failed its test still shows what a new one would hold.
+    // Fall back to the newest backup if there is no good backup. Even if it failed its restore test, it shows what a
+    // new backup would contain.
     const own = isApplication ? undefined : byAge(backups).find(({ spec }) => spec.uid === subject.uid);
     const latest = (await newestOf(context, store, subject, backups)) ?? (own && (await candidateOf(store, own)));
     const { log, inventory } = latest?.backup.status ?? {};
@@ -43,7 +44,7 @@ export async function planRetention(
       status: {
         ...{ holdsUntil, position: null, version: null, format: null, readBack: true, ...totalsOf([]) },
         ...(inventory && { inventory }),
-        // A new backup would start after the end of the archived log.
+        // A real new backup would come after every archived log piece. The highest possible term has the same effect.
         ...(log && { log: { ...log, term: Number.MAX_SAFE_INTEGER } }),
       },
     };

@@ -28,7 +28,8 @@ export async function readFacts(
   clusterTime: number | undefined,
 ): Promise<RetentionFacts> {
   const { metadata, spec } = taken.backup;
-  // List the log before the backups, so that the base backup of every piece is listed too.
+  // List the log before the backups. In the opposite order, a concurrent run could add a backup and a log piece in
+  // between, and the piece would be listed without its base backup.
   const log = await store.list(logsOf(spec.statefulSet));
   const entries = await store.list(spec.statefulSet);
   const { found, errors } = await readBackups(store, entries, spec.statefulSet);

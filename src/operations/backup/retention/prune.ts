@@ -37,9 +37,8 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // The user names one backup, which also accepts the earlier backups of the same data. Once the named backup is
-  // marked, naming it again has no effect. Mark it last, so that repeating an interrupted command still marks the
-  // earlier backups.
+  // Accepting a backup also accepts the earlier backups of the same data. Mark those earlier backups first. Otherwise a
+  // rerun after an interruption would find the named backup already accepted, and would never mark the rest.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

@@ -21,8 +21,8 @@ interface Entry {
   readonly name: string;
   readonly file: string;
   /**
-   * A description is updated by writing a snapshot with a higher revision. That needs neither a clock nor permission to
-   * delete.
+   * To update a backup's description, Perdure writes a new snapshot with a higher revision. This works without relying
+   * on a clock, and without permission to delete the old snapshot.
    */
   readonly revision: number;
   readonly bytes: number | undefined;
@@ -137,8 +137,8 @@ export class ResticStore implements BackupStore, Repository {
     const tags = [...this.tagsOf(name, file), ...(revision > 0 ? [`revision=${revision}`] : [])];
     const args = ['backup', '--json', '--quiet', '--stdin', '--stdin-filename', file, '--tag', tags.join()];
     const source = content[Symbol.asyncIterator]();
-    // Buffer the first bytes for a retry. restic locks before it reads, so a failed lock consumes at most a pipe's
-    // worth.
+    // If restic cannot lock the repository, the write is retried, so keep the bytes that were already sent. There are
+    // few of them: restic reads nothing until it has the lock, so at most the pipe's buffer was filled.
     const sent: Buffer[] = [];
     let bytes = 0;
     const canRepeat = (): boolean => bytes <= 16 * 1024 * 1024;

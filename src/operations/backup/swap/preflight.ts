@@ -31,8 +31,8 @@ export const classOf = async ({ client }: Context, { spec }: KubeObject): Promis
 type ClassParameters = Readonly<Record<string, string>>;
 
 /**
- * Whether a StorageClass customizes the directories of its volumes. NFS, SMB, EFS and local-path provisioners can
- * derive a volume's directory from something other than its unique name.
+ * Whether a StorageClass could give a new volume the same directory as an old volume. The directory is normally named
+ * after the volume's unique name, but NFS, SMB, EFS and local-path provisioners can be configured otherwise.
  */
 const namesPaths = (parameters: ClassParameters): boolean =>
   parameters.reuseAccessPoint === 'true' ||

@@ -107,7 +107,8 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
     ));
   if (volume === undefined) return true;
   const live = await client.get<KubeObject>(PERSISTENT_VOLUMES, volume.name);
-  // Clear a stale claim UID. The volume may have been bound again to the deleted claim that had the same name.
+  // The volume may have been bound again to the old claim of the same name, which is now deleted. Clear that claim's
+  // UID from the volume, so that the new claim can bind.
   if (![undefined, holder.metadata.uid].includes(live.spec.claimRef?.uid))
     await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef: { uid: null } } });
   return areBound(holder, live) && [holder, live].every(({ status }) => status?.phase === 'Bound');

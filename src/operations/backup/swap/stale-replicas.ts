@@ -20,8 +20,9 @@ export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: S
   replicas - 1;
 
 /**
- * Returns a member other than `leader` that could start as the master. That is either the member that starts first, or
- * the `present` master, which the Sentinels name. If the present master is unknown, it could be any replica.
+ * Returns a member that could start as the master instead of `leader`. The candidates are the member that starts first,
+ * and the member that the Sentinels now name as the master (`present`). If `present` is unknown, any replica is a
+ * candidate.
  */
 export const rivalOf = (leader: string, set: StatefulSet, present: string | undefined): string | undefined =>
   [firstMemberOf(set), present ?? 'A replica'].find((each) => each !== leader);

@@ -82,8 +82,8 @@ export async function checkWhole(context: Context, set: VolumeSet): Promise<void
 }
 
 /**
- * Brings the outgoing volume set up to date. If one of its volumes is gone, that must not block the swap to the
- * incoming set.
+ * Brings the outgoing volume set up to date. A volume that is gone is dropped from the set, so that it does not block
+ * the swap.
  */
 async function refreshed(context: Context, { outgoing, incoming }: Swap): Promise<VolumeSet> {
   const remaining: Binding[] = [];
@@ -158,7 +158,10 @@ export async function releaseSet(context: Context, set: VolumeSet): Promise<read
   return claims;
 }
 
-/** Whether this volume set is still in service, meaning that a swap has done no more than scale its workload down. */
+/**
+ * Whether this volume set is still in service. That includes the case in which a swap has scaled the workload down, but
+ * has not yet deleted the workload or its claims.
+ */
 async function isInPlace(
   context: Context,
   { namespace, workload, workloadUid, bindings }: VolumeSet,

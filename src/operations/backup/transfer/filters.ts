@@ -4,8 +4,9 @@ import type { Member } from './member.ts';
 import { CommandFailed } from './transfer.ts';
 
 /**
- * The compressor counts against the database's memory limit. zstd takes 4 MiB with one thread, but 21 MiB with two. The
- * container does not compress with gzip, which is slower than the connection on incompressible data.
+ * The compressor runs in the database's container, and counts against its memory limit. zstd needs 4 MiB with one
+ * thread but 21 MiB with two, so it gets one thread. The container never compresses with gzip, which is slower than the
+ * connection on incompressible data.
  */
 export const ZSTD = 'zstd -1 -qc --single-thread';
 

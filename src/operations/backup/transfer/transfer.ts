@@ -88,7 +88,10 @@ const withoutShell = (message: string): Error | undefined =>
       )
     : undefined;
 
-/** A container runtime quotes the whole command when it reports an exit code. The script would bury the cause. */
+/**
+ * Removes our script from an error message. When a container runtime reports an exit code, it quotes the whole command,
+ * and the long script would hide the cause.
+ */
 function withoutScript(error: Error): Error {
   const message = error.message.replace(BOOTSTRAP.join(' '), 'sh');
   return message === error.message ? error : Object.assign(error, { message });

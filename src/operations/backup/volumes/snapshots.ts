@@ -91,8 +91,9 @@ export async function claimFromSnapshot(run: Recorded, { metadata, spec, status 
 }
 
 /**
- * Where a clone of this claim can be provisioned. Drivers such as TopoLVM clone only beside the source. `node` is the
- * node that uses the claim. It is the fallback if the user is not allowed to read the PersistentVolume.
+ * Returns the nodes on which a clone of this claim can be provisioned. Drivers such as TopoLVM can create a clone only
+ * where the source volume is. If the user is not allowed to read the PersistentVolume, the result is `node`, where the
+ * claim is in use.
  */
 export async function cloneTopology(
   { client }: Context,

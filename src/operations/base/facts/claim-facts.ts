@@ -14,8 +14,8 @@ const createdAt = (object: { readonly metadata: { readonly creationTimestamp?: s
 const TOGETHER_MS = 10_000;
 
 /**
- * When `spec.replicas` was last written, according to managedFields; NaN if unknown. Only an entry that owns no other field
- * (`kubectl scale`) counts, because an entry's time is that of the last change to any of its fields.
+ * Returns when `spec.replicas` was last written, or NaN if unknown. A managedFields entry has one timestamp for all its
+ * fields. The time is therefore known only from an entry that owns just `spec.replicas`, as after `kubectl scale`.
  */
 function replicasWrittenAt(set: StatefulSet): number {
   const times = (set.metadata.managedFields ?? [])
@@ -34,8 +34,9 @@ function replicasWrittenAt(set: StatefulSet): number {
 const SHORTEST_ABSENCE_MS = 3000;
 
 /**
- * When the StatefulSet deleted this pod's predecessor, or NaN if unknown. The events may show more creations than the
- * StatefulSet's own deletions explain. Another client has then deleted the pod too, and the result is NaN.
+ * Returns when the StatefulSet controller deleted this member's previous pod, or NaN if unknown. The events may show
+ * that the controller recreated the pod more often than it deleted it. Another client must then have deleted the pod
+ * too, so the result is NaN.
  */
 function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod, world: World): number {
   const about = world
@@ -48,9 +49,10 @@ function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod,
 }
 
 /**
- * When a scale-down removed the member's previous pod. NaN if no scale-down is on record.
- * A rollout also deletes pods, but updates the higher ordinals first. The deletion was therefore not part of a rollout
- * if a lower ordinal already had this pod's revision.
+ * Returns when a scale-down removed the member's previous pod, or NaN if no scale-down is on record.
+ *
+ * A rollout also deletes pods, but works from the highest ordinal down. Suppose that db-2 was deleted, and came back at
+ * a revision that db-1 was already running. A rollout would have updated db-2 first, so this was not a rollout.
  */
 function scaledAwayAt(facts: SetFacts, { name, ordinal, pod }: Member, world: World): number {
   if (pod === null) return Number.NaN;
@@ -99,9 +101,9 @@ function addedByScaleUp(facts: SetFacts, world: World): ReadonlySet<Member> {
 }
 
 /**
- * Members that a scale-up restarted on an existing claim. A pod replaced by a rollout or an eviction also reuses its
- * claim. The StatefulSet's events tell a scale-up from a replacement. Once the events have expired, the time of the
- * last change to `spec.replicas` is used instead.
+ * Finds members that were scaled away, and came back on their old claims after a scale-up. Pods that were merely
+ * replaced, by a rollout or an eviction, do not count. The StatefulSet's events show which of the two happened. Once
+ * the events have expired, the time of the last change to `spec.replicas` is used instead.
  */
 export function reusedClaims(facts: SetFacts, world: World): readonly ReusedClaim[] {
   const added = addedByScaleUp(facts, world);

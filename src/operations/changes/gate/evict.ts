@@ -158,8 +158,8 @@ export async function evictMember(
     const { spec, facts } = view.snapshot;
     // If `soak` had to wait, the cluster state that was read before is outdated, so check again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
-    // A change that may override refusals (`answers`) is treated as a repair. It ignores the other members' crashes,
-    // because it may be the cure for them.
+    // Crashes of other members normally block the eviction. A repair goes ahead anyway, because it may fix the cause of
+    // those crashes. A change counts as a repair if it may override DataPolicy refusals (`answers`).
     const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
@@ -175,8 +175,8 @@ export async function evictMember(
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
-    // A DataPolicy prepares the member when it refuses the first eviction. Prepare the member here only if no policy
-    // will do so, or if the policy is overridden.
+    // A DataPolicy normally refuses the first eviction, and runs `beforeStop` itself. Run that action here only if no
+    // policy refused, or if this change is going to override the refusal.
     if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
     if (expected !== null && answers.includes(expected.reason)) {

@@ -54,8 +54,9 @@ function whyUnproven(
   const { name, term } = report;
   if (data.history?.some(({ survivors }) => survivors?.includes(name)))
     return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
-  // If this member does not respond, healthy followers do not prove that its data is safe. Followers also copy a leader
-  // that has lost its data, and this member may have accepted writes as a separate leader.
+  // A member that does not respond may hold data that no other member has, even if all the others look healthy. The
+  // leader may have lost data, and the followers would have copied that loss. Or this member may have accepted writes
+  // as a second leader.
   if (!responds(report))
     return rebuilding.RebuildDiscards({
       cause: `it does not answer, so its data was not examined${detail(errorOf(report).error)}`,
@@ -66,8 +67,9 @@ function whyUnproven(
   const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
   if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
   if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
-  // A lower log position does not prove that the leader has this member's data. A leader that has lost writes soon
-  // passes a stopped follower's position with new writes.
+  // This member may be behind the leader and still have data that the leader lacks. If the leader lost writes, new
+  // writes would soon take it past this member's position. So require a healthy third member, or a DataPolicy that has
+  // been watching the leader.
   const isConfirmed = allMembers(snapshot).some(
     (each) => ![name, leader.name].includes(each.name) && whyUnhealthy(each, snapshot) === null,
   );

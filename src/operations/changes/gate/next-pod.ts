@@ -53,8 +53,8 @@ export async function podRejection(
     metadata: { ...metadata, name },
     spec: { ...spec, volumes: volumesOf(set, name) },
   };
-  // Ignore name and quota conflicts, which arise because the old pod still exists. The name is checked after admission,
-  // so a name conflict hides no rejection.
+  // The old pod still exists, so the dry run may conflict with its name or exceed a quota. Ignore both errors. The API
+  // server checks the name last, so a name conflict means that the pod passed admission.
   const error = await context.client.create(pods, pod as KubeObject, { dryRun: true }).catch((each: unknown) => each);
   return isRejection(error) && !error.message.includes('exceeded quota')
     ? `a new pod would be rejected: ${error.message}`

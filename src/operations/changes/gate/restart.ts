@@ -67,8 +67,8 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
 }
 
 /**
- * Checks that the restarted members stay up, and checks the last member's health again. The other members were checked
- * just before that member restarted.
+ * Checks that the restarted members stay up, and then that the last of them is still healthy. The others need no new
+ * health check, because they passed one just before the last restart.
  */
 export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
   if (!(await soak(run, soakMs))) return;

@@ -74,8 +74,8 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     ...journal.state,
     memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
   };
-  // If the first query finds followers but no leader, read again. Now that those roles are recorded, the reader
-  // searches the namespace for the StatefulSet that has the leader.
+  // If the first query finds only followers, the leader may be in another StatefulSet. The reader searches for that
+  // StatefulSet only once the roles have been recorded, so read again.
   const isLeaderless =
     members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
   if (isLeaderless && status.members === undefined) return look(run, { member, query });

@@ -91,8 +91,9 @@ export function whyServersObject(
 }
 
 /**
- * Whether a pod must restart to use the new password. If the password is in a file that the kubelet updates, a server
- * that stores its own accounts needs no restart. A sidecar does, because it may have read the file only once.
+ * Whether a pod must restart to use the new password. A server that stores its own accounts can keep running if it gets
+ * the password from a file that the kubelet updates. A sidecar with the same file must restart, because it may have
+ * read the file only at startup.
  */
 export function needsRestart(
   spec: Pod['spec'],

@@ -2,8 +2,8 @@
 
 export interface Report {
   /**
-   * Which passwords the server accepts, over the connection methods that check passwords. `mixed` means that the
-   * methods disagree.
+   * Which passwords the server accepts. Connection methods that need no password are ignored. `mixed` means that the
+   * result depends on the connection method.
    */
   readonly accepts: 'old' | 'new' | 'both' | 'neither' | 'mixed' | 'unknown';
   /** The password must be changed on this member. Other members get it by replication. */

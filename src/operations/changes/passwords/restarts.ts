@@ -57,8 +57,8 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
       },
     }),
   );
-  // If the rotation has already begun, do not check during planning whether the members may restart. A refusal at this
-  // point would keep the Secret from getting the password that the database already has.
+  // When a rotation is resumed, the database may already have the new password while the Secret has the old one.
+  // Refusing the plan would leave them that way, so do not check yet whether the members may restart.
   const stops = hasBegun
     ? {
         steps: [],

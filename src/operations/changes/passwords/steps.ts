@@ -79,8 +79,8 @@ export function patchSecret(run: Run, rotation: Rotation, object: KubeObject, dr
 }
 
 export async function publish(run: Run, rotation: Rotation): Promise<void> {
-  // Discard the record of an earlier update of the Secret. If the Secret was reverted after that update, any pod may
-  // have started with the old password.
+  // An earlier run may have updated the Secret, and recorded which pods had the old password. If the Secret was
+  // reverted since, newer pods may have the old password too, so discard that record.
   if (rotation.published !== undefined) await updateRecord(run, { ...rotation, published: undefined });
   await waitUntil(run, 'the Secret is updated', async () => {
     await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));

@@ -24,8 +24,8 @@ export async function planTemplates(
   if (deepEqual(change(set).spec, set.spec)) return NO_WORK;
   const value = storage.size ?? `class ${storage.storageClass}`;
   const busy = whyBusy(snapshot);
-  // If the StatefulSet cannot be recreated now, skip the template update instead of failing. A full volume must still
-  // be expanded, even if it has caused a rollout to get stuck.
+  // The StatefulSet cannot always be recreated, for example during a rollout. Skip the template update then, instead of
+  // failing. The rollout may be stuck on a full volume, so expanding the claims must still work.
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) {
     run.context.warn(`the volumeClaimTemplate does not get ${value}, because ${obstacle}`);

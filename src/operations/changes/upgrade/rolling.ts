@@ -83,8 +83,8 @@ function checkTemplate(run: Run, view: View, { image, series }: Target): void {
   const { snapshot } = view;
   const { set, members } = snapshot.facts;
   const next = { ...snapshot, facts: { ...snapshot.facts, set: withImage(set, dataImage(set, snapshot), image) } };
-  // Without a DataPolicy's record of data formats, a supported upgrade path is the evidence that the new image can read
-  // the data.
+  // Only a DataPolicy records which data formats an image can read. If there is no policy, trust the new image to read
+  // the data, provided that the upgrade path is supported.
   const isVouchedFor = series !== undefined && !hasPolicy(view);
   const [why] = [
     ...members.map(({ pod }) => pod && lossByTemplate(pod, next)),

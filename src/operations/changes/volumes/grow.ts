@@ -31,8 +31,8 @@ function growthOf(
     conditions.find(({ type }: { type: string }) => pattern.test(type));
   if (compareQuantity(capacityOf(claim), size) >= 0) return { state: 'done' };
   const error = condition(/ResizeError$/)?.message;
-  // Report the expansion as infeasible only if the status refers to this size or less. The status may be left over from
-  // an earlier, larger request.
+  // An Infeasible status may be left over from an earlier request for a larger size. It applies to this request only if
+  // the size that failed is no larger than `size`.
   if (
     /^Controller.*Infeasible$/.test(allocatedResourceStatuses?.storage) &&
     compareQuantity(allocatedResources?.storage ?? size, size) <= 0

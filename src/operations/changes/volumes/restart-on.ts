@@ -20,8 +20,8 @@ interface Exchange {
 }
 
 /**
- * The gate for rolling back a member that was never healthy on its new volumes. The rollback keeps the new volumes, so
- * no data is lost. The state of that data therefore does not block the restart.
+ * The gate for putting a member back on its old volumes, if it was never healthy on the new ones. The new volumes are
+ * kept, so none of their data is lost. Doubts about that data therefore do not block the restart.
  */
 export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>

@@ -139,7 +139,7 @@ export async function settleSwap(run: Run): Promise<boolean> {
     await createSet(context, outgoing).catch((error: unknown) =>
       isStatus(error, 'AlreadyExists') ? undefined : Promise.reject(error),
     );
-  // Rebind the old volumes before the new volumes. Once the old volumes are rebound, no pod can start on them.
+  // Move the old volumes to their out-of-service claims first, so that no pod can start on them any more.
   await rebind(context, namespace, [...kept, ...incoming.bindings], () => freeClaims(run, outgoing));
   await forgetSet(context, incoming);
   const names = [

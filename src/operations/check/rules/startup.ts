@@ -94,8 +94,8 @@ export const readOnlyRoot = check({
     const { database, main, image, set, world } = target;
     if (database === null || !main.securityContext?.readOnlyRootFilesystem) return null;
     const settings = settingsOf(main, set, world);
-    // A mount inside the directory also counts if it is at a configuration path. Such a mount supplies the only file
-    // that the server would write there.
+    // The directory itself need not be mounted if a configuration file is mounted inside it. That file is the only one
+    // that the server would have written there.
     const isMounted = (path: string) =>
       mountHolding(path, main) !== undefined ||
       main.volumeMounts?.some(

@@ -22,8 +22,9 @@ export const etcdSecure: DataProfile = {
 };
 
 /**
- * Authentication is a setting in etcd's data, so the pod does not show it. Authentication is detected by reading a key,
- * because before 3.6 the status queries succeed without a login.
+ * Detects whether etcd needs the secure profile. etcd stores its authentication setting with its data, so the pod spec
+ * does not show it. This function therefore tries to read a key without a login. A status query would not do, because
+ * before 3.6 it succeeds even with authentication on.
  */
 async function detect({ members, connection, http }: Session): Promise<string | undefined> {
   const { tls, username, secret, passwordFile, passwordVariable } = connection;

@@ -20,8 +20,9 @@ function lagsBehind(node: Node, [first, ...others]: readonly Node[]): boolean {
 }
 
 /**
- * Groups the members by primary component. Two members that were bootstrapped separately have the same UUID, and may
- * have the same view ID. In that case they also have the same index, which shows that they are in different components.
+ * Groups the members by primary component. The UUID and view ID are not enough for that, because two members that were
+ * bootstrapped separately can report the same values. But they then also report the same index, which two members of
+ * one component never do.
  */
 function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
   const components: Node[][] = [];
@@ -81,8 +82,8 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const voters = component[0]?.server?.size ?? null;
   const members = Math.max(pods, voters ?? 0);
   // If the primary component has at most half of the pods, a non-Primary member may hold transactions that the
-  // component lacks. Comparing sequence numbers would miss that once the component has reused those numbers for new
-  // transactions.
+  // component lacks. Sequence numbers cannot rule that out, because the component reuses the missing numbers for its
+  // new transactions.
   const leftOut = state === 'non-Primary' && (voters ?? 0) <= pods / 2 ? galera.GaleraLeftOut({}) : null;
   const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =

@@ -11,8 +11,8 @@ export type Flavor = 'mysql' | 'mariadb';
 export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
 
 /**
- * A member's first and latest answers. Members are not queried at the same instant, so one member's earlier state is
- * always compared with another member's later state.
+ * A member's first and latest answers. Members are not queried at the same instant, and writes continue in between. So
+ * to find what member A lacks, A's latest answer is compared with member B's first answer.
  */
 export interface Sample {
   readonly peer: Peer;

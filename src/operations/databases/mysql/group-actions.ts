@@ -11,8 +11,8 @@ export interface Plan extends Step {
 
 const DONE: Plan = { done: true };
 /**
- * The task state that is saved before a member is removed from the group. If it is absent, the member had already left,
- * and an undo does not add it back.
+ * A drain saves this task state before it removes a member from the group. If the member had already left the group, no
+ * state is saved, and an undo does not add the member back.
  */
 const WAS_MEMBER = 'member';
 
@@ -23,8 +23,9 @@ const sampleOf = (samples: readonly Sample[], { member }: Task): Sample | undefi
 const byNumbers = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
 /**
- * Plans a switchover away from a member, or returns null if there is no switchover to make. The primary must run the
- * lowest version in the group. When the last member with that version leaves, the group elects a new primary by itself.
+ * Plans a switchover away from a member, or returns null if there is no switchover to make. Group Replication requires
+ * the primary to run the lowest version in the group. If no successor has that version, a switchover is impossible, but
+ * the group elects a new primary by itself once this member leaves.
  */
 function switchOver(from: Sample, { view, online, singlePrimary }: Group): Plan | null {
   if (!singlePrimary || entryOf(from, view)?.role !== 'PRIMARY' || view.length === 1) return null;

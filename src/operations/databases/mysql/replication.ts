@@ -45,8 +45,8 @@ export function errantIn(own: GtidSet, theirs: GtidSet, source: string): Reason 
 }
 
 /**
- * A replica's position counts only the transactions that the primary also has. Otherwise errant transactions could make
- * up for missing transactions.
+ * Computes a replica's position, counting only the transactions that the primary also has. Otherwise a replica with
+ * five errant transactions and five missing ones would appear to have caught up.
  */
 function byGtids({ before, now }: Sample, primary: Sample): Progress {
   const wanted = primary.before.logged;
@@ -137,8 +137,8 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
 }
 
 /**
- * A replica that was queried after the primary can appear to be ahead, so the query is repeated. Replicas that appear
- * to lag are queried again by the policy engine.
+ * Whether no replica appears to be ahead of the primary. A replica can look ahead just because it was queried later, so
+ * a false result repeats the query. Lag is ignored here, because the policy engine queries lagging replicas again.
  */
 const isLevel = (samples: readonly Sample[]): boolean =>
   Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);

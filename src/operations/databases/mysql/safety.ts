@@ -40,8 +40,8 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
   const { host: source, delayed, applier } = channel;
   const link = { source, delayed, receiving: isReceiving(channel), applying: applier === 'Yes' };
   if (upstream === undefined) return { ...link, upstream: null };
-  // Confirm the link against the source's own count of connected replicas. A MariaDB replica identifies its source only
-  // by server_id, and the primary of another cluster may have the same server_id.
+  // A MariaDB replica identifies its source only by server_id, and the primary of another cluster may have the same ID.
+  // So check that the source reports at least as many connected replicas as claim to follow it.
   const claims = samples.flatMap((each) => channelTo(upstream, each) ?? []).filter(isReceiving);
   const { replicas = claims.length } = upstream.now;
   const isConfirmed = claims.length <= replicas || !link.receiving;
@@ -65,7 +65,10 @@ export function commitOf(primary: Sample, samples: readonly Sample[], isComplete
   };
 }
 
-/** MariaDB's position omits writes that were made directly on the replica. MySQL's GTID set includes those writes. */
+/**
+ * Finds writes that were made directly on a MariaDB replica. The replica's position does not show such writes. MySQL
+ * needs no separate check, because its GTID set includes them.
+ */
 export function localWritesOf({ before }: Sample, primary: Sample | undefined): SoleCopies {
   const parts = (gtid: string) => ({ origin: gtid.replace(/-\d+$/, ''), sequence: Number(gtid.split('-')[2]) });
   const known = (primary?.now.origins ?? []).map(parts);

@@ -74,9 +74,11 @@ export interface Server {
 }
 
 /**
- * Pairs each standby with the WAL sender that serves it. The host in primary_conninfo may be a Service, so only the
- * sending side shows which server a standby follows. A proxy hides addresses and names need not be unique, so the most
- * reliable way of matching is tried first.
+ * Pairs each standby with the WAL sender that serves it. This shows which server the standby follows, whereas its
+ * primary_conninfo may name only a Service.
+ *
+ * Senders are matched by address and by application name. Neither is fully reliable: a proxy hides the address, and
+ * several standbys can have the same name. The most reliable tests therefore come first.
  */
 export function sendersOf(
   servers: readonly Server[],

@@ -155,8 +155,9 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
 }
 
 /**
- * Detects a manual failover that the `replicaof` option on the command line does not reflect. The former master would
- * then restart as a master, and the current master would restart as its replica.
+ * After a manual failover, the `replicaof` option on the command line may still name the former master. That member
+ * would then restart as a master, and the current master would restart as its replica. This function reports that
+ * neither may stop.
  */
 function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   const line = commandLine(peer.container);

@@ -19,11 +19,13 @@ export const compact = (script: string): string => script.replace(/^[ \t]*((#|--
 export const assign = (name: string, text: string): string => `${name}='${text.replaceAll("'", `'\\''`)}'`;
 
 /**
- * Runs a script so that killing the command cannot harm the database. The runtime kills only the command's first
- * process, whose children are then adopted by PID 1. If PID 1 is PostgreSQL, it starts crash recovery when a child dies
- * from a signal or exits with a status above 1. So the command's only child is a subshell that outlives all other
- * processes, writes nothing, and exits with 0 or 1. No `||` may follow the subshell, because a shell ignores `set -e`
- * on the left of that operator.
+ * Wraps a script so that killing it cannot harm the database.
+ *
+ * The runtime kills only the first process of an exec command, and PID 1 adopts that process's children. PID 1 may be
+ * PostgreSQL, which starts crash recovery if any child dies from a signal or exits with a status above 1.
+ *
+ * The wrapper ensures that PID 1 can adopt only one harmless process: a subshell that outlives the script, writes
+ * nothing, and exits with 0 or 1. Do not put `||` after the subshell, because that would disable `set -e` inside it.
  */
 const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 

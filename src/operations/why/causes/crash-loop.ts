@@ -22,8 +22,8 @@ export const crashLoop = cause({
       if (exit === null || exit.reason === 'OOMKilled' || killedByProbe(pod, spec.name, world)) continue;
       if (neverStarted(exit) || failedPostStart(pod, status, world) !== undefined) continue;
       if (exit.exitCode === 0 && (pod.spec.restartPolicy ?? 'Always') !== 'Always') continue;
-      // Mention an earlier postStart failure, because the hook may still be the cause. The event for its latest failure
-      // can be missing: a kubelet drops events when a pod has many.
+      // A kubelet drops events when a pod has many, so a postStart hook may have failed again without a new event. If
+      // the hook failed earlier, mention it as a possible cause.
       const hook = containerEvent(pod, spec.name, 'FailedPostStartHook', world);
       const params = {
         container: spec.name,

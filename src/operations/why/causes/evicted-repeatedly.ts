@@ -9,8 +9,8 @@ import type { TimedEvent, World } from '../../base/world.ts';
 import { removalReason } from '../messages.ts';
 
 /**
- * The minimum time without an eviction that ends an eviction loop. A kubelet can take this long to measure a new pod's
- * disk usage.
+ * An eviction loop counts as over only after at least this long without an eviction. A kubelet can take this long to
+ * measure a new pod's disk usage, and so to evict it.
  */
 const MIN_QUIET_MS = 180_000;
 
@@ -41,8 +41,8 @@ export const evictedRepeatedly = cause({
     if (worst === undefined || last === undefined) return null;
     const { name, pod } = worst.member;
     const ageMs = world.now - last.at;
-    // A running pod ends a loop of rejections, because the kubelet has admitted it. It does not end a loop of
-    // evictions, which hit pods that look healthy.
+    // If earlier pods were rejected, a running pod shows that the loop is over, because the kubelet has admitted it. If
+    // they were evicted, a running pod proves nothing, because it may still be evicted too.
     const isOver = last.reason !== 'Evicted' && pod?.status.phase === 'Running';
     const continues = previous !== undefined && !isOver && ageMs < Math.max(MIN_QUIET_MS, 2 * (last.at - previous.at));
     const node = last.event.source?.host;

@@ -52,7 +52,7 @@ function explainKill(pod: Pod, container: Container, probe: Probe, status: Conta
   const exit = lastExit(status);
   const uptimeMs = exit === null ? undefined : parseTime(exit.finishedAt) - parseTime(exit.startedAt);
   const earliestKillMs = (initialDelaySeconds + periodSeconds * failureThreshold) * 1000;
-  // A container that ran much longer was not killed during startup.
+  // If the container ran far longer than the probe needs to kill it, the kill did not happen during startup.
   const duringStartup = !((uptimeMs ?? 0) > 2 * earliestKillMs + 60_000);
   const params = { ...kill, uptimeMs, hasStartupProbe: container.startupProbe !== undefined };
   const killed = (p: typeof params): string =>

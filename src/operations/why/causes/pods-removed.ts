@@ -20,8 +20,8 @@ const WINDOW_MS = 180_000;
 const LOOP_PODS = 3;
 
 /**
- * Kubelets have recently evicted or rejected pods. For a workload, this covers its pods. For a single pod, it covers
- * that pod's predecessors too. StatefulSets have their own cause, `evicted-repeatedly`.
+ * Kubelets have recently evicted or rejected a workload's pods. If the subject is a single pod, earlier pods with the
+ * same name count too. StatefulSets have their own cause, `evicted-repeatedly`.
  */
 export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
   id: 'pods-removed',

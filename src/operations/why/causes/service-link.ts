@@ -8,8 +8,8 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * Matches connection errors, which are ignored as evidence of a variable name clash. A client that uses the Service's
- * variable as intended also prints the variable's value when a connection fails.
+ * A log line that quotes a Service's variable or its value suggests a name clash, unless the line matches this pattern.
+ * A client that uses the variable as intended prints the value too when it cannot connect.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 

@@ -18,7 +18,8 @@ export function knownPorts(pod: Pod, world: World): readonly number[] {
     (spec.ports ?? []).map(({ containerPort }) => containerPort),
   );
   const database = roleOf(asSet(pod, world), world);
-  // Followers connect to the port that clients use. Quorum members usually have a separate peer port.
+  // In a leader-follower database, followers connect to the same port as clients, so `peerPorts` also gives the client
+  // port. That does not hold for a quorum-based database, which usually has a separate peer port.
   const isClientPort = database?.hasLeader === true && !database.votes && pod.spec.containers.length === 1;
   return declared.length > 0 || isClientPort ? [...declared, ...(database?.peerPorts ?? [])] : [];
 }

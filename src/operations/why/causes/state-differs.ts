@@ -86,8 +86,8 @@ function reasonOf(subject: Subject, differences: readonly Difference[], world: W
       { differences },
       (p) => `the desired state has not been reached (${differencesText(p.differences)}), and no known cause applies`,
     );
-  // Other causes cover missing and unavailable members. At this point, therefore, nothing keeps the StatefulSet
-  // controller from taking its next step.
+  // A missing or unavailable member would have been reported by another cause. So the StatefulSet controller has
+  // nothing to wait for, and should already have taken its next step.
   const { condemned, outdated, onDelete } = setFacts(set, world);
   const pod = condemned[0]?.metadata.name ?? (onDelete ? undefined : outdated[0]?.name);
   return pod === undefined

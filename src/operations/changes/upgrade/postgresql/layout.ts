@@ -13,7 +13,7 @@ export interface Layout {
   readonly volume: string;
   readonly before: { readonly mount: string; readonly data: string };
   readonly after: { readonly mount: string; readonly data: string };
-  /** The path of the new data directory under the old mount point. */
+  /** The new data directory as the converter pod sees it, with the volume still mounted at `before.mount`. */
   readonly final: string;
   /** The new image's own PGDATA may differ, so the template has to set PGDATA explicitly. */
   readonly isPinned: boolean;

@@ -44,8 +44,8 @@ function valueIn(text: string, kind: string, column = 0): string {
 }
 
 /**
- * Finds the newest log file for which all earlier transactions are already archived, and returns the start of that
- * file.
+ * Returns the start of the log file at which archiving must resume. Each file begins with the GTIDs that were logged
+ * before it. The search picks the newest file whose preceding GTIDs are all archived.
  */
 async function findStart(
   flavor: Flavor,

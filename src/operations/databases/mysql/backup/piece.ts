@@ -26,9 +26,12 @@ interface Place {
 }
 
 /**
- * Yields exactly the transactions that are in `to` and not in `from`. Returns the position of the first transaction
- * that is in neither set. That transaction was logged but not yet committed, so the next piece must begin there.
- * `known` is the position at which the log ended when `from` was recorded, and is set only if that was on this server.
+ * Yields exactly the transactions that are in `to` and not in `from`.
+ *
+ * The logs may also have transactions that were not yet committed when `to` was read. The return value is the position
+ * of the first of those, where the next piece must begin.
+ *
+ * `known` is where this server's log ended when `from` was read. It is absent if `from` came from another server.
  * @throws LogBroken if a wanted transaction is missing from the logs
  */
 export async function* pieceOf(

@@ -16,8 +16,8 @@ import {
 
 const MAGIC = Buffer.from('fe62696e', 'hex');
 /**
- * Every replayed event gets this server ID, which temporary-server.sh also uses. A replica skips events that carry its
- * own ID. The source's IDs cannot be kept, because a restored replica may have one of them.
+ * Every replayed event gets this server ID, which temporary-server.sh also uses. The events cannot keep their original
+ * IDs: a restored replica may have one of those IDs, and would skip the events as its own.
  */
 const SERVER_ID = 4294967294;
 /**

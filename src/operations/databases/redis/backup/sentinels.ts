@@ -19,7 +19,8 @@ const TIMEOUT_MS = 15_000;
 function memberAt(host: string, heard: readonly Heard[]): string | undefined {
   const servers = heard.map(({ peer, text }) => ({ peer, info: infoOf(text) }));
   const named = servers.find(({ peer, info }) => isHostOf(host, peer) || info.get('announces') === host);
-  // If the host is a Service, the replication ID of a connected replica shows which master is behind it.
+  // The host may be a Service. To find the master behind it, take a replica that is connected to that host, and look
+  // for the master with the same replication ID.
   const stream = servers
     .find(({ info }) => info.get('master_host') === host && info.get('master_link_status') === 'up')
     ?.info.get('master_replid');

@@ -41,8 +41,9 @@ export function whyNotWhole(nodes: readonly Node[]): string | undefined {
 }
 
 /**
- * Detects keys in a slot that the master does not serve, as after an abandoned migration. A server that starts with such keys claims
- * their slot, and the slot's owner then deletes its own keys. `counts` has one line for each slot.
+ * Detects keys that a master holds in a slot that it does not serve, as after an abandoned migration. After a restore,
+ * the master would claim that slot at startup, and the real owner would delete its own keys in the slot. `counts` has
+ * one line for each slot.
  */
 export function whyStrayKeys({ name, ranges }: Node, counts: string): string | undefined {
   const lines = counts.trim().split('\n');

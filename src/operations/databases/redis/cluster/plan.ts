@@ -88,8 +88,9 @@ function spareIn({ nodes }: Cluster): Node | undefined {
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  // A master that has lost its last slot becomes a replica. If that is the cluster's only replica, no shard relied on
-  // it, so it needs no replacement.
+  // A leaving replica normally needs a replacement, unless it is the only replica in the cluster. That happens when a
+  // cluster without replicas is scaled down, because a master turns into a replica on losing its last slot. No shard
+  // has relied on such a replica.
   const replicas = master.view.filter(({ masterId }) => masterId !== null);
   const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
   if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
@@ -164,8 +165,8 @@ export function nextToReturn(member: string, layout: Layout | undefined, { nodes
   if (layout === undefined || layout.slots === 0) return undefined;
   const candidates = nodes.filter((each) => each.masterId === null && layout.shard.includes(short(each)));
   const home = least(candidates, ({ slots }) => -slots);
-  // Nothing is left to do if the shard has no master. Redis turns a master without slots into a replica, and a replica
-  // counts as a full member.
+  // If the drain already moved all slots away, Redis has turned the shard's master into a replica. A replica counts as
+  // a full member, so there is nothing left to undo.
   if (home === undefined) return undefined;
   const open = openSlots(home, nodes);
   if (open !== undefined) return open;
