@@ -19,8 +19,8 @@ export function compactSource(client: InformerSource): InformerSource {
   const interner = new Interner();
   const keep = <T>(object: T): T => interner.intern(object);
   return {
-    // Drop the informer's resourceVersion. The informer means "this revision or newer", but a paged list would return
-    // exactly that revision.
+    // Ignore the resourceVersion that the informer passes. The informer is asking for that revision or any newer one,
+    // but in a paged list the same parameter selects exactly that revision.
     list: <T extends KubeObject>(target: Target, { resourceVersion: _, ...selection }: ListOptions = {}) =>
       listInPages<T, T>(client, target, keep, selection),
     watch: (target, options, handlers) => client.watch(target, options, keeping(handlers, keep)),

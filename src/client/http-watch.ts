@@ -72,8 +72,9 @@ export class HttpWatch<T extends KubeObject> {
       const began = this.#clock.monotonic();
       this.#lastWasBookmark = false;
       await this.#request(pathOf(target) + queryOf(query), periodMs);
-      // Continue only if the request ran until its timeout. (The server sends a bookmark just before the timeout.) If
-      // the request ended earlier, end the watch, so that the caller reconnects with backoff.
+      // Send the next request only if this one ran until its timeout. The server sends a bookmark just before the
+      // timeout, so ending on a bookmark counts too. If the request ended early, end the whole watch, so that the
+      // caller reconnects with backoff.
       const ranOut = this.#lastWasBookmark || this.#clock.monotonic() - began >= periodMs - 1000;
       if (!ranOut || this.#resumeAt === null) return;
     }

@@ -14,8 +14,8 @@ export interface WorkQueueOptions {
    */
   readonly workers: number | (() => number);
   /**
-   * A key that has been in progress for `afterMs` no longer counts against `workers`. At most `limit` keys are exempted
-   * in this way.
+   * Keeps slow keys from occupying all workers. Once a key has been in progress for `afterMs`, it stops counting
+   * against `workers`, so another key can start. At most `limit` keys are exempt at a time.
    */
   readonly slowKeys?: { readonly afterMs: number; readonly limit: number };
   /**
@@ -134,10 +134,11 @@ export class WorkQueue {
         this.#begin(next.value);
       }
     };
-    // Run after this turn's events, so that the events of one commit are handled in one pass. With a real-time clock
-    // under load, this also batches several commits. A queue that never empties yields regularly, so that its producers
-    // cannot starve the process. Node's `queueMicrotask` is avoided: it creates an async resource per call, which is
-    // too expensive here.
+    // Start the work later, so that all events of one commit are handled in one pass. With a real-time clock under
+    // load, the wait also batches several commits. After KEYS_PER_TURN keys, always yield to the event loop, or a queue
+    // that never empties would starve the process.
+    //
+    // A resolved promise is cheaper here than `queueMicrotask`, which creates an async resource on every call.
     if (this.#begun < KEYS_PER_TURN && clock.isTurnOver === undefined) void SETTLED.then(run);
     else clock.defer(run);
   }

@@ -64,8 +64,8 @@ async function openNetwork(directory: DataDirectory, options: ClusterOptions): P
 }
 
 /**
- * Returns the API ports to try first: the last used port, then the default. A copied data directory skips the last used
- * port, so that the original cluster's kubeconfig cannot connect to the copy.
+ * Returns the API ports to try first: the last used port, then the default. If the data directory is a copy, the last
+ * used port is skipped. The original cluster's kubeconfig points to that port, and must not reach the copy.
  */
 function usualPorts(directory: DataDirectory): number[] {
   const last = directory.last();
@@ -90,8 +90,8 @@ async function apiPort(
 }
 
 /**
- * Opens the API port. Another process may have taken the port since it was found to be free. In that case, this
- * function picks a different port if `any` is true, and throws otherwise.
+ * Opens the API port. The port was free when it was chosen, but another process may have taken it since. In that case,
+ * this function throws, unless the `any` parameter allows it to pick a different port.
  */
 async function listen(api: ApiServer, any: boolean, at: ListenOptions): Promise<number> {
   try {

@@ -23,10 +23,13 @@ export interface DataPoliciesOptions {
 }
 
 /**
- * Runs the DataPolicy controller and its admission guard. The guard slows every write, so both are loaded on demand.
- * The first DataPolicy triggers the load. So does a StatefulSet that accepts new claim sizes, or whose partition was
- * set by a policy. Resolves once existing policies are guarded. The result is a function that stops the controller and
- * the guard.
+ * Runs the DataPolicy controller and its admission guard. The guard slows every write, so neither is loaded until the
+ * cluster has one of these:
+ * - a DataPolicy;
+ * - a StatefulSet that accepts new claim sizes;
+ * - a StatefulSet whose partition was set by a policy.
+ *
+ * Resolves once the guard covers the existing policies, with a function that stops the controller and the guard.
  */
 export async function followDataPolicies(options: DataPoliciesOptions): Promise<() => void> {
   const { client, informers, clock, events, server, connection, onError } = options;

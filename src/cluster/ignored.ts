@@ -41,9 +41,9 @@ function podFields(spec: Json): Record<string, boolean> {
 }
 
 /**
- * Warns about an Ingress that no controller will handle. An IngressClass is taken to mean that a controller is
- * installed. An Ingress without `ingressClassName` gets no warning if any class exists, because some controllers handle
- * such an Ingress.
+ * Warns about an Ingress that no controller will handle. If the Ingress's class exists, a controller is assumed to be
+ * installed. If the Ingress names no class, any IngressClass is enough, because some controllers also handle Ingresses
+ * without a class.
  */
 const ingress: Warning = (object, list) => {
   const name: string | undefined = object.spec?.ingressClassName;

@@ -6,7 +6,9 @@ import { type HostTool, hostTool, ToolFailed } from './host-tool.ts';
 import { LOST_AND_FOUND, layOut } from './volume-root.ts';
 
 const IMAGE = '.img';
-/** The suffix of a marker file for an image that is larger than its file system. */
+/**
+ * The suffix of a marker file. The marker means that the disk image was enlarged, but its file system has yet to grow.
+ */
 const GROWS = '.grows';
 /** `discard` keeps the image sparse by freeing deleted blocks. `noinit_itable` skips zeroing, which a sparse file does not need. */
 const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';

@@ -22,8 +22,8 @@ export async function releasePods(directory: DataDirectory): Promise<void> {
 
 /** Like `releasePods`, but only for the given nodes. The pod network is removed even if `nodes` is empty. */
 export async function releaseNodes(directory: DataDirectory, nodes: readonly string[]): Promise<void> {
-  // Keep the event loop alive with an open MessagePort, which needs no timer. Neither the runtimes nor anything else
-  // here would keep the process from exiting.
+  // The container runtimes do not keep Node.js running, so the process could exit while it waits for the cleanup. An
+  // open MessagePort prevents that without a timer.
   const { port1: hold } = new MessageChannel();
   hold.ref();
   try {

@@ -233,8 +233,9 @@ export class Zone {
   }
 
   /**
-   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. A resolver sends such
-   * a name unqualified only after exhausting its search list, and no other nameserver can resolve the name either.
+   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. By the time a
+   * resolver asks for such a name as is, it has already tried all its search domains. No other nameserver can resolve
+   * the name either.
    */
   #isShort(name: string): boolean {
     const labels = name.split('.');

@@ -386,8 +386,9 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Rereads the Node from the API, then repeats a failed pod admission. The scheduler might have seen a newer Node than
-   * the agent has. With its stale copy, the agent would reject this pod and then the pod's replacement too.
+   * Gives a rejected pod a second chance, using a Node freshly read from the API. The scheduler may have placed the pod
+   * based on a Node change that the agent has not seen yet. Without the retry, the agent would wrongly reject this pod,
+   * and then its replacement too.
    */
   async #retryAdmission(worker: PodWorker, known: KubeObject, rejection: Refusal): Promise<void> {
     const node = await this.#registration.reread();
@@ -403,8 +404,9 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Whether a replacement of this pod may already run on another node. That is possible for a stateful pod that
-   * predates the fencing of this node, because the agent may not have seen the pod's deletion yet.
+   * Whether a replacement of this pod may already run on another node. When a node is fenced, the control plane deletes
+   * and replaces its stateful pods. The agent may not have seen those deletions yet, so it suspects every stateful pod
+   * that dates from before the fencing.
    */
   #mayBeReplaced(pod: KubeObject): boolean {
     return isFencedPod(pod) && revisionOf(pod) <= this.#fencing.acknowledged;

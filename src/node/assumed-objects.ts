@@ -36,8 +36,8 @@ export class AssumedObjects {
 
   /**
    * Restores the assumptions after a restart. If a pod has already run, the Secrets and ConfigMaps that it references
-   * count as present. Checking service accounts again would not be enough, because the pod that supposedly created
-   * those objects might be gone.
+   * count as present. Repeating the permission checks would not be enough: the pod that was assumed to create those
+   * objects, such as a hook Job's pod, may no longer exist.
    */
   recall(pods: readonly KubeObject[], lookup: Lookup): void {
     for (const pod of pods) {

@@ -10,8 +10,8 @@ const LEASE_MS = 40_000;
 /** After the Lease expires, stateful pods get this fraction of its duration to stop. The runtime then kills them. */
 const STOP_PART = 0.25;
 /**
- * The fencing deadline that the node advertises in its Lease, as a multiple of the Lease duration. It is later than the
- * end of the pods' grace period (STOP_PART), so that the runtime has time to kill them.
+ * In its Lease, the node promises that its stateful pods will have stopped this many Lease durations after the last
+ * renewal. That covers the Lease itself, the pods' grace period (STOP_PART), and time for the runtime to kill them.
  */
 const PROMISE_LEASES = 1.5;
 

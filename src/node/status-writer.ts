@@ -23,18 +23,15 @@ interface Entry {
   failures: number;
   deleted: boolean;
   /**
-   * Tracks the delay before an external client's deletion is confirmed. The value is `staying` for
-   * `DELETE_CONFIRM_DELAY_MS` after the deletion.
+   * When an external client deletes the pod, the agent waits `DELETE_CONFIRM_DELAY_MS` before it confirms the deletion.
+   * The value is `asked` until that wait starts, and `staying` during the wait.
    */
   stay: 'none' | 'asked' | 'staying';
 }
 
 const podsIn = (namespace: string): Target => ({ group: '', version: 'v1', resource: 'pods', namespace });
 
-/**
- * Whether the pod finished before this agent started. Its final status must be in the API, and its containers must be
- * gone.
- */
+/** Whether the pod finished before this agent started: the API has its final status, and its containers are gone. */
 function isLongOver({ pod, records, verdict }: PodState): boolean {
   const phase = pod.status?.phase;
   if ((phase !== 'Succeeded' && phase !== 'Failed') || verdict !== null || records.length === 0) return false;

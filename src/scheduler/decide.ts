@@ -99,9 +99,9 @@ export function decide(pod: PodInfo, world: World, start: number, random: Random
 }
 
 /**
- * Returns why the pod does not fit on the node, or null if it fits. The filters run twice: once counting the pods of
- * equal or higher priority that are nominated to the node, and once without those pods. Both runs must pass, because
- * the nominated pods may end up on other nodes.
+ * Returns why the pod does not fit on the node, or null if it fits. Other pods of equal or higher priority may be
+ * nominated to the node, and it is not yet known whether they will end up there. The pod must therefore pass the
+ * filters twice: with those pods on the node, and without them.
  */
 function refusalOf(prepared: readonly PreparedFilter[], node: NodeInfo, pod: PodInfo, world: World): Refusal | null {
   const expected = world.withNominated(node, pod);

@@ -41,8 +41,8 @@ const NO_PLUGINS: ReadonlySet<string> = new Set();
 const PODS_PER_TURN = 64;
 /**
  * A retry counts as this many pods toward PODS_PER_TURN, so that the scheduler yields sooner. A retried pod is waiting
- * for other components, for example for a node to become ready or a pod to terminate. Those components should run
- * before the next attempt causes another event and status write.
+ * for something to change, such as a node becoming ready or another pod terminating. Yielding lets other components
+ * make that change. Until they do, each retry only produces another event and status write.
  */
 const RETRY_COUNTS = 16;
 

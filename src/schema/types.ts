@@ -36,8 +36,8 @@ export type TypeRef =
       readonly mapType: 'granular' | 'atomic';
       readonly go: string;
       /**
-       * True if the value has no schema. Such a value does not have to be a map. If it is not a map, it is treated as a
-       * leaf.
+       * True if the value has no schema, so that `map` is only a guess. A value that turns out not to be a map is
+       * treated as a leaf.
        */
       readonly deduced?: true;
     };

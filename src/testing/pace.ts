@@ -27,7 +27,10 @@ const SLICE_MS = 5;
  * simulated delays, and each is too short for a real timer.
  */
 const LEAP_MS = 2;
-/** A cluster that falls behind its pace catches up by at most this many milliseconds of real time. */
+/**
+ * If a sped-up cluster cannot keep pace, it later makes up for at most this much real time. The rest of the backlog is
+ * dropped.
+ */
 const MOST_BEHIND_MS = 50;
 /**
  * The longest real time between two updates of the virtual clock. This limits how stale the clock is when an external

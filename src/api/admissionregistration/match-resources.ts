@@ -50,8 +50,8 @@ function validateResourceList(resources: readonly string[], field: string, error
   });
   if (resources.length > 1 && resources.includes('*/*'))
     errors.invalid(field, resources, "if '*/*' is present, must not specify other resources");
-  // `*` is rejected if the list ends with another resource: `['*', 'pods']` fails, but `['pods', '*']` passes. This
-  // check ignores entries that name a subresource.
+  // Combining `*` with another resource is an error only if `*` is not the last entry: `['*', 'pods']` fails, but
+  // `['pods', '*']` passes. This check ignores subresource entries such as `pods/log`.
   const plain = resources.filter((entry) => entry !== '' && !entry.includes('/'));
   if (plain.includes('*') && plain.at(-1) !== '*')
     errors.invalid(field, resources, "if '*' is present, must not specify other resources without subresources");

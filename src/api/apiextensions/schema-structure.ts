@@ -4,8 +4,8 @@ import { FieldErrors, fieldErrorText } from '../../schema/field-errors.ts';
 import type { Json } from '../shared/json.ts';
 
 /**
- * The keywords that are forbidden inside a junctor (allOf, anyOf, oneOf, not). Each maps to the wording that error
- * messages use for its required value.
+ * The keywords that are forbidden inside a junctor (allOf, anyOf, oneOf, not). Each value is a word for the error
+ * message, as in "must be empty to be structural".
  */
 const STRUCTURE_ONLY: Readonly<Record<string, string>> = {
   type: 'empty',
@@ -37,8 +37,8 @@ export function junctors(schema: Json, field: string): [Json, string][] {
 }
 
 /**
- * Validates the value constraints of a schema node. If `either` is true, the int-or-string pattern `anyOf: [integer,
- * string]` is allowed.
+ * Validates a schema node's `pattern` and the subschemas of its junctors. Such a subschema normally must not set
+ * `type`. Passing `either: true` makes an exception for the int-or-string form, `anyOf: [integer, string]`.
  */
 function validateConstraints(schema: Json, field: string, either: boolean, errors: FieldErrors): void {
   for (const [sub, at] of junctors(schema, field)) {

@@ -34,8 +34,8 @@ function defaults(draft: Draft): void {
     rollingUpdate.maxSurge ??= 0;
   }
   spec.revisionHistoryLimit ??= 10;
-  // Upstream derives the template generation annotation from an internal field that defaults to zero. Add the
-  // annotation now, during defaulting, so that managedFields records the client as the annotation's manager.
+  // If the client sent no template generation annotation, add one with the value 0, as upstream does. This must happen
+  // during defaulting, so that managedFields records the client as the annotation's manager.
   if (draft.metadata.annotations?.[GENERATION_ANNOTATION] === undefined) setTemplateGeneration(draft, 0);
 }
 

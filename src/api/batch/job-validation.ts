@@ -70,9 +70,9 @@ function validateCompletions(spec: Json, old: Json, errors: FieldErrors): void {
 }
 
 /**
- * Returns the pod spec of `template` with its mutable fields reset to their values in `old`, so that any remaining
- * difference is forbidden. While a Job is suspended and has no active pods, its template's scheduling fields, labels
- * and resources may change.
+ * While a Job is suspended and has no active pods, an update may change its template's scheduling fields, labels and
+ * resources. This function returns the new pod spec with the allowed changes undone. If the result still differs from
+ * the old pod spec, the update changed something immutable.
  */
 function withPlacementOf(template: Json, old: Json): Json {
   const spec = { ...template.spec };

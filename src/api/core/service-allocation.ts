@@ -180,8 +180,8 @@ export class ServiceAllocator {
 
   #fillIps(draft: Draft, old: KubeObject | null, taken: (() => void)[]): void {
     const { spec } = draft;
-    // Do not allocate or reject a changed primary IP here. Validation runs next, and reports the change together with
-    // any other errors.
+    // If an update changes the primary cluster IP, allocate nothing. Validation runs next and rejects the change, so
+    // the client sees that error together with any others.
     if (isHeadless(draft as KubeObject) || changesPrimary(draft, old)) return;
     const had = new Set(ownIps(old));
     const wanted: readonly string[] = spec.clusterIPs ?? [];

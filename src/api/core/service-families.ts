@@ -16,14 +16,15 @@ function checkPolicy({ spec }: Draft, old: Json, errors: FieldErrors): void {
     if (spec.ipFamilyPolicy !== 'SingleStack') {
       if (spec[list]?.length < old?.[list]?.length) refuse(`must be 'SingleStack' to release the secondary ${one}`);
     } else if (spec[list]?.length === 2) {
-      // If the update sets SingleStack and leaves this list unchanged, release the secondary IP or family.
+      // The policy is SingleStack, but the list has two entries. If the update left the list unchanged, drop the second
+      // entry instead of rejecting the update.
       if (deepEqual(spec[list], old?.[list])) spec[list] = spec[list].slice(0, 1);
       else refuse(`must be 'RequireDualStack' or 'PreferDualStack' when multiple ${many} are specified`);
     }
   }
 }
 
-/** Whether an update keeps the IP families of a PreferDualStack Service. It does if no IP-related field changes. */
+/** Whether the Service is PreferDualStack and the update changes none of its IP-related fields. */
 const keepsPreferredFamilies = (spec: Json, old: Json): boolean =>
   spec.ipFamilyPolicy === 'PreferDualStack' &&
   ['ipFamilyPolicy', 'type', 'clusterIP', 'clusterIPs', 'ipFamilies'].every((field) =>

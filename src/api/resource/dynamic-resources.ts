@@ -149,8 +149,8 @@ export const resourceSlice = defineKind({
   update: {
     prepare(draft, old, context) {
       stampTaints(draft, context);
-      // Compute the generation first, and then drop the fields of disabled feature gates. For a ResourceSlice, even a
-      // dropped field increments the generation. For other kinds it does not.
+      // The order matters. A ResourceSlice's generation is computed before the fields of disabled feature gates are
+      // dropped, so setting such a field increments the generation. In other kinds, a dropped field has no such effect.
       carryGeneration(draft, old);
       dropGatedFields(SLICE_GATES, context.gates, draft, old);
     },

@@ -96,8 +96,8 @@ export function validateLabelKeys(term: Json, field: string, errors: FieldErrors
   validateKeys(match, labelSelector, `${field}.matchLabelKeys`, errors);
   validateKeys(mismatch, labelSelector, `${field}.mismatchLabelKeys`, errors);
   if (match.length === 0) return;
-  // When a pod is created, each of its matchLabelKeys is added to the selector before validation. One occurrence in the
-  // selector is expected. Only a second occurrence is a conflict.
+  // By the time a new pod is validated, the server has already added each of its matchLabelKeys to the selector. A key
+  // therefore conflicts with the user's own selector only if it appears there twice.
   const repeated = repeats();
   for (const key in labelSelector?.matchLabels) repeated(key);
   for (const { key } of labelSelector?.matchExpressions ?? []) {

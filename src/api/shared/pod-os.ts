@@ -5,8 +5,10 @@ import type { Json } from './json.ts';
 const WINDOWS_RULE = 'cannot be set for a windows pod';
 const LINUX_RULE = 'windows options cannot be set for a linux pod';
 /**
- * The Linux-only pod settings, in upstream's order. Each entry says where the setting is: `context` means the security
- * context, and the other values mean the pod spec. A `flag` counts as set only if it is true.
+ * The Linux-only pod settings, in upstream's order. The second element says where to find the setting:
+ * - `context`: in the pod's security context.
+ * - `spec`: in the pod spec.
+ * - `flag`: in the pod spec, as a boolean that counts as set only if it is true.
  */
 const LINUX_POD: readonly (readonly [string, 'spec' | 'flag' | 'context'])[] = [
   ['appArmorProfile', 'context'],

@@ -268,7 +268,7 @@ function validateVolume(volume: Json, pod: string, field: string, errors: FieldE
     if (count++ > 0)
       errors.forbidden(`${field}.${SECOND_PATH[type] ?? type}`, 'may not specify more than 1 volume type');
     else check(source, `${field}.${OWN_PATH[type] ?? type}`, errors);
-    // If the volume has only two fields, they are its name and this source, so stop looking for other sources.
+    // Fast path: a volume with just two fields has only `name` and this source, so there is no second source to find.
     if (fields <= 2) break;
   }
   if (pod !== '' && volume.image !== undefined) requireFields(volume.image, ['reference'], `${field}.image`, errors);

@@ -19,8 +19,8 @@ interface Requirements {
 }
 
 /**
- * Returns the violations of a LimitRange's minimum or maximum. `needed` selects whether the request or the limit must
- * be set. Both the request and the limit are checked against the bound.
+ * Checks both the requests and the limits against a LimitRange's minimum or maximum, and returns the violations. A
+ * missing value can be a violation too: with `needed: 'limit'`, for example, the limit must be set.
  */
 function boundViolations(
   amounts: Requirements,

@@ -67,8 +67,8 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // A limit is not enforced until it appears in the quota's status. Record the usage even before then. The quota
-  // controller's first count may already be running, and would miss this object.
+  // A new limit is not enforced until the quota controller copies it from the spec to the status. Record usage against
+  // it anyway. The controller may already have begun counting the existing objects, and would miss this one.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -40,8 +40,8 @@ const LOCAL: Availability = {
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
 /**
- * The availability of an APIService whose pods are simulated and cannot respond. It applies only to API groups that
- * this server also implements, such as metrics.k8s.io. This server keeps serving those groups.
+ * Simulated pods cannot answer requests for the APIService that they back. If this server implements the same API group
+ * itself, such as metrics.k8s.io, it answers in their place and reports this availability.
  */
 const STAND_IN: Availability = {
   status: 'True',

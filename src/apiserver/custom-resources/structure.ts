@@ -15,9 +15,9 @@ const DEDUCED: TypeRef = {
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
 /**
- * The type for string fields whose schema has a `format`. Server-side apply should accept any scalar in such a field,
- * and leave non-strings for validation to reject. The scalar type `time` has that effect, so it is used for every
- * format.
+ * The type for string fields whose schema has a `format`. If such a field holds another scalar, such as a number, the
+ * error should come from validation and not from server-side apply. Apply accepts any scalar for the type `time`, so
+ * that type is used even for formats that have nothing to do with time.
  */
 const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {

@@ -49,8 +49,9 @@ export class VersionReader {
   }
 
   trust(object: KubeObject): void {
-    // A write to the main resource applies defaults and then drops the status. The stored object may therefore lack its
-    // default status. Do not cache such an object, so that `read` applies the default, as upstream does.
+    // If the schema has a default status, a newly written object can still lack it: a write to the main resource drops
+    // the status after defaulting. Leave such an object out of the cache, so that `read` adds the default status, as
+    // upstream does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

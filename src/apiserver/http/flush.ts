@@ -5,9 +5,9 @@ export interface Flushable {
 }
 
 /**
- * If at most this many watchers have pending events, the events are sent before the writing client gets its response.
- * The order matters to operators: they read from a watch-fed cache, and repeat a write that the cache does not show
- * yet.
+ * If at most this many watchers need a write's events, they get the events before the writer gets its response. The
+ * order matters to operators, which read from an informer cache. If the response came first, an operator might not find
+ * its change in the cache, and would repeat the write.
  */
 const FEW = 32;
 /** A flush that takes longer than this delays the next flush. Only flushes to more than FEW watchers are timed. */
@@ -64,8 +64,8 @@ export class FlushQueue {
   #runWhenQuiet(deadline: number): void {
     this.#hasNewEvents = false;
     const now = this.#clock.monotonic();
-    // Clients need about as long to read a flush as the server needed to send it. While they read, they may make no
-    // writes. That pause does not mean that the writes have ended, so wait at least until it is over.
+    // Clients may stop writing while they read the previous flush, and that pause must not be mistaken for the end of a
+    // burst. Reading a flush takes about as long as sending it did, so wait at least that long after the flush ended.
     const quietAt = Math.max(now + this.#lastCostMs * QUIET_FACTOR, this.#lastEndedAt + this.#lastCostMs);
     this.#clock.setTimer(Math.min(quietAt, deadline) - now, () => {
       if (this.#hasNewEvents && this.#clock.monotonic() < deadline) this.#runWhenQuiet(deadline);

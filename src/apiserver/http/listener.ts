@@ -73,8 +73,8 @@ export class Listener {
       this.#serve(http1Exchange(request, response), (exchange) => handler.handle(exchange));
     });
     this.#http1.on('clientError', (error: NodeJS.ErrnoException, socket) => {
-      // After the error response is sent, more input raises this event again. Ignore those repeats, because closing the
-      // socket now could discard the response before the client reads it.
+      // If the client keeps sending after the error response, `clientError` fires again. Ignore the repeats: closing
+      // the socket now could discard the response before the client has read it.
       if (!socket.writable) return;
       refuseUpgrade(socket, unreadable(error));
       systemClock.setTimer(LINGER_MS, () => socket.destroy());

@@ -102,8 +102,8 @@ export class ResourceHandler {
     const { info, query } = request;
     const { core } = this.#resources;
     if (query.has('resourceVersion')) {
-      // An invalid resourceVersion gets a different error for Events, because they are the only kind that upstream does
-      // not read from its watch cache.
+      // Upstream reads every kind except Events from its watch cache. The two code paths report an invalid
+      // resourceVersion differently, so Events need a different parser here.
       const parse = kind.stored.definition.kind === 'Event' && kind.custom === null ? listRevision : watchRevision;
       const revision = parse(query.get('resourceVersion') ?? '');
       if (revision > core.store.revision) throw tooLargeRevision(revision, core.store.revision);
@@ -214,8 +214,8 @@ export class ResourceHandler {
   }
 
   /**
-   * Tells the pod's node agent that a client is about to delete the pod. This must come first, because the agent's
-   * watch delivers the deletion before the delete call returns.
+   * Tells the pod's node agent that a client is about to delete the pod. Call this before the delete. Afterwards would
+   * be too late, because the agent sees the deletion on its watch before the delete call returns.
    */
   #announceDeletion(kind: ServedKind, { info }: ApiRequest): void {
     const { store } = this.#resources.core;

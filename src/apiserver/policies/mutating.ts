@@ -119,7 +119,7 @@ function refuse({ kind, name, object }: Attributes, { policy, binding }: Bound<S
   });
 }
 
-/** The objects in their second round of admission. If a policy changes an object, admission runs once more. */
+/** When a policy changes an object, admission runs a second time. This set holds the objects in that second run. */
 const again = new WeakSet<Draft>();
 
 /** Applies MutatingAdmissionPolicies (KEP-3962) in sequence. */

@@ -17,8 +17,7 @@ function internalPackage(group: string): string {
 }
 
 /**
- * Normalizes a body's `apiVersion`. An empty value means the expected version. So does `GROUP/`, if GROUP is the
- * expected group.
+ * Fills in the version if the body's `apiVersion` has none. For an apps/v1 request, both '' and `apps/` mean `apps/v1`.
  */
 function versionMeant(apiVersion: unknown, expected: BodyKind): string {
   const text = typeof apiVersion === 'string' ? apiVersion : '';

@@ -124,8 +124,8 @@ export class Resources {
 
   /** Deletes all objects that match the query, and returns them (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    // Always set a limit, because upstream's deletecollection lists in pages. The limit affects the result: in a paged
-    // list, a resourceVersion without resourceVersionMatch selects exactly that revision.
+    // Upstream's deletecollection always lists in pages. Match that by always passing a limit, because paging affects
+    // the result: if resourceVersionMatch is unset, a paged list is read at exactly the given resourceVersion.
     const listing = await this.listConverted(call.kind, call.namespace, {
       ...query,
       limit: query.limit || Number.MAX_SAFE_INTEGER,

@@ -42,8 +42,8 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
   const entry = core.store.getPending<KubeObject>(objectKey(call.kind, call.namespace, call.name));
   const back = sendsBack('spec', call, body, entry?.value);
   const sameMetadata = sendsBack('metadata', call, body, entry?.value);
-  // If the spec or metadata is unchanged, decode an empty object in its place. Removing the key instead would change
-  // the key order of the stored object.
+  // An unchanged spec or metadata needs no decoding, so give the decoder `{}` and put the stored value back afterwards.
+  // The placeholder keeps the key in its position, which preserves the key order of the stored object.
   const places = { ...(back ? { spec: {} } : {}), ...(sameMetadata ? { metadata: {} } : {}) };
   const read = back || sameMetadata ? { ...body, json: { ...(body.json as object), ...places } } : body;
   const draft = decodeBody(read, call.kind.body, call, core.kinds);
@@ -62,9 +62,9 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
 }
 
 /**
- * Whether a status update reuses the stored spec or metadata by reference. `part` selects which of the two to compare.
- * In-process controllers cause this when they send back an object that they read. A reused value needs no decoding or
- * defaulting, because a status update changes only the status.
+ * Whether the spec (or metadata) in a status update is the very same JavaScript object as the stored one. This happens
+ * when an in-process controller reads an object and sends it back with a new status. The reused part needs no decoding
+ * or defaulting, because a status update changes only the status.
  */
 function sendsBack(
   part: 'spec' | 'metadata',

@@ -27,7 +27,8 @@ async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): 
     ]);
     if (failure !== null) throw new Error(failure);
   }
-  // Install the firewall rules before the routes. Otherwise the hub namespace would briefly answer for every address.
+  // The routes make the hub namespace treat every address as its own. Install the firewall rules first, or the hub
+  // would briefly answer for all of those addresses.
   await runNft(namespaceFile(hub), egressRules(network));
   await ipBatch(hubCommands(BRIDGE, network), ['-n', hub]);
 }

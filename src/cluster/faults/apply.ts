@@ -39,8 +39,8 @@ async function powerOff(application: Application): Promise<void> {
   if (shared[0] !== undefined)
     throw new Refusal('Conflict', `volume ${shared[0].name} is also in use on another node. Include that node.`);
   attempt.requireFree(volumes.map(({ resource }) => resource));
-  // Set the failure annotation even if a step of the power cut fails, because the nodes are off in either case. Healing
-  // boots them by removing that annotation.
+  // The nodes end up off even if a step of the power cut fails, so always set their failure annotation. Healing depends
+  // on it: removing the annotation is what boots a node.
   await cutPower(host, network, { nodes, volumes }, attempt).finally(() =>
     failNodes(host, application.failures, { nodes, failure: 'power-off' }, attempt),
   );

@@ -86,8 +86,8 @@ export async function slowDisks(host: FaultHost, scope: Scope, iops: number, att
   });
   /** Applies the IOPS limit to the pod's containers, and returns the cgroup of one of them. */
   const limit = async (pod: RunningPod): Promise<string | undefined> => {
-    // Cache the devices, with the container PIDs as the key. A power cut can give a volume a new loop device. The cache
-    // stays correct, because a power cut also changes the PIDs.
+    // A power cut can move a volume to a new loop device, which makes the cached devices stale. A power cut also gives
+    // the containers new PIDs, so keying the cache by PIDs forces a fresh lookup.
     const key = pod.containers.map(({ pid }) => pid).join();
     const devices = seen.get(key) ?? (await Promise.all(volumesOf(host, [pod]).map((volume) => volume.device())));
     if (healed || key === '' || devices.length === 0) return undefined;

@@ -10,8 +10,8 @@ const DNS_PORT = 53;
 const PROBES = 5;
 const PROBE_WAIT_MS = 50;
 /**
- * The number of probes that a packet-loss fault is expected to drop during verification. With this value, the chance
- * that no probe is dropped is below one in a billion.
+ * A packet-loss fault is verified with enough probes to cause this many drops on average. The chance that a working
+ * fault drops no probe is then below one in a billion.
  */
 const EXPECTED_DROPS = 21;
 

@@ -29,9 +29,12 @@ const byDirection = (direction: Direction, rules: (near: string, far: string, po
 ];
 
 /**
- * Returns the nftables rules of a partition. If the partition also blocks DNS and the API server, `host` gives their
- * addresses and ports. Other traffic with the host is allowed, because probes come from the host. Service proxy
- * connections are dropped only if they cross the partition. The nftables set `flows` lists those connections.
+ * Returns the nftables rules of a partition. They drop three kinds of traffic:
+ * - packets between the two sides;
+ * - packets between the target and DNS or the API server, if `host` gives their addresses and ports;
+ * - Service proxy connections that cross the partition, which are listed in the nftables set `flows`.
+ *
+ * All other traffic with the host is allowed, because the pods' probes come from there.
  */
 export function partitionRules(
   direction: Direction,

@@ -46,9 +46,11 @@ class AttachDetach {
   readonly #writer: AttachmentWriter;
   readonly #sent: SentAttachments;
   /**
-   * The attachments that are being removed and must no longer be listed in the node's status. `withdrawing`: no delete
-   * has been sent yet. `deleting`: a delete was sent but not confirmed, so it must be sent again; it cannot be
-   * cancelled even if the response was lost. `deleted`: the server confirmed the delete.
+   * The attachments that are being removed and must no longer be listed in the node's status. The stages are:
+   * - `withdrawing`: no delete has been sent yet.
+   * - `deleting`: a delete was sent but not confirmed. It may have succeeded, so the detach can no longer be cancelled.
+   *   It may also have been lost, so it must be sent again.
+   * - `deleted`: the server confirmed the delete.
    */
   readonly #leaving = new Map<string, 'withdrawing' | 'deleting' | 'deleted'>();
   /** Monotonic time at which each attachment became unwanted. The six-minute force-detach timeout counts from it. */
@@ -287,7 +289,8 @@ class AttachDetach {
     this.#leaving.set(key, 'withdrawing');
     if (node !== undefined && !(await this.#writer.withdraw(node, volume, forced))) {
       // The node has just started to use the volume, so cancel the detach. The node's next status update requeues the
-      // volume. Resync the node, because volumesAttached may have been written without the volume in the meantime.
+      // volume. While the attachment was marked `withdrawing`, a sync may have dropped the volume from the node's
+      // volumesAttached, so sync the node again to put it back.
       this.#leaving.delete(key);
       this.reconciler.queue.add(NODE + attachment.spec.nodeName);
       return;

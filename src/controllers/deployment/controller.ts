@@ -85,8 +85,8 @@ class DeploymentController {
   }
 
   /**
-   * Requeues a Recreate Deployment when one of its pods is gone. That strategy waits until the old pods no longer
-   * exist. ReplicaSet events do not signal this, because a ReplicaSet stops counting a pod before the pod is gone.
+   * With the Recreate strategy, a Deployment waits until its old pods no longer exist, so requeue it whenever a pod is
+   * gone. Watching ReplicaSets is not enough, because a ReplicaSet stops counting a pod while the pod still exists.
    */
   #podGone(pod: Pod): void {
     const owner = controllerOf(pod);

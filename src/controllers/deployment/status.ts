@@ -174,8 +174,8 @@ const deadlineOf = (deployment: Deployment, condition: DeploymentCondition): num
   parseTime(condition.lastUpdateTime) + (progressDeadline(deployment) ?? 0) * 1000;
 
 function hasTimedOut(deployment: Deployment, before: DeploymentCondition | undefined, now: number): boolean {
-  // A condition with the AVAILABLE reason describes the previous, successful rollout, so no deadline is counted from
-  // its timestamp.
+  // If the reason is AVAILABLE, the condition is left over from the last successful rollout. Its old timestamp must not
+  // make a new rollout time out.
   if (before === undefined || before.reason === AVAILABLE) return false;
   return before.reason === TIMED_OUT || deadlineOf(deployment, before) < now;
 }

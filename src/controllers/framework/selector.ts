@@ -8,8 +8,8 @@ const NO_LABELS: Labels = {};
 
 /**
  * Whether a LabelSelector matches these labels. An absent selector matches nothing and `{}` matches everything
- * (metav1.LabelSelector). Each selector object is compiled once. Readers share stored objects, so they reuse the
- * compiled selector until the stored object changes.
+ * (metav1.LabelSelector). Compiled selectors are cached by object identity. That works because all readers share the
+ * same copy of a stored object until the object changes.
  */
 export function selects(selector: LabelSelector | undefined, labels: Labels | undefined): boolean {
   if (selector === undefined) return false;

@@ -213,8 +213,9 @@ class GarbageCollector implements Controller {
   }
 
   /**
-   * Breaks a possible ownership cycle. If one of the object's dependents is in foreground deletion, this method clears
-   * blockOwnerDeletion in the object's owner references.
+   * If two objects own each other and both are in foreground deletion, each waits for the other forever. This method
+   * suspects such a cycle whenever one of the object's dependents is in foreground deletion. It breaks the cycle by
+   * clearing blockOwnerDeletion in the object's owner references.
    */
   async #breakCycle(monitor: Monitor, object: KubeObject): Promise<void> {
     const circular = this.#graph.dependentsOf(object.metadata.uid ?? '').some((item) => {
@@ -292,8 +293,9 @@ class GarbageCollector implements Controller {
   }
 
   /**
-   * Orphans the dependents that the caches do not show yet. Each resource whose cache is older than the owner's
-   * deletion is listed from the API server. A dependent that was missed would later be deleted instead of orphaned.
+   * Orphans the dependents that the caches do not show yet. Otherwise they would be deleted once the owner was gone.
+   * Any cache that is older than the owner's deletion may be missing a dependent, so its resource is listed from the
+   * API server.
    */
   async #orphanUncached({ entry }: Monitor, { metadata }: KubeObject): Promise<void> {
     const { uid, namespace, resourceVersion } = metadata;

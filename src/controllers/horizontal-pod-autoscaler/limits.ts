@@ -95,9 +95,7 @@ function stabilized({ current, desired, behavior, now }: ScaleRequest, { recomme
   return Math.min(Math.max(current, lowest), highest);
 }
 
-/**
- * Returns the furthest replica count that the scaling policies allow in the given direction.
- */
+/** Returns the highest replica count that the scaling policies allow for a scale-up, or the lowest for a scale-down. */
 function furthest(
   rules: ScalingRules | undefined,
   up: boolean,

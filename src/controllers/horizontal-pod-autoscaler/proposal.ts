@@ -5,7 +5,7 @@ import type { Pod } from '../framework/objects.ts';
 /** During this period after a pod starts, its CPU usage may reflect startup, not load. */
 const CPU_INITIALIZATION_MS = 300_000;
 /**
- * A pod that is not ready counts as never having been ready if its readiness last changed this soon after startup.
+ * If a pod became unready within this time of its start and is still unready, it is assumed never to have been ready.
  */
 const INITIAL_READINESS_MS = 30_000;
 

@@ -23,7 +23,7 @@ export interface Answer {
 /** A metric could not be read or evaluated. */
 export class MetricError extends Error {
   readonly reason: string;
-  /** The message for the autoscaler's overall failure. */
+  /** The text that follows "first error is:" when the autoscaler reports that its metrics are invalid. */
   readonly whole: string;
 
   constructor(reason: string, message: string, whole: string) {

@@ -4,9 +4,11 @@ import { isTracked } from '../framework/jobs.ts';
 import type { Pod } from '../framework/objects.ts';
 
 /**
- * Remembers the pods whose tracking finalizer this controller has removed, until the cache shows the removal. These
- * pods must not be counted again. Comparing resourceVersions cannot detect the stale cache: the write that removes a
- * deleted pod's last finalizer returns the old version.
+ * Remembers the pods whose tracking finalizer this controller has removed. Until the cache shows the removal, such a
+ * pod looks uncounted and could be counted twice.
+ *
+ * The usual remedy is to wait for the cache to reach the resourceVersion that the write returned. That does not work
+ * here, because removing a deleted pod's last finalizer returns the old resourceVersion.
  */
 export class Released {
   readonly #uids = new Set<string>();

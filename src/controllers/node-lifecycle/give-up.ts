@@ -96,9 +96,11 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
   }
 
   /**
-   * Force-deletes a pod of a fenced node. Reads the pod first, then confirms from the lease that the node's pods are
-   * still being replaced, and deletes only the pod version that was read. This is safe even if the node has just
-   * returned, because a returning node starts only pods that were written after its return.
+   * Force-deletes a pod of a fenced node, in three steps: read the pod, check that the node's Lease still says that its
+   * pods are being replaced, and delete exactly the pod version that was read.
+   *
+   * This is safe even if the node returns between the check and the delete. A returning node starts only pods that were
+   * written after its return, and such a write would make the delete's precondition fail.
    */
   async function remove({ metadata }: Pod, node: string): Promise<void> {
     const target = { ...PODS, namespace: metadata.namespace! };

@@ -73,8 +73,8 @@ export function createPodGarbageCollector(
   }
 
   /**
-   * Scans all pods every 20 s. Unlike other controllers, this controller must poll, because it acts when an expected
-   * event has not happened.
+   * Scans all pods every 20 s. This controller has to poll, because it reacts to things that do not happen. For
+   * example, no watch event reports that a missing node is still missing.
    */
   function sweep(): void {
     const now = clock.monotonic();

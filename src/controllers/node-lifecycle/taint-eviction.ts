@@ -39,9 +39,9 @@ export function createTaintEvictionController({
   const justEvicted = new Set<string>();
 
   /**
-   * Whether the pod's node has a taint that evicts the pod. The Node is read from the API server, because a stale taint
-   * in the cache would evict each replacement pod as soon as it was scheduled to that node. When the cache catches up,
-   * the node event triggers a recheck of all its pods.
+   * Whether the pod's node has a taint that evicts the pod. The Node is read from the API server, because the cache may
+   * still show a taint that was removed. Trusting the cache would then evict each replacement pod as soon as it was
+   * scheduled to that node. Once the cache catches up, the Node event triggers a recheck of all pods on the node.
    */
   async function isTaintedFor(pod: Pod): Promise<boolean> {
     try {

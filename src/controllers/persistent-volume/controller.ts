@@ -66,9 +66,9 @@ export function createPersistentVolumeController({
     try {
       await writer.bind(volume, claim);
     } catch (error) {
-      // The binding failed, so requeue the other pending claims, which may now take the volume. Do not requeue this
-      // claim, so that it keeps its backoff. Two claims that requeued each other immediately would flood the API server
-      // for as long as the writes are rejected.
+      // The binding failed, so the volume may be free for other pending claims. Requeue them after a short delay, and
+      // let this claim keep its normal retry backoff. With immediate requeues, two failing claims would keep waking
+      // each other and flood the API server.
       for (const other of claims.byIndex(PENDING, classOf(volume) ?? '')) {
         if (keyOf(other) !== keyOf(claim)) queue.addAfter(CLAIM + keyOf(other), TAKEN_RETRY_MS);
       }

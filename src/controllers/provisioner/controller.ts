@@ -65,9 +65,9 @@ class Provisioner {
   readonly #attachments;
   readonly #recorder;
   /**
-   * The storage requested from the backend for each claim that is not bound yet. `known` becomes true once a
-   * PersistentVolume may have been created for the storage. From then on, only the PersistentVolume determines whether
-   * the storage is deleted.
+   * The storage requested from the backend for each claim that is not bound yet. If the claim disappears, this
+   * controller deletes the storage, unless `known` is true. That flag means that a PersistentVolume may already exist
+   * for the storage, in which case the PersistentVolume decides whether the storage is deleted.
    */
   readonly #requested = new Map<string, { readonly name: string; known: boolean }>();
 

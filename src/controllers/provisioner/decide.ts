@@ -59,8 +59,8 @@ const modeOf = (claim: PersistentVolumeClaim): string => claim.spec.volumeMode ?
 export const isOurs = (provisioner: string): boolean => provisioner === PROVISIONER || provisioner === DRIVER;
 
 /**
- * Volumes of Perdure's own provisioner are directories on one node by default. Under any other provisioner name they
- * are zonal, like cloud volumes, which outlive their node.
+ * The scope for a StorageClass that sets none. If the class names Perdure's own provisioner, a volume is a directory on
+ * one node. If it names any other provisioner, a volume is zonal and outlives its node, like a cloud disk.
  */
 const defaultScope = (provisioner: string): Scope => (provisioner === PROVISIONER ? 'node' : 'zone');
 

@@ -53,9 +53,9 @@ function countUsage(
 }
 
 /**
- * Keeps ResourceQuota status accurate. Admission charges new objects; this controller recalculates usage after a
- * deletion or a quota change. The controller lists objects from the API server, not from caches, because only the
- * server shows a new object and its quota charge at the same moment.
+ * Keeps ResourceQuota status accurate. Admission charges new objects, and this controller recalculates usage after a
+ * deletion or a quota change. It counts objects by listing them from the API server. A cache could lack a new object
+ * that admission has already charged, and the recalculated usage would then be too low.
  */
 export function createResourceQuotaController({
   client,

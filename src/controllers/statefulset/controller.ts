@@ -176,8 +176,7 @@ class StatefulSetController {
       now?.currentRevision === then?.currentRevision &&
       now?.updateRevision === then?.updateRevision &&
       now?.collisionCount === then?.collisionCount &&
-      // A change to currentReplicas matters only if the set has no rollingUpdate block, because a pass does not read
-      // the field otherwise.
+      // Ignore currentReplicas if the set has a rollingUpdate block, because a pass does not read the field then.
       (now?.currentReplicas === then?.currentReplicas || set.spec.updateStrategy?.rollingUpdate !== undefined)
     );
   }

@@ -38,8 +38,9 @@ export function decide(observed: Observed, now: number): Plan {
   const batches = monotonic
     ? steps.slice(0, stopAt < 0 ? steps.length : stopAt + 1).map((step) => [step.unit])
     : slowStart(steps.map((step) => step.unit));
-  // OrderedReady stops at the first desired pod that is missing or unavailable. No higher ordinal is created.
-  // Scale-downs and rollouts also wait here. A scale-down can wait in removeCondemned too.
+  // An OrderedReady set has reached a desired pod that is missing or unavailable, so the plan ends here. Higher
+  // ordinals, scale-downs and rollouts all wait for that pod. (`removeCondemned` has further reasons to delay a
+  // scale-down.)
   if (stopAt >= 0) {
     const stuck = stuckMember(observed, replicas, stopAt);
     // Delete the stuck pod before anything else. The fault that made the pod stuck may also make other actions fail,
@@ -115,8 +116,8 @@ function removeCondemned(
 function chooseUpdates(observed: Observed, replicas: readonly Slot[], now: number): Pod[] {
   const { set, update } = observed;
   const boundary = set.spec.updateStrategy?.rollingUpdate?.partition ?? 0;
-  // Skip a replica whose pod has not been created because it waits for an old PVC to be deleted (`isHeldBack`). A
-  // delete could hit an unrelated pod with the same name.
+  // A held-back replica has no pod yet, because it is waiting for an old PVC to be deleted. Never select it: the delete
+  // would go by name, and could hit an unrelated pod.
   const isOld = (slot: Slot) =>
     slot.pod.metadata.labels?.[REVISION_LABEL] !== update.name &&
     !isTerminating(slot.pod) &&

@@ -32,8 +32,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
     record.resources = resourcesOf(worker, record);
     if (newest.phase === 'running') watchContainer(host, worker, record);
   }
-  // Also restore the containers that the runtime does not know. After a power loss, the previous agent may have exited
-  // before it had restarted all of them.
+  // The runtime may know only some of the pod's containers, if the previous agent exited while it was restarting them
+  // after a power loss. Restore the others from the pod status.
   recallContainers(host, worker);
 }
 

@@ -1,8 +1,8 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
 /**
- * The maximum delay of the timer, which equals the longest restart backoff. Only a jump of the wall clock can produce a
- * longer delay. Such a delay is capped, because the clock may jump back.
+ * The timer never sleeps longer than this, which is the longest restart backoff. A jump of the wall clock can make a
+ * wake-up seem much further away. The clock may jump back, so wake up after this time and check again.
  */
 const LONGEST_SLEEP_MS = 300_000;
 

@@ -328,8 +328,8 @@ class SimulatedRuntime implements Runtime {
   }
 
   #answer(behaviour: Behaviour, container: SimulatedContainer, kind: 'startup' | 'readiness' | 'liveness'): boolean {
-    // Round the container's age up. The timer that triggers this evaluation may fire slightly early, and no later
-    // evaluation would correct the result.
+    // The timer that triggers this check may fire slightly early, so round the age up. Otherwise the container would
+    // seem just too young for its probe result to change, and nothing would check it again.
     const age = Math.ceil(this.#clock.monotonic() - container.sinceMs);
     if (age < behaviour.recovery) return false;
     if (kind === 'liveness') return behaviour.livenessFailAfter === null || age < behaviour.livenessFailAfter;

@@ -106,7 +106,8 @@ class HostVolumes implements VolumeManager {
   async #makeAndLink(pod: KubeObject, volume: Volume, claims: readonly ClaimOfPod[]): Promise<string> {
     const { files, allowHostPath } = this.#options;
     const root = await this.#make(pod, volume, claims);
-    // Link the volume at the kubelet's path only if hostPath is allowed, since only a hostPath volume can see that link.
+    // Add a symlink where a real kubelet would keep the volume. A pod can reach that location only through a hostPath
+    // volume, so skip the symlink if hostPath is not allowed.
     const link = allowHostPath ? kubeletPath(volume, claims.find(({ name }) => name === volume.name)?.volume) : null;
     if (link !== null) await linkVolume(files, root, `${this.#podDirectory(pod)}/volumes/${link}`);
     return root;
@@ -184,9 +185,9 @@ class HostVolumes implements VolumeManager {
   }
 
   /**
-   * Applies fsGroup once per pod, even across Perdure restarts. Applying it again would change modes that the
-   * application has set, and many programs refuse group-readable keys. Only a memory-backed volume is checked again,
-   * because a power loss empties it.
+   * Applies fsGroup once per pod, even across Perdure restarts. A second run would undo modes that the application has
+   * set since. For example, it would make a private key group-readable, which many programs refuse. Memory-backed
+   * volumes are the exception: a power loss empties them, so they are checked again.
    */
   async #fsGroup(pod: KubeObject, volume: Volume, path: string): Promise<void> {
     const { files, canChangeOwner } = this.#options;

@@ -49,8 +49,8 @@ export class Relays {
   }
 
   /**
-   * Holds a client that connected across a barrier. The kernel has already accepted the connection, so the client gets
-   * no response until the barrier is lifted, and is then reset.
+   * Imitates dropped packets for a client that connected across a barrier. The kernel has already accepted the
+   * connection, so the proxy simply never responds. The connection is reset when the barrier is lifted.
    */
   ignore(socket: Socket, endpoint: string): void {
     this.#ignored.set(socket, { client: socket.remoteAddress ?? '', endpoint });

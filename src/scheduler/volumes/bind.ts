@@ -21,7 +21,8 @@ interface Waiter {
   readonly namespace: string;
   readonly node: NodeInfo;
   /**
-   * The scheduler sets the selected-node annotation on claims. A claim is added here once the watch shows that write.
+   * The claims on which the watch has shown the selected-node annotation for this node. If the annotation later
+   * disappears from such a claim, provisioning has failed.
    */
   readonly seen: Set<string>;
   finish(error: Error | null): void;

@@ -17,8 +17,8 @@ interface Known {
   readonly item?: Size;
   readonly entry?: { readonly list: boolean; readonly key: Size; readonly value: Size };
   /**
-   * The declaration of the value. This field is set only for values that are read from a variable, and is null if such
-   * a value has no declaration.
+   * The declaration of a value that is read from a variable, such as `self.spec`, or null if that value has none. For
+   * all other values, this field is undefined.
    */
   readonly place?: Declaration | null;
 }
@@ -98,8 +98,8 @@ function traversal(parts: readonly Part[]): Estimate {
 }
 
 /**
- * Computes the number of replacements and the length of the unreplaced text, for either the lower or the upper bound of
- * a `replace` estimate.
+ * For the cost estimate of `replace`, returns how many replacements are made and how many characters stay unchanged. It
+ * is called once for the longest possible result and once for the shortest.
  */
 function replaced(
   text: number,

@@ -33,8 +33,8 @@ function isEmptyMap(value: unknown): boolean {
 }
 
 /**
- * Whether `key` is a declared field of a struct. Any other key, such as a map key, gets its own path in the field set,
- * in addition to the paths below it.
+ * Whether `key` is a declared field of a struct, as opposed to a map key or an unknown field. A manager that sets a
+ * value below an undeclared key also owns the key itself.
  */
 const isDeclared = (type: TypeRef, key: string): boolean => type.kind === 'struct' && type.struct.byName.has(key);
 

@@ -90,10 +90,7 @@ function unionNodes(a: FieldSet, b: FieldSet, root: boolean): FieldSet {
   return children === 0 ? LEAF : sorted(out);
 }
 
-/**
- * Whether node `a` covers node `b`. `a` must have every key of `b`, and if `b` is a member of its set, `a` must be a
- * member too.
- */
+/** Whether node `a` has every key of node `b`. If `b` includes its own path (see `isMember`), so must `a`. */
 function containsAll(a: FieldSet, b: FieldSet, root: boolean): boolean {
   for (const key in b) if (!(key in a)) return false;
   return root || isMember(a) || !isMember(b);

@@ -54,7 +54,8 @@ function named(type: TypeRef | null, node: FieldSet, member: boolean): FieldSet 
 }
 
 /**
- * Returns an extended set, in which a struct field is also a member whenever the set contains paths below that field.
+ * Returns the field set extended with the parent struct fields of its paths. For example, a set that contains
+ * `.spec.replicas` gains `.spec`.
  */
 export function withNamedFields(struct: StructInfo, set: FieldSet): FieldSet {
   return named({ kind: 'struct', struct }, set, false);

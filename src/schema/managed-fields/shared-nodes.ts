@@ -73,8 +73,8 @@ function counted(): void {
 }
 
 /**
- * Returns the empty state from which every node is built. Objects created from one template have equal field sets.
- * Starting from a shared state lets the builder find those sets child by child instead of rebuilding them, so each set
- * is held in memory once.
+ * Returns the empty state from which every node is built. Adding the same children to it in the same order leads to the
+ * same cached node. Equal field sets, such as those of pods from one template, are therefore built and stored only
+ * once.
  */
 export const firstState = (): NodeState => empty;

@@ -231,8 +231,8 @@ function checkCombinations(value: unknown, schema: Schema, path: string, errors:
 }
 
 /**
- * Returns the name that upstream's type error gives to the actual value when the schema has a `format`. The name is
- * empty unless the value is a number.
+ * The name of a value's actual type in upstream's type error, for a schema that has a `format`. Upstream names only
+ * numbers there, and prints an empty string for anything else.
  */
 const formOf = (type: string): string => (type === 'integer' ? 'int64' : type === 'number' ? 'float64' : '');
 

@@ -67,9 +67,9 @@ export class Excuses {
   }
 
   /**
-   * Returns a reason if the pod may be deleted without waiting for its node. That is the case if the node was missing
-   * or out of service at any time since the pod's creation. The node's state at creation counts too: a scheduler with a
-   * stale cache may bind a pod to such a node, and the node may be back by the time the pod is deleted.
+   * Returns a reason if the pod may be deleted without waiting for its node. That is allowed if the node was missing or
+   * out of service at any point in the pod's life, even if the node is back by now. This includes the moment of the
+   * pod's creation, because a scheduler with a stale cache can bind a pod to a node that is already gone.
    */
   nodeGivenUp(pod: KubeObject): string | undefined {
     const node: string | undefined = pod.spec.nodeName;

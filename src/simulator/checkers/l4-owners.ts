@@ -22,8 +22,8 @@ class Owners implements Checker {
   /** Maps an owner's UID to the revision at which its deletion with the `Orphan` policy began. */
   readonly #orphaning = new Map<string, number>();
   /**
-   * UIDs of owners whose latest delete used a propagation policy other than `Orphan`. The write of an earlier `Orphan`
-   * delete may still be uncommitted at that time.
+   * UIDs of owners whose latest delete request did not use the `Orphan` policy. An earlier `Orphan` delete may commit
+   * only after that request has arrived. This set keeps the late commit from adding the owner to `#orphaning`.
    */
   readonly #otherPolicy = new Set<string>();
 
@@ -68,8 +68,8 @@ class Owners implements Checker {
   }
 
   /**
-   * Checks that the garbage collector does not delete an object whose only owner was deleted with `Orphan`. The rule
-   * applies only if the object has had that owner ever since.
+   * Checks that the garbage collector spares an object whose only owner was deleted with the `Orphan` policy. The check
+   * applies only if the object has referenced that owner continuously since the deletion.
    */
   #collected({ call }: CallEntry): void {
     const { history, evaluated, violated } = this.#context;

@@ -66,8 +66,8 @@ export class Evictions implements Checker {
     if (before.status?.phase !== 'Running' || !isReady(before) || isTerminating(before)) return;
     for (const [key, budget] of history.all('policy/poddisruptionbudgets')) {
       if (budget.metadata.namespace !== namespace || !selects(budget, before)) continue;
-      // Skip the check if the budget is new or the pod changed recently. The API server may have evaluated the eviction
-      // before that change.
+      // Skip the check if the budget was just created or the pod just changed. The API server may have approved the
+      // eviction based on the earlier state.
       const recent = [...history.versions(key).slice(0, 1), ...history.versions(event.key).slice(-2, -1)];
       if (recent.some((version) => atMs - version.atMs < NEW_MS)) continue;
       evaluated();

@@ -90,8 +90,8 @@ class UpdateBudget implements Checker {
         const one = pods.get(`${set.metadata.name}-${ordinal}`);
         if (one === undefined || !mayBeMember(set, one)) return true;
         if (!isUnavailable(set, one, nowMs)) return false;
-        // With the opt-ins (`free`), a pod that was unavailable before the rollout reached it does not count against
-        // maxUnavailable.
+        // `free` is true if the set uses one of the opt-ins. A pod that was already unavailable before the rollout
+        // reached it then does not count against maxUnavailable.
         const underway =
           one.metadata.deletionTimestamp !== undefined || update.has(one.metadata.labels?.[REVISION_LABEL] ?? '');
         return !free || underway;

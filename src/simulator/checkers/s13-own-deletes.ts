@@ -6,8 +6,8 @@ import { controllerRef, described, isTerminating, memberName, podKey, setKey } f
 /** Checks that the server honors UID preconditions for every client: a delete meant for one pod never removes another. */
 class MeantPods {
   /**
-   * Maps a pod's key to the UID preconditions of the delete requests made since the current pod was created. Undefined
-   * represents a request without a precondition.
+   * For each pod key, the UID preconditions of all delete requests since the current pod was created. A request without
+   * a precondition is recorded as undefined.
    */
   readonly #deleteUids = new Map<string, Set<string | undefined>>();
   /**

@@ -51,7 +51,10 @@ class Snapshots implements Checker {
     }
   }
 
-  /** A ready snapshot must be a copy of one of its PVC's volumes, taken after the snapshot was requested. */
+  /**
+   * Checks a snapshot that has become ready. Its data must come from a volume that the source PVC was bound to, and
+   * must have been copied after the snapshot was requested.
+   */
   #snapshotWritten({ event }: WriteEntry): void {
     const { history, evaluated, violated } = this.#context;
     const snapshot = event.entry.value;
@@ -141,7 +144,7 @@ class Snapshots implements Checker {
   }
 }
 
-/** Whether `base` is a direct copy of the volume, regardless of the volume's own origin. */
+/** Whether the content `base` was copied directly from this volume. A copy of a copy does not count. */
 function isCopyOf(base: string, volume: string): boolean {
   const last = base.split('>').at(-2) ?? '';
   return last.slice(0, last.lastIndexOf(':')) === volume;

@@ -7,8 +7,8 @@ import type { CallEntry, WriteEntry } from './decisions.ts';
 import { claimKey, described, isTerminating, nodeKey, podKey } from './facts.ts';
 
 /**
- * A pod counts as a possible preemptor for this long after it was last pending. The period is measured up to the last
- * pod write that the scheduler's cache has seen, not up to the present.
+ * A preemption is justified if a pod of higher priority was pending within this period. The scheduler's cache may lag,
+ * so the period is counted back from the last pod write in that cache, not from the current time.
  */
 const WAITED_MS = 60_000;
 /** The outcome of a preemption is checked for this long after the victims were chosen. */
@@ -29,8 +29,8 @@ interface Victim {
   /** UIDs of the pods on the victim's node when it was chosen. */
   readonly present: readonly string[];
   /**
-   * True if the scheduler counted resource requests that the API does not show on the node. They can belong to a
-   * deleted pod that is still cached. They can also belong to a pod that is awaiting binding.
+   * True if the node may have looked fuller to the scheduler than it does in the API. This happens when a deleted pod
+   * is still in the scheduler's cache, or when room is reserved for a pod that is not bound yet.
    */
   readonly behind: boolean;
 }

@@ -29,9 +29,11 @@ export class DiskBackend implements Backend {
   }
 
   /**
-   * Recovers the state from the log. The method first syncs any data that a killed process left in the page cache, and
-   * then reads from the medium instead of the cache. Everything recovered is therefore durable. That matters because
-   * even an unacknowledged batch must not be lost once a client has read it. Rejects with DiskError or LogDamaged.
+   * Recovers the state from the log. Rejects with DiskError or LogDamaged.
+   *
+   * Everything recovered must be durable, even a batch that was never acknowledged, because clients can read it from
+   * now on. So this method first syncs whatever a killed process left in the page cache, and then reads from the medium
+   * instead of the cache.
    */
   async load(): Promise<BackendState> {
     await this.sync(this.#disk);

@@ -96,8 +96,8 @@ export class SimulatedDisk {
   #cache = Buffer.alloc(64 * SECTOR_BYTES);
   #sizeBytes = 0;
   /**
-   * Maps each sector written since the last sync began to its previous content. That content is on the medium, or is
-   * being written by the running sync.
+   * The sectors written since the last sync began, each with the content that it had before. The old content is either
+   * on the medium already or part of the sync in progress.
    */
   #dirty = new Map<number, Buffer>();
   #flush: Flush | null = null;

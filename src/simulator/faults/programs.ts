@@ -56,8 +56,8 @@ export const clockJump: FaultDefinition = {
   draw(random, world) {
     const manager = random.chance(0.5);
     const names = manager ? world.managers.map(({ name }) => name) : [...world.machines.keys()];
-    // A node's clock never jumps an hour ahead, because the timestamps that the node wrote would stay in the future for
-    // that hour.
+    // Never set a node's clock an hour ahead. The timestamps that the node wrote would stay in the future for an hour,
+    // long after the fault had ended.
     const skews = manager ? [-3_600_000, -30_000, 30_000, 3_600_000] : [-3_600_000, -30_000, 30_000];
     return { name: random.pick(names), skewMs: random.pick(skews), forMs: random.int(60_000, 300_000) };
   },

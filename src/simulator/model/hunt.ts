@@ -5,8 +5,8 @@ import { MUTANTS } from './mutants/index.ts';
 import type { Mutant } from './mutants/mutant.ts';
 
 /**
- * Only one in this many worlds is checked, which is enough to expose the mutations. The worlds are enumerated in
- * cycles. The number is prime, so that the sample does not always hit the same place in a cycle.
+ * Only every 101st world is checked, which is enough to expose the mutations. The number is prime because the
+ * enumeration cycles through the same slot states. A stride that matched a cycle would always sample the same state.
  */
 const SAMPLE = 101;
 

@@ -9,9 +9,7 @@ import type { Decisions, Pass } from './pass.ts';
 import { isInRange, viewOf } from './view.ts';
 import { describeWorld, isReady, type Revision, type Setting, type Slot, type World } from './world.ts';
 
-/**
- * A node of the state graph: a world and its successor under the fair schedule, in which every component gets a turn.
- */
+/** A node of the state graph: a world, and the next world after every component has had a turn. */
 interface Node {
   readonly world: World;
   /** The node after one round: a complete pass, then one step of every kubelet and of the garbage collector. */

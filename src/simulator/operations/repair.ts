@@ -174,8 +174,9 @@ function owner(world: World, pod: KubeObject): KubeObject | undefined {
 }
 
 /**
- * Whether the stuck-rollout opt-in will replace this never-Ready pod without help. It does not replace surplus pods, and a
- * Parallel set does not reach the update step until every pod has its PVCs.
+ * Whether the stuck-rollout opt-in will replace this never-Ready pod without the user's help. The opt-in never replaces
+ * a surplus pod. Nor does it help a Parallel set while one of the pod's PVCs is being deleted, because such a set
+ * starts updating only when every pod has its PVCs.
  */
 function recoversAlone(world: World, set: KubeObject, pod: KubeObject): boolean {
   const { namespace, name, uid } = pod.metadata;

@@ -57,7 +57,8 @@ export class Generator {
     let left = this.#count;
     const next = (): void => {
       if (left === 0) return;
-      // Random waits may be long, so spread the remaining steps over the remaining time to ensure that all of them run.
+      // Recompute the mean wait from the time and steps that remain. Otherwise a few long random waits could use up the
+      // phase before all steps had run.
       const leftMs = Math.max(0, endsMs - clock.monotonic());
       const meanMs = leftMs / left--;
       const waitMs = Math.min(-Math.log(1 - this.#random.float()) * meanMs, meanMs * 4, leftMs);

@@ -23,8 +23,9 @@ interface Quorums {
 }
 
 /**
- * Finds the periods in which a set that had a ready majority lost it. When a change of `replicas` raises the quorum, the new
- * majority must be reached before it can be lost. A single-member set loses quorum whenever its member is not ready.
+ * Finds the periods in which a set that had a ready majority lost it. A scale-up alone is not a loss: after scaling
+ * from 1 to 5, for example, the set must first reach 3 ready members before it can lose its quorum. A single-member set
+ * loses quorum whenever its member is not ready.
  */
 export function quorumsOf(lines: readonly MemberLine[], wanted: ReadonlyMap<string, readonly Wanted[]>): Quorums {
   const [losses, never]: [QuorumLoss[], string[]] = [[], []];

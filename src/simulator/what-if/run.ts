@@ -28,7 +28,10 @@ const SETTLED_MS = 5_000;
 const MOST_SETTLED_MS = 15_000;
 /** How long an imported cluster is shown before the first step. */
 const FOUND_MS = 10_000;
-/** The cluster has settled once nothing has changed for this long, plus the longest expected delay without writes. */
+/**
+ * The cluster counts as settled once nothing has changed for this long. Extra time is added for waits that cause no API
+ * writes, such as a slow pod startup.
+ */
 const REST_MS = 120_000;
 /**
  * Replaces REST_MS after a node failure, when a long time passes without API writes. Detecting the failure takes 50 s,
@@ -154,8 +157,8 @@ class WhatIf {
         return !on || (history.now(`core/nodes/${name}`) !== null && !taints?.some(({ key }) => key === NOT_READY));
       }) && history.now('core/serviceaccounts/default/default') !== null;
     await clock.run(clock.now() + BOOT_MS, usable);
-    // Let an imported cluster settle before the report starts, unless databases are simulated. A DataPolicy resumes its
-    // operation immediately, and the report must include that operation.
+    // An imported cluster is normally left to settle before the report starts. Skip that if databases are simulated: a
+    // DataPolicy resumes its operation immediately, and the report would miss it.
     if (this.#o.stage.bringUp === null && this.#data === undefined)
       await this.#untilSettled(SETTLED_MS, MOST_SETTLED_MS);
     this.#originMs = clock.monotonic();

@@ -37,8 +37,8 @@ const ADDRESS_SPACE = 2 ** 34;
 /** Batches up to this size may be committed synchronously on the main thread. */
 const IN_PLACE_WRITES = 256;
 /**
- * Commits stay on the main thread only while an fsync takes less than this. The limit is about one busy event loop
- * turn. Below it, the writer thread would be slower, because a commit there takes several turns.
+ * Commits run on the main thread as long as an fsync takes less than this, which is about one busy event loop turn.
+ * With a disk that fast, the writer thread would only add delay, because a commit there takes several turns.
  */
 const IN_PLACE_MS = 4;
 const OLDEST = 'oldest';

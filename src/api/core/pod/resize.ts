@@ -42,8 +42,10 @@ function fixedPart(resources: Json): Json {
 }
 
 /**
- * Whether a container's update is only a resize. This is never true for a container that has resource claims. Upstream
- * drops the claims from the new container before comparing it with the old container, so the two always differ.
+ * Whether the new container's resource settings differ from the old container's only in CPU and memory.
+ *
+ * A container with resource claims always fails this check, as it does upstream. Upstream drops the claims from the new
+ * container before the comparison, so the two containers always differ.
  */
 const isResizeOf = (now: Json, before: Json): boolean =>
   deepEqual(fixedPart(now.resources), fixedPart(before.resources)) &&

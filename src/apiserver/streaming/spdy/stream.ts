@@ -12,9 +12,9 @@ export interface StreamOwner {
 }
 
 /**
- * How many unread bytes one stream can buffer before it blocks the whole connection. The limit is high because a client
- * may send data on one stream before it opens the next stream. A blocked connection could not read the frame that opens
- * the next stream.
+ * When a stream has buffered this many unread bytes, the server stops reading from the whole connection. The limit is
+ * high because a client may send data on one stream before it opens the next. If the server stopped reading then, it
+ * would not see the frame that opens the next stream.
  */
 const MAX_UNREAD_BYTES = 4 << 20;
 

@@ -75,8 +75,8 @@ function describePending(observed: Observed, pod: Pod): Blockage {
   const claim = claimsOfPod(observed, pod).find(isUnbound);
   const scheduled = conditionOf(pod, 'PodScheduled');
   const why = scheduled?.status === 'False' ? (scheduled.message ?? '') : '';
-  // Blame the unbound PVC only if the scheduler gives no other reason why the pod is unscheduled. A
-  // WaitForFirstConsumer claim also stays unbound when something else makes the pod unschedulable.
+  // An unbound PVC is not always the cause: a WaitForFirstConsumer claim stays unbound whenever its pod is
+  // unschedulable, for whatever reason. So blame the PVC only if the scheduler's message is empty or mentions PVCs.
   if (claim !== undefined && (why === '' || /persistentvolumeclaim/i.test(why))) {
     return blocked(
       'ClaimPending',

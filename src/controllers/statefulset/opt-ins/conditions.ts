@@ -107,8 +107,8 @@ function ordinals(pods: readonly Pod[]): string {
  */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // If `next` is undefined, conditions are disabled for the set. Conditions that this controller wrote earlier would go
-  // stale and must be removed. The Blocked type identifies them, because no other controller sets it.
+  // If `next` is undefined, conditions are disabled for the set, and those that this controller wrote earlier must be
+  // removed. Detect them by the Blocked type, which no other controller writes.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||
@@ -125,8 +125,8 @@ export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | 
 }
 
 /**
- * Copies lastTransitionTime from the conditions in `set` to the new conditions that have the same type and status. This
- * is needed because `set` may be newer than the version from which the new status was computed.
+ * Keeps the stored lastTransitionTime of each condition whose status is unchanged. This is needed because the stored
+ * StatefulSet (`set`) may have been updated since the new status was computed.
  */
 export function withTimesOf(set: StatefulSet, status: StatefulSetStatus): StatefulSetStatus {
   const there = set.status?.conditions ?? [];

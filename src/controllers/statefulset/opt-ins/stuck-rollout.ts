@@ -11,10 +11,11 @@ import { REVISION_LABEL } from '../types.ts';
  */
 
 /**
- * Whether the pod's status proves that the pod has never been Ready. A missing Ready condition is proof. Otherwise the
- * condition must not be True and must date from the kubelet's first status report, which also sets startTime. A pod that lost
- * readiness has a later transition time, but timestamps can be too coarse to show that. The `lostReadiness` callback
- * covers this case: it reports whether the controller saw the pod lose readiness.
+ * Whether the pod has provably never been Ready. That is the case if it has no Ready condition. It is also the case if
+ * the condition is not True and has not changed since the kubelet's first status report, whose time is `startTime`.
+ *
+ * Timestamps have only whole seconds, so they can hide a pod that was Ready very briefly. The `lostReadiness` callback
+ * covers that case: it reports whether the controller saw the pod lose readiness.
  */
 export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): boolean {
   const ready = conditionOf(pod, 'Ready');

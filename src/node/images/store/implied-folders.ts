@@ -19,9 +19,9 @@ interface LayerFolders {
 }
 
 /**
- * Finds the directories whose owner and mode an overlay would get wrong. A layer's archive may contain files in a
- * directory without an entry for the directory itself. The owner and mode from a lower layer should then apply, but
- * overlayfs always uses those of the top layer. `layers` is ordered top first.
+ * Finds the directories whose owner and mode an overlay would get wrong. For example, a layer's archive may contain
+ * `tmp/file` but no entry for `tmp`. The directory should then keep the owner and mode that a lower layer gave it, but
+ * overlayfs always takes them from the highest layer that has the directory. `layers` is ordered top first.
  */
 export function ownersOfImplied(layers: readonly LayerFolders[]): FolderOwner[] {
   const all = new Set(layers.flatMap(({ implied }) => [...implied]));

@@ -40,7 +40,9 @@ export function findInLayers(layers: readonly string[], path: string, itself = f
   return done.length === 0 ? { path: layers[0]!, info: lstatSync(layers[0]!) } : lookUp(layers, done);
 }
 
-/** Only the last of `names` may be a symlink. */
+/**
+ * Returns the file from the highest layer that has it. `names` are the path's components. Symlinks are not followed.
+ */
 function lookUp(layers: readonly string[], names: readonly string[]): Layered | null {
   for (const layer of layers) {
     let path = layer;

@@ -25,11 +25,13 @@ function isWritable(group: string): boolean {
 }
 
 /**
- * Returns the top of the cgroup v2 subtree that this process can manage, or null if there is none. The process must be
- * able to create cgroups there and move its children into them. For root, the top is the root cgroup. Under a user's
- * systemd instance, it is `user@UID.service`. A login session is outside that subtree and cannot use it, because moving
- * a process requires write access to the common ancestor of both cgroups (cgroups(7), "Cgroup delegation containment
- * rules").
+ * Returns the top of the cgroup v2 subtree in which this process can create cgroups and move its children into them, or
+ * null if there is none. For the root user, that is the root cgroup. Under a user's systemd instance, it is
+ * `user@UID.service`.
+ *
+ * A process in a login session cannot use `user@UID.service`, because the session's cgroup is outside that subtree.
+ * Moving a child from one to the other would need write access to their common ancestor (cgroups(7), "Cgroup delegation
+ * containment rules").
  */
 export const delegatedCgroup = (): string | null =>
   cgroupAncestry(readText('/proc/self/cgroup') ?? '').find(isWritable) ?? null;

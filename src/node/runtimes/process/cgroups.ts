@@ -98,8 +98,9 @@ export class Cgroups {
     const [memory = '', cpu = memory] = this.#bases.map((base) => join(base, id));
     if (limits.memoryBytes !== undefined) {
       const bytes = String(limits.memoryBytes);
-      // In cgroup v1, swap is disabled through a memory-plus-swap limit, which must never be below the memory limit. It
-      // is therefore written twice: before the memory limit in case the value rises, and afterwards in case it falls.
+      // In cgroup v1, swap is disabled by setting the memory-plus-swap limit (memsw) equal to the memory limit. The
+      // kernel requires memsw >= memory at all times, so an increase must write memsw first and a decrease must write
+      // it last. Writing it twice covers both cases.
       const limitSwap = (): void => tryWrite(join(memory, 'memory.memsw.limit_in_bytes'), bytes);
       if (this.#version === 1) limitSwap();
       writeFileSync(join(memory, this.#version === 2 ? 'memory.max' : 'memory.limit_in_bytes'), bytes);

@@ -25,8 +25,8 @@ export function execIn(
   const env = new Map(file.environment);
   if (options.tty) env.set('TERM', 'xterm');
   if (!env.has('PATH')) env.set('PATH', DEFAULT_PATH);
-  // Enter the network namespace before the user namespace. From inside the container's user namespace, the process
-  // would lack permission to enter it.
+  // Enter the network namespace first. Once the process is in the container's user namespace, it no longer has
+  // permission to enter the network namespace.
   const namespaces = support.root
     ? ['net', 'uts', 'ipc', 'cgroup', 'pid', 'mnt']
     : [...(ownNetwork ? ['net'] : []), 'user', 'uts', 'ipc', ...(cgroups.length > 0 ? ['cgroup'] : []), 'pid', 'mnt'];

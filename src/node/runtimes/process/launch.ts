@@ -188,8 +188,8 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .filter((path) => isUnder(path, absent))
     .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const own = new Set(spec.mounts.map((mount) => mount.containerPath));
-  // Upstream, the kubelet mounts /etc/hosts and the runtime mounts the pod's other generated files. Only the runtime's
-  // mounts follow readOnlyRootFilesystem.
+  // /etc/hosts stays writable even with readOnlyRootFilesystem, as it does upstream. There, the container runtime
+  // applies that setting to the generated files that it mounts, but /etc/hosts is mounted by the kubelet.
   const pod = what.podMounts
     .filter((mount) => !own.has(mount.containerPath))
     .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));

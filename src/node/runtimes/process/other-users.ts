@@ -26,9 +26,9 @@ export function numbersOf(text: string, name: string | undefined, uid: number): 
 }
 
 /**
- * Builds the lines of an ID map (user_namespaces(7)). `own` is the ID that the container runs as. That ID maps to
- * Perdure's user, so the container always owns its volumes. Any other ID n maps to the n-th subordinate ID in every
- * container.
+ * Builds the lines of an ID map (user_namespaces(7)). The UID or GID that the container runs as (`own`) maps to
+ * Perdure's own (`self`), so the container always owns its volumes. Any other ID n maps to the subordinate ID at index
+ * n, and so means the same host ID in every container.
  */
 export function linesOf(own: number, self: number, given: readonly IdRange[]): number[][] {
   const lines = [[own, self, 1]];

@@ -11,9 +11,11 @@ import type { Support } from './support.ts';
 export type SharedProcesses = ProcessIdentity | null;
 
 /**
- * The steps that create a container's namespaces. `shared` selects an existing PID namespace. Only the container's
- * first process enters that namespace, and only after it has switched to its own root. `own` holds the letters of the
- * other namespaces to create. Throws RuntimeError if the request needs root.
+ * Returns the steps that create a container's namespaces. Throws RuntimeError if a rootless container asks for
+ * something that needs root, such as hostPID.
+ *
+ * `shared` is the PID namespace to join, or 'none' for a new one. Only the container's first process joins it, after
+ * switching to its own root file system. `own` lists the other namespaces to create, one letter each.
  */
 export function namespaceSteps(
   support: Support,

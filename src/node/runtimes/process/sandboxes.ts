@@ -76,8 +76,9 @@ export class Sandboxes {
   }
 
   /**
-   * Repairs an adopted pod's network. A pod can outlive the hub (the namespace with the pod bridge). It can also
-   * outlive the name of its own network namespace, because that name exists only in a mount namespace.
+   * Repairs an adopted pod's network. Two things can disappear while the pod keeps running. One is the hub (the
+   * namespace with the pod bridge). The other is the name of the pod's network namespace: the name is only a mount, so
+   * it is lost with the mount namespace in which it was created.
    */
   async restoreNetwork(uid: string, pid: number): Promise<void> {
     const record = this.#records.get(uid);

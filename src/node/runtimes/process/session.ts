@@ -69,8 +69,8 @@ export function sessionOver(socket: Socket, options: SessionOptions): ExecSessio
     if (isShimGone || !(stdout.writableNeedDrain || stderr?.writableNeedDrain)) socket.resume();
   };
   for (const output of [stdout, stderr]) output?.on('drain', resume).on('close', resume);
-  // Once the shim exits, read the remaining output regardless of backpressure. At most one socket buffer is left, and
-  // the next write to the socket would discard that output.
+  // Once the shim has exited, any write to the socket would discard the output that is still unread. So read it all
+  // now, ignoring backpressure. It is at most one socket buffer.
   options.shim?.once('exit', () => {
     isShimGone = true;
     resume();

@@ -28,7 +28,8 @@ export function overlayOptionsIn(directory: string, support: Support): string | 
   const works = (options: string): boolean => {
     const trial = mkdtempSync(join(directory, 'trial-'));
     for (const name of ['u', 'w']) mkdirSync(join(trial, name));
-    // Test with the upper directory inside the lower layer, which is the case when the lower layer is the host's root.
+    // If a container uses the host's `/` as its lower layer, its upper directory lies inside that layer. Test the same
+    // arrangement.
     const overlay: Step = ['overlay', '0', '/', options, 0, '', [trial]];
     const failure = tryOut([...namespacesFor(support), ['chdir', trial], ['stage', trial], overlay]);
     removeTreeSync(trial);

@@ -59,10 +59,11 @@ function endOfScript(text: string): End | null {
 const PROBES = ['startupProbe', 'readinessProbe', 'livenessProbe'] as const;
 
 /**
- * Infers when an app container exits, or returns null if it runs until stopped. With restartPolicy Always, no container
- * exits. Otherwise the container's script decides. Outside a Job, a container also keeps running if it looks like a
- * server (it has ports, probes or stdin). The same applies if `steered` is true, which means that the pod has
- * simulation annotations.
+ * Infers from an app container's script when the container exits. Returns null if it runs until stopped. Whatever the
+ * script says, the container keeps running in these cases:
+ * - The pod's restartPolicy is Always.
+ * - The pod is not part of a Job, and the container looks like a server: it has ports, probes or stdin.
+ * - The pod is not part of a Job, and has simulation annotations (`steered`).
  */
 export function endOf(pod: PodView, name: string, steered: boolean): End | null {
   const { containers, restartPolicy = 'Always' } = pod.spec;

@@ -58,7 +58,8 @@ export const A3: CheckerDefinition = {
     return {
       on(entry) {
         if (entry.kind === 'write' && entry.event.key.startsWith('apps/statefulsets/')) {
-          // Record the time for each ordinal that was beyond `spec.replicas` just before this write.
+          // Remember when each member was last surplus, that is, had an ordinal of `spec.replicas` or higher. Use the
+          // spec from before this write, which was in effect until now.
           const { metadata, spec } = entry.event.previous?.value ?? entry.event.entry.value;
           for (let at = spec.replicas; at < 10; at++) surplusAtMs.set(`${metadata.name}-${at}`, clock.monotonic());
         }

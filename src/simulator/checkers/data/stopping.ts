@@ -29,8 +29,8 @@ export const D1 = whenStopped(
   ({ clock }) =>
     ({ name, leaves, forgotten }, { database, policy }) => {
       const since = forgotten ? undefined : database.neededSinceMs(name);
-      // A voting member that the majority needs may still be stopped in two cases. Either it is leaving the membership
-      // and so no longer counts, or the policy sets `allowDowntime`.
+      // A voting member may be stopped even though the majority depends on it, but only in two cases. Either the member
+      // is leaving for good, so that its vote no longer counts, or the policy sets `allowDowntime`.
       const isAllowed = leaves || policy?.spec?.rollout?.allowDowntime === true;
       if (since === undefined || (isAllowed && database.dialect.votes)) return null;
       const forMs = clock.monotonic() - since;

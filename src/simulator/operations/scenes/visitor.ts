@@ -4,8 +4,8 @@ import { MARK, type Scene } from './scene.ts';
 const BETWEEN_S = 24;
 
 /**
- * Nothing happens to the pod after this scene's changes. If a controller misses a change, no later event corrects its
- * state.
+ * This scene exposes a controller that misses a label or selector change. The pod is left alone afterwards, so no later
+ * event can hide the bug by triggering another sync.
  */
 export const visitor: Scene = {
   name: 'visitor',

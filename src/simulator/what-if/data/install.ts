@@ -26,8 +26,9 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   // Give each image to only one profile. Stored profiles are tried in name order, so a built-in profile could otherwise
   // win over a user's profile for the same image.
   const taken = new Set<string>();
-  // Install profile variants last, so that a variant gets only the images that its main profile does not list. Normally
-  // a variant is selected by its `matches` function, but a stored profile cannot contain a function.
+  // Install profile variants last, so that a main profile keeps any image that its variant also lists. Outside the
+  // simulation, the variant's `matches` function decides between the two, but a function cannot be stored in a
+  // DataProfile.
   for (const profile of profiles.toSorted((a, b) => Number('matches' in a) - Number('matches' in b))) {
     const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };
     for (const image of profile.images) taken.add(image);

@@ -5,9 +5,10 @@ interface Writer {
 }
 
 /**
- * Detects a second leader. The model stops a partitioned leader immediately, but a real leader keeps acknowledging
- * writes if it does not need its followers for that. Those writes are lost when another member takes over. Their number
- * depends on which clients still reach the old leader and on when it fences itself, and the model knows neither.
+ * Detects when a real database could have two leaders. In the model, a partitioned leader stops immediately. A real
+ * leader that does not wait for its followers keeps acknowledging writes, which are lost when another member takes
+ * over. The model cannot count those writes, because it does not know which clients still reach the old leader or when
+ * that leader fences itself.
  */
 export class IsolatedLeader {
   #isolated: (Writer & { isRunning: boolean }) | null = null;

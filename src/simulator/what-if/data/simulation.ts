@@ -95,8 +95,9 @@ export class DataSimulation {
   }
 
   /**
-   * Implements `withoutPolicies` by deleting the policies and resetting their partitions. A new set starts with its
-   * policy even in this mode. Its pods are then placed as in the run that keeps the policies.
+   * If `withoutPolicies` is set, deletes the DataPolicies and resets the partitions of their StatefulSets. Even in this
+   * mode, a new set is first brought up with its policy, so that its pods land on the same nodes as in a run with
+   * policies.
    */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;

@@ -132,8 +132,8 @@ class Restoration {
 
   async #set(set: KubeObject): Promise<void> {
     const created = await this.#create(fresh(set), set.metadata.uid);
-    // The copy's generation starts over in the simulated cluster. Mark it as observed if the original set's generation
-    // was observed.
+    // The simulated cluster gives the set a new generation, so observedGeneration cannot be copied as is. Make it match
+    // the new generation only if the two fields matched in the source cluster.
     const seen = set.status?.observedGeneration === set.metadata.generation;
     const status = { ...set.status, observedGeneration: seen ? created.metadata.generation : 0 };
     await this.#world.client.update(this.#target(created), { ...created, status } as KubeObject, 'status');
