@@ -32,7 +32,8 @@ async function serve() {
   })) {
     try {
       server ??= env.PERDURE_SEEDS ? throughSeeds() : direct(`${env.PERDURE_HOST}:${env.PERDURE_PORT}`);
-      // The driver never retries `runCommand`, so an error cannot hide an earlier attempt.
+      // Use `runCommand`, which the driver never retries. With retries, the first attempt could store the value and the
+      // second could be refused, so a stored write would be reported as refused.
       const reply =
         word === 'hello'
           ? server.admin.runCommand({ hello: 1 })

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Indexes each number on standard input as a document. "hello" detects whether the node speaks TLS.
+# Reads numbers from standard input, and indexes each as a document. If a line has the word "hello" instead of a number,
+# the script checks whether the node uses HTTPS or HTTP.
 option() { [ -z "$2" ] || printf '%s = "%s"\n' "$1" "$(printf %s "$2" | sed 's/["\\]/\\&/g')"; }
 options=$(option user "${secret:+$user:$secret}"; option cert "${PERDURE_TLS_CERT:-}"; option key "${PERDURE_TLS_KEY:-}")
 send() {

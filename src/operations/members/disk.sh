@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Prints the free space and inodes of the data directory $1, and "elsewhere=PATH" for each part of the data that the
-# directory holds only as a link.
+# Prints the free space and inodes of the data directory $1. Part of the data may be stored outside that directory, for
+# example if pg_wal is a symbolic link. For each such part, the script prints "elsewhere=PATH".
 df -Pk -- "$1" && df -Pi -- "$1" || exit
 # linked LINK FILE...: prints the target of a link if one of the files exists.
 linked() {

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
-# "resolve PATH...": prints each path without symbolic links.
-# "others DIRECTORY LOCATION...": prints what else the directory holds, apart from empty directories and sockets.
+# "resolve PATH...": prints each path with its symbolic links resolved.
+# "others DIRECTORY LOCATION...": prints the entries of DIRECTORY that lie outside every LOCATION. Sockets and empty
+# directories are left out.
 if [ "$1" = resolve ]; then
   shift
   for path; do readlink -f "$path" 2>/dev/null || printf '%s\n' "$path"; done

@@ -1,6 +1,8 @@
 # shellcheck shell=sh disable=SC2016
-# listen ADDRESS PORT: greets each connection. connect ADDRESS PORT: prints "reached" or "blocked".
-# Only the greeting counts, because a service mesh accepts every connection. Debian's images have Perl, and Alpine's have BusyBox.
+# Tests whether one pod can reach another.
+# "listen ADDRESS PORT" sends a greeting to each client. "connect ADDRESS PORT" prints "reached" or "blocked".
+# A service mesh's proxy accepts every connection, so connecting proves nothing: the greeting has to arrive.
+# There are two implementations, because Debian's images have Perl and Alpine's have BusyBox.
 if perl -MIO::Socket::IP -e 1 2>/dev/null; then
   listen() {
     exec perl -MIO::Socket::IP -e '$SIG{PIPE} = "IGNORE";

@@ -1,6 +1,9 @@
 # shellcheck shell=sh
-# Reads a script and its arguments from stdin, one word a line, so that the URL of the exec request stays short.
-# This subshell outlives all other processes and exits with 0, for the reason given at `supervised` in databases/shell/script.ts.
+# Reads a script and its arguments from stdin, and runs the script. Passing them on the command line would make the URL
+# of the exec request long. The first input line gives the number of lines that follow: one for the script, and one for
+# each argument.
+# The subshell outlives the processes that it starts, and always exits with 0. The comment on `supervised` in
+# databases/shell/script.ts explains why.
 (
   trap : HUP INT PIPE TERM
   read -r perdure_left || exit 0

@@ -1,18 +1,21 @@
 # shellcheck shell=sh
-# Runs a command, and reports on stderr how it exited and the length and SHA-256 of the data that it printed or was sent.
-# Arguments: a tag for those lines, the direction (out, in, or none to discard the output), the command.
-# perdure_filter may name a command that compresses the output, or decompresses the input.
+# Runs a command, and measures the data that flows into or out of it. The data's length and SHA-256, and the command's
+# exit status, are reported on stderr.
+# Arguments: a tag that starts each report line, the direction, and the command. The direction is "in" to measure the
+# command's input, "out" to measure its output, or "none" to measure the output and discard it.
+# $perdure_filter may name a command that compresses the output or decompresses the input.
 perdure_tag=$1 perdure_direction=$2
 shift 2
 report() { printf '\n%s %s\n' "$perdure_tag" "$*" >&2; }
-# OpenSSL uses the CPU's SHA instructions, and most builds of sha256sum do not.
+# Prefer OpenSSL for speed. It uses the CPU's SHA instructions, and most builds of sha256sum do not.
 if openssl dgst -sha256 </dev/null >/dev/null 2>&1; then checksum() { openssl dgst -sha256 -r; }
 elif command -v sha256sum >/dev/null; then checksum() { sha256sum; }
 else report lacks sha256sum; exit 0; fi
 for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
 
-# Copies stdin to stdout, and reports the data's size and checksum in lines that start with $1. tee writes to this
-# shell's own pipes, because the container's user may be unable to open the pipes of the container runtime.
+# Copies stdin to stdout, and reports the data's size and checksum. $1 is a prefix for the names of those two values.
+# tee opens its extra outputs by path, and the container's user may lack permission to open the container runtime's
+# pipes that way. So descriptors 4 and 5 are pipes that this shell creates.
 measure() {
   {
     { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report "$1copied"; } 4>&1 | report "$1sha256" "$(checksum)"; } 5>&1 | report "$1size" "$(wc -lc)"
@@ -34,9 +37,10 @@ fi
 # A runtime may drop output that is unread when the process exits (kubernetes#124571), so wait until the client confirms
 # that it has all the output.
 if ! read -r _; then
-  # The client is gone. containerd then keeps stdout open without reading it, so the command would block for ever. The
-  # last `cat` may have exited, or not have been executed yet. So the process is identified by its parent's PID, not by
-  # its name.
+  # The client is gone. containerd then keeps stdout open without reading it, so the command would block forever. Break
+  # the pipeline by killing its last process, `cat`. That process may have exited already, so first check that the PID
+  # still belongs to a child of this shell. Checking the name would not work, because the child may not have executed
+  # `cat` yet.
   read -r perdure_self _ </proc/self/stat
   read -r _ _ _ perdure_parent _ 2>/dev/null <"/proc/$!/stat" && [ "$perdure_parent" = "$perdure_self" ] && kill -KILL $!
 fi

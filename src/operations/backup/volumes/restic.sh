@@ -26,14 +26,16 @@ until_error() {
   done; } 3>&1
   [ -e /mover/saved ]
 }
-# The lock keeps a prune from moving the data. A repository that cannot be locked is read without a lock.
+# Restores a snapshot while holding a repository lock, so that a concurrent prune cannot move the data. If the lock
+# cannot be created, the restore is repeated without it.
 restore() {
   ! supports restore --retry-lock || set -- --retry-lock 10m "$@"
   until_error 'Save\(<lock/' restic restore --quiet "$@" 2>/mover/errors && return
   if grep -Eq 'Save\(<lock/|unable to create lock' /mover/errors; then
     restic restore --no-lock --quiet "$@" 2>/mover/errors && return
   fi
-  # Only the end of stderr is reported, but the first errors name the damaged pack, and the rest follow from it.
+  # The user sees only the end of stderr, but restic names a damaged pack in its first errors. The later errors are just
+  # consequences, so print only the first lines and the last line.
   { head -n 4 /mover/errors; tail -n 1 /mover/errors; } | cut -c 1-350 >&2
   return 1
 }

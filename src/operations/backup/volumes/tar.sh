@@ -8,12 +8,13 @@ export LC_ALL=C
 # mounts the volume.
 with_xattrs() { tar --numeric-owner --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
 fail_unless_empty() { [ -z "$1" ] || { printf '%s\n' "$1" | head -n 10 >&2; exit 1; }; }
-# Prints the number of entries in a long listing and, with awk, the size of its files.
+# Reads tar's verbose listing, and prints the number of entries. If the image has awk, also prints the total file size.
 totals() { if command -v awk >/dev/null; then awk '/^-/ { bytes += $3 } END { printf "%.0f %.0f\n", NR, bytes }'; else wc -l; fi; }
 
 case $1 in
   save)
-    # The index has one line for each entry. Status 1 means that files changed while they were read.
+    # tar lists each archived entry in its index file, which is piped to `totals`. Exit status 1 is accepted, because it
+    # only means that files changed while they were read.
     { {
       status=0
       with_xattrs -cvvf - --index-file=/dev/fd/4 --format=pax --sparse --blocking-factor=128 --anchored --exclude=./lost+found \
@@ -23,7 +24,7 @@ case $1 in
     [ "$(cat /mover/status)" -le 1 ] ;;
   saved) cat /mover/status /mover/entries ;;
   load)
-    # Only root can set owners, and the mode of the mount point.
+    # Only root can set file owners or change the mode of the mount point, so skip both for other users.
     if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
     # Treat any message from tar as a failure, because tar merely warns if it cannot set an xattr.
     errors=$(with_xattrs -xpf - --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 2>&1) || errors=${errors:-tar failed}

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# An account can list several authentication methods. Only the user@host entries that have the old password are changed.
+# MariaDB lets an account have several authentication methods. Listing the same method twice makes both the old and the
+# new password valid during the rotation. Only the user@host entries that have the old password are changed.
 case $version in 5.* | 10.[0-3].*) fail 'MariaDB 10.4 or later is required' ;; esac
 old_hash=${hashes% *} new_hash=${hashes#* }
 rows="FROM mysql.global_priv WHERE user = $user AND priv LIKE '%$old_hash%'"

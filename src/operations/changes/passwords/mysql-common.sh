@@ -11,7 +11,8 @@ execute() {
   printf '%s\n' "$printed"
 }
 
-# identify ROUTE PASSWORD: prints the account that a login gets, or the error.
+# identify ROUTE PASSWORD: logs in, and prints the user@host entry that the server matched, or the error. ROUTE is
+# "local" or an address to connect to.
 identify() (
   username=$account defaults=--no-defaults MYSQL_PWD=$2
   if [ "$1" = local ]; then set --; else socket=''; set -- --host="$1"; fi
@@ -22,7 +23,8 @@ try() {
   case $(identify "$@") in *"account $account@"*) echo accepted ;; *'ERROR 1045'*) echo rejected ;; *) echo unknown ;; esac
 }
 
-# inspect_server STATEMENT: the statement lists the replication channels.
+# inspect_server STATEMENT: prints which passwords the server accepts, and how replication uses the account. STATEMENT
+# is the SQL that lists the replication channels, such as SHOW REPLICA STATUS.
 inspect_server() {
   routes local "$pod_address"
   channels=$(sql --vertical --column-names -e "$1") || exit
@@ -34,7 +36,8 @@ inspect_server() {
   execute "SELECT 'replica' FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%' AND user = $user"
 }
 
-# reconnect THREADS STATEMENT: replication starts again even if the statement fails.
+# reconnect THREADS STATEMENT: stops the given replication threads, runs STATEMENT, and starts the threads again. They
+# are started even if the statement fails.
 reconnect() {
   (execute "STOP $1; $2")
   changed=$?

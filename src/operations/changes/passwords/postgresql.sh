@@ -17,8 +17,8 @@ inspect() {
     from pg_stat_replication where usename = :'account'" | sql
 }
 
-# psql hashes the password, so the server cannot log it. The hash algorithm is kept, because pg_hba.conf and clients
-# depend on it.
+# psql's \password command hashes the password before sending it, so the server cannot log the plain text. The account
+# keeps its current hash algorithm (MD5 or SCRAM), because pg_hba.conf and clients depend on that algorithm.
 add() {
   method=$(echo "select case when rolpassword like 'md5%' then 'md5' else 'scram-sha-256' end
     from pg_authid where rolname = :'account'" | sql 2>/dev/null)

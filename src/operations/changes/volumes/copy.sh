@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Runs in a mover pod, and copies a volume in passes. Arguments: the action, the volume's directory, and the action's
-# own arguments. patch_pl, link_pl and clear_xattrs_pl hold those Perl scripts.
+# Runs in a mover pod, and copies a volume in passes. Each pass copies what has changed since the previous pass.
+# Arguments: the action, the volume's directory, and the action's own arguments.
+# The variables $patch_pl, $link_pl and $clear_xattrs_pl hold the source code of the Perl helpers.
 set -e
 tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
 export LC_ALL=C
@@ -28,8 +29,9 @@ scan() {
   mv "$work.now" "$work.before"
   strictly "$1" entries -printf '%y %s %i/%C@/%T@ %p\0' >"$work.now"
   sort -z -o "$work.now" "$work.now"
-  # The next scan detects changes by ctime, so every later write must change a ctime. The pause lets a coarse file
-  # system clock advance. The sync write-protects memory-mapped pages, so that writes to them also update the ctime.
+  # The next scan detects changes by ctime, so every write from now on must change its file's ctime. Two kinds of write
+  # would not: a write within the same tick of the file system's clock, and a write to a dirty memory-mapped page. The
+  # sleep lets the clock advance. The sync write-protects such pages, so that the kernel notices the next write.
   if [ "$1" = live ]; then
     if fields 3 "$work.now" | grep -zq '^[0-9]*/[0-9]*\.0*[1-9]'; then sleep 0.1; else sleep 1; fi
     sync -f .
@@ -37,7 +39,8 @@ scan() {
   for list in before now; do fields 1,4- "$work.$list" | sort -z >"$work.$list.paths"; done
   comm -z -23 "$work.before.paths" "$work.now.paths" | fields 2- >"$work.removed"
   comm -z -13 "$work.before" "$work.now" >"$work.changed"
-  # Every directory is sent, because replacing a file changes the time of its directory.
+  # Send every directory, even if it is unchanged. Replacing a file on the target changes the modification time of its
+  # directory, and tar has to set that time back.
   grep -z '^d' "$work.now" | cat - "$work.changed" | fields 4- | sort -zu >"$work.send"
   grep -z '^f' "$work.changed" | fields 2 | tr '\0' '\n' | awk '{ bytes += $1 } END { printf "%.0f\n", bytes }'
 }
@@ -50,7 +53,7 @@ unpack() {
   # Clear the directories' attributes, because tar never removes attributes from an existing directory. Every directory
   # is about to be sent again with its current attributes.
   if has_perl; then entries -type d ! -name . -print0 | perl -e "$clear_xattrs_pl" || return; fi
-  # Only root can set owners, and the mode of the mount point.
+  # Only root can set file owners or change the mode of the mount point, so skip both for other users.
   if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
   with_xattrs -xpf - --delay-directory-restore --warning=no-timestamp "$@" && sync -f .
 }
@@ -66,7 +69,8 @@ link() { PERDURE_LINK_KEY=$4 perl -e "$link_pl" "$1" "$2" "$3" "$work.sum"; }
 print_sum() { [ -e "$work.sent" ] && cat "$work.sum"; }
 
 remove() {
-  # Only root can change a read-only directory. The next tar restores its mode.
+  # A user other than root cannot delete files from a read-only directory, so make such directories writable. The next
+  # unpack restores their modes.
   [ "$(id -u)" = 0 ] || entries -type d -uid "$(id -u)" ! -writable -exec chmod u+w {} +
   xargs -0 -r rm -rf --
 }
@@ -81,7 +85,8 @@ digest() {
   sha256sum <"$work.digest"
 }
 
-# This file marks the success of the first command in a pipeline.
+# A pipeline returns only the status of its last command. So in the pipelines below, the first command creates this file
+# to show that it succeeded.
 rm -f "$work.sent"
 case $1 in
   used) strictly live du -sxB1 --exclude=./lost+found . ;;

@@ -8,7 +8,9 @@ import { entryOf, whyIrreplaceable, whyItOwnsTokens, whyOthersNeed } from './ver
 const DONE: Step = { done: true };
 const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
 
-/** The task state that records that a decommission may have been requested. */
+/**
+ * This task state is stored just before `nodetool decommission` runs, so it means that a decommission may have begun.
+ */
 const REQUESTED = 'requested';
 
 async function subjectOf(session: Session, task: Task) {
@@ -30,8 +32,9 @@ export const drain: Action = async (session, task) => {
   const progress: Step = { done: false, why: WHY.CassandraDecommissioning({ unsent: member.unsent ?? null }) };
   if (member.unsent != null || entryOf(member, member) === undefined) return progress;
 
-  // Check the other nodes' capacity only before the first attempt. A repeated `decommission` resumes failed streams,
-  // and by then the data already streamed takes up space on those nodes.
+  // Check the other nodes' capacity only before the first attempt, when the mode is still NORMAL. A later attempt
+  // resumes failed streams. By then the other nodes hold part of this node's data, and the check would count that part
+  // twice.
   const why = whyOthersNeed(member, cluster) ?? (mode === 'NORMAL' ? whyIrreplaceable(member, cluster) : null);
   if (why !== null) return blocked(why);
   if (task.state !== REQUESTED) return { ...progress, state: REQUESTED };

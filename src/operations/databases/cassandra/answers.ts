@@ -72,7 +72,7 @@ interface Keyspace {
 export interface Description {
   /** The schema version of each node that could be reached, by address. */
   readonly schemas: ReadonlyMap<string, string>;
-  /** One entry for each replication factor. */
+  /** A keyspace with a replication factor for each of several datacenters has one entry per datacenter. */
   readonly keyspaces: readonly Keyspace[];
 }
 

@@ -22,7 +22,10 @@ export async function nodetool(session: Session, peer: Peer, command: string): P
   return output;
 }
 
-/** Starts an operation that the server continues by itself. Returns true if the operation finished within 20 s. */
+/**
+ * Starts a long operation, such as a decommission, and returns true if it finishes within 20 s. Otherwise nodetool is
+ * stopped, and the server continues the operation in the background.
+ */
 export const begin = async (session: Session, peer: Peer, command: string): Promise<boolean> =>
   (await run(session, peer, 20, [command])).trim() !== 'running';
 

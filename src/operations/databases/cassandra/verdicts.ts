@@ -78,8 +78,9 @@ export function whyOthersNeed(member: Member, cluster: Cluster): Reason | null {
 }
 
 /**
- * Why a member may still own tokens. An unresponsive member is looked up by its host ID. Without an ID, it counts as
- * owning no tokens only if the other members account for the whole ring.
+ * Returns a reason if a member may still own tokens. If the member did not respond, `member` is undefined, and the ring
+ * is searched for the host ID `id`. If that ID is unknown too, any unidentified node in the ring could be this member.
+ * Every node in the ring must then belong to a member that did respond.
  */
 export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id?: string): Reason | null {
   const peers = peersOf(member, cluster);
@@ -109,8 +110,8 @@ export function whyIrreplaceable(member: Member, cluster: Cluster): Reason | nul
       return WHY.CassandraTooFewRacks({ keyspace, rack: own.rack });
   }
   if (own.load === null) return WHY.CassandraSpaceUnknown({ node: member.name });
-  // Each of these nodes needs room for all of the leaving member's data. A single node receives everything if the
-  // member has few tokens, or if its rack has only one other node.
+  // Require each remaining node in the datacenter to have room for all of the leaving member's data. One node can end
+  // up receiving everything, for example if the member has few tokens or its rack has only one other node.
   for (const { name: node, address, free } of peersOf(member, cluster)) {
     if (!local.some((each) => each.address === address)) continue;
     if (free === null) return WHY.CassandraSpaceUnknown({ node });

@@ -1,4 +1,5 @@
-// Each action stores what it is about to change, changes it in a later step, and undoes only its own changes.
+// An action changes a cluster setting in two steps: it first records the change in the task state, and then applies it.
+// That record lets Perdure undo its own changes later, and leave the user's settings alone.
 import type { ActionName } from '../../base/data-policy.ts';
 import type { Session, Step, Task } from '../driver.ts';
 import type { Send } from './client.ts';
@@ -77,7 +78,8 @@ async function undo(context: Context): Promise<Step> {
   const kept = without(state.exclusions, votes);
   if (kept.length === state.exclusions.length) return DONE;
   await request('DELETE', `${VOTING}?wait_for_removal=false`);
-  // Excluding an absent node by name yields the placeholder ID `_absent_`. Such an exclusion has no effect.
+  // If the user excluded a node by name while it was not in the cluster, the exclusion has the placeholder ID
+  // `_absent_`. Such an exclusion has no effect, so it is not added again.
   const restorable = without(kept, ['_absent_']);
   if (restorable.length > 0) await excludeVotes(context, restorable);
   return changing(VOTING);

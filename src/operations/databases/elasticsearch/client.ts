@@ -8,7 +8,8 @@ import { CREDENTIALS, shell } from '../shell/script.ts';
 import REQUEST from './request.sh?raw' with { type: 'text' };
 
 /**
- * The maximum size of a response. It must fit the routing table, which takes about 100 bytes for each copy of a shard.
+ * The maximum size of a response. The limit has to allow for the routing table, which takes about 100 bytes for each
+ * copy of a shard.
  */
 const MAX_BYTES = 64 * 2 ** 20;
 
@@ -33,7 +34,7 @@ function errorIn(status: number, body: string): Error {
   return new Error(`HTTP ${status} (${shortened(text)})${hint}`);
 }
 
-/** Parses the output of request.sh. It throws the first error. */
+/** Parses the output of request.sh. Throws on the first response that has an HTTP error status. */
 export function responsesIn(output: string): readonly unknown[] {
   return [...output.matchAll(/([\s\S]*?)\n(\d{3})\n/g)].map(([, body = '', status]) => {
     if (Number(status) >= 300) throw errorIn(Number(status), body.trim());

@@ -33,7 +33,10 @@ export type Level = 'persistent' | 'transient';
 
 export interface ClusterState {
   readonly uuid: string | undefined;
-  /** The description of a block that stops writes to the whole cluster, or to an index on a full disk. */
+  /**
+   * Describes the block that stops writes, if any: either a cluster-wide block, or an index block caused by a full
+   * disk.
+   */
   readonly writeBlock: string | undefined;
   readonly master: string;
   readonly term: number;
@@ -70,7 +73,10 @@ export const STATE_PATHS: readonly string[] = [
 
 type Blocks = Record<string, { description: string; levels: string[] }>;
 
-/** The ID of the block that the flood-stage watermark sets. Other index blocks are usually deliberate. */
+/**
+ * The ID of the index block that Elasticsearch sets when a disk passes the flood-stage watermark. Other index blocks
+ * are not reported, because users usually set them on purpose.
+ */
 const FLOOD_STAGE = '12';
 
 interface Answers {

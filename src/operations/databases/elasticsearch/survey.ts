@@ -43,8 +43,8 @@ function reportOf(id: string, state: ClusterState, speaks: boolean): Report {
 export async function observe(session: Session, send: Send): Promise<Record<string, Report>> {
   const locals = await identify(session, send);
   const responding = session.members.filter(({ name }) => locals[name]?.id != null);
-  // Ask at most two members. Without an elected master each attempt takes seconds, and an eviction cannot wait for all
-  // members.
+  // Try at most two members. Without an elected master, each attempt takes seconds to fail, and an eviction request
+  // cannot wait until every member has been tried.
   const asked = responding.toSorted(
     (a, b) => Number(b.ready) - Number(a.ready) || Number(a.leaving) - Number(b.leaving),
   );

@@ -84,7 +84,10 @@ export const soleCopiesOn = (id: string, state: ClusterState): SoleCopies =>
       .map(({ index, shard }) => `shard ${shard} of index ${index}`),
   );
 
-/** The voter IDs to remove along with a member. If the member is not in the cluster, it could be any of the missing voters. */
+/**
+ * The IDs to remove from the voting configuration when a member leaves. If the member is not in the cluster now, it
+ * could be any of the absent voters, so all of those are returned.
+ */
 export const votesOf = (id: string | undefined, state: ClusterState): readonly string[] =>
   state.voters.filter((voter) => (hasJoined(id, state) ? voter === id : !hasJoined(voter, state)));
 

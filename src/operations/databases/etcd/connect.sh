@@ -14,6 +14,7 @@ case $ETCDCTL_ENDPOINTS in https:*)
 esac
 # field NAME: prints the field's first value in the output of --write-out=fields.
 field() { sed -n "s/^\"$1\" : //p" | sed -n 1p; }
-# Prints the revision. The read is linearizable, so this member has applied every write that was acknowledged before.
+# Prints etcd's current revision. The read is linearizable, so by the time it returns, this member has applied every
+# write that the cluster had acknowledged when the read began.
 revision() { answer=$(etcdctl get perdure --keys-only --write-out=fields) && printf '%s\n' "$answer" | field Revision; }
 size() { answer=$(etcdctl endpoint status --write-out=fields) && printf '%s\n' "$answer" | field DBSize; }

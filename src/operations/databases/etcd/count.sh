@@ -1,7 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Counts the keys that the snapshot must contain. $1 is the revision before the snapshot. If a key was created by then
-# and still exists, it is in the snapshot. If it has not been modified since, it has the same value there. $2 asks for a
-# checksum of those unmodified values. Leases expire, so keys with a lease are not counted.
+# Counts the keys that the snapshot must contain. $1 is etcd's revision from just before the snapshot. A key that
+# existed at that revision and still exists must be in the snapshot.
+# If $2 is set, the script also prints a checksum. It then considers only the keys that have not been modified since
+# that revision, because only those are sure to have the same value in the snapshot.
+# Keys with a lease are never counted, because they can expire.
 if [ -n "$2" ]; then only=false since=Mod; else only=true since=Create; fi
 report=$({ etcdctl get '' --from-key --keys-only=$only --write-out=fields && echo end; } |
   LC_ALL=C awk -v before="$1" -v hash="${2:+sha256sum}" -v since="\"${since}Revision\"" -v OFS='\t' '

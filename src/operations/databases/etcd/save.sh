@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# etcdctl writes a snapshot only to a file. Twice its size must be free, so that the server has room to grow meanwhile.
+# etcdctl cannot stream a snapshot, so it needs a temporary file. Choose a directory with free space for twice the
+# database's size, so that the database still has room to grow while the file exists.
 needed=$(($(size) / 512)) scratch=''
 for each in "$data" "${TMPDIR:-/tmp}"; do
   free=$(df -Pk "$each" | sed -n '2s/^[^ ]* *[0-9]* *[0-9]* *\([0-9]*\) .*/\1/p')

@@ -96,8 +96,8 @@ function whyVoterStays({ client, cluster, id }: Subject): Reason | null {
 }
 
 /**
- * This prefix in the task state records that the node was a voter. Without it, an undo could promote a controller that
- * never voted.
+ * The task state starts with this prefix if the node was a voter before the drain. Without that record, `cancelDrain`
+ * could give a vote to a controller that had only been an observer.
  */
 const VOTER = 'voter;';
 const ledgerOf = ({ state }: Task): string | undefined => state?.replace(VOTER, '');
@@ -156,8 +156,8 @@ export const cancelDrain: Action = onNode(
 );
 
 /**
- * Empties the removed broker once more, and then unregisters it. Topics created since the drain may have replicas
- * there, because Kafka uses a registered broker even while it is down.
+ * Moves any new replicas off the removed broker, and then unregisters it. Kafka assigns replicas to a registered broker
+ * even while it is down, so topics created since the drain may have replicas there.
  */
 export const afterLeave: Action = onNode(
   async (subject, task) => {

@@ -16,8 +16,8 @@ export interface Node {
   readonly joinsQuorum: boolean;
   readonly epoch: number | null;
   /**
-   * The seconds since the node's metadata log last grew. An active controller appends a record at a fixed interval.
-   * This field is null until that record is overdue.
+   * The seconds since the node's metadata log last grew, or null if the log has not stalled. An active controller
+   * appends a record at a fixed interval, so the log counts as stalled once that record is overdue.
    */
   readonly stalledSeconds: number | null;
   readonly version: string | null;
@@ -52,7 +52,7 @@ export function parseNode(text: string): Node {
 /** One node's replica of the metadata log. Brokers replicate the log as observers, without a vote. */
 export interface Replica {
   readonly id: number;
-  /** Null in a static quorum. */
+  /** The ID of the replica's metadata directory. Null in a static quorum. */
   readonly directory: string | null;
   readonly votes: boolean;
   readonly leads: boolean;

@@ -59,7 +59,7 @@ tls() {
   [ "${PERDURE_TLS_INSECURE:-}" != true ] || echo ssl.endpoint.identification.algorithm=
 }
 
-# If two lines have the same key, the later line wins.
+# Prints the client's properties file. A key may be printed twice, in which case Kafka uses the later value.
 properties() {
   printf '%s\n' "$config" | grep '^\(config\.providers\|sasl\.kerberos\.\|sasl\.oauthbearer\.\)'
   printf '%s\n' "security.protocol=$protocol" request.timeout.ms=5000 default.api.timeout.ms=10000 \

@@ -33,9 +33,11 @@ const MAX_STATE = 4000;
 const DIGITS = '0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
 /**
- * Encodes the ledger compactly, as in `1,2 Xq3fZb:0.1`. The list of broker IDs comes first. Each topic follows as a
- * prefix of its ID and one character per partition. The character is an index into the broker list, or a dot if no move
- * is recorded. Topics that do not fit in an action's state are left out, so an undo does not move them back.
+ * Encodes the ledger compactly for the task state. For example, `4,5 Xq3fZb:0.1` describes the topic whose ID starts
+ * with Xq3fZb: partition 0 moves to broker 4, partition 1 does not move, and partition 2 moves to broker 5.
+ *
+ * The list of broker IDs comes first. Each topic then has one character per partition, which is an index into that
+ * list, or a dot for no move. Topics that do not fit in `MAX_STATE` are left out, so an undo does not move them back.
  */
 export function encodeLedger(ledger: Ledger): string {
   const brokers = [...new Set(ledger.values())].toSorted((a, b) => a - b);
@@ -136,7 +138,10 @@ export const movesAway = (from: number, partitions: readonly Partition[]): reado
     .filter(({ removing }) => removing.includes(from))
     .flatMap((partition) => partition.adding.slice(0, 1).map((to) => ({ partition, from, to })));
 
-/** Replaces a move in progress with its opposite. Kafka's own `--cancel` would leave the replica last in the preference order. */
+/**
+ * Perdure cancels a move in progress by submitting the opposite move, which this function builds. Kafka's own
+ * `--cancel` would leave the original replica last in the leader preference order.
+ */
 export const reversed = ({ partition, from, to }: Move): Move => ({
   partition: { ...partition, replicas: partition.replicas.filter((id) => id !== from) },
   from: to,

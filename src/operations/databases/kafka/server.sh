@@ -32,7 +32,8 @@ directories=${directories:-/tmp/kafka-logs}
 metadata=$(setting metadata.log.dir)
 metadata=${metadata:-${directories%% *}}
 
-# The listener that the servers use among themselves. Its credentials are in the configuration.
+# Connect through the listener that the servers use among themselves, because the server's configuration has the
+# credentials for that listener.
 case $roles in
 *broker*) listener=$(setting inter.broker.listener.name security.inter.broker.protocol) ;;
 *) listener=$(setting controller.listener.names) ;;

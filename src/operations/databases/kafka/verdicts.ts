@@ -29,8 +29,9 @@ export function isCaughtUp(cluster: Cluster, id: number): boolean {
 }
 
 /**
- * The partition's `min.insync.replicas`. The reported value might be just the static setting of the broker that
- * answered. If it equals any broker's static setting, the highest of those settings is used.
+ * Returns the partition's `min.insync.replicas`. If a topic does not set the value, Kafka may report the static setting
+ * of whichever broker answered, and other brokers may be stricter. So if the reported value equals any broker's static
+ * setting, the highest static setting is assumed.
  */
 function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
   const configured = [...nodes.values()].filter((node) => node.isBroker).map((node) => node.minInSync);
@@ -67,8 +68,9 @@ function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
     }));
   const last = held.filter(({ replicas, others, own }) => replicas > 1 && own === 1 && others === 0);
   if (last[0]) return WHY.KafkaLastInSync({ partition: last[0].partition, count: last.length });
-  // Skip partitions that have no more replicas than `min.insync.replicas`, because `whyNoSpare` handles them. Check a
-  // partition even if this broker's replica is out of sync, because that replica may be the first to catch up.
+  // Find the partitions that would have fewer in-sync replicas than `min.insync.replicas` without this broker. That
+  // includes partitions where this broker is out of sync, because its replica may be the first to catch up. Partitions
+  // that have no spare replica even when healthy are left to `whyNoSpare`.
   const short = held.filter(({ replicas, minimum, others }) => replicas > minimum && others < minimum);
   if (short[0] === undefined) return null;
   const { partition, minimum, others, own } = short[0];

@@ -19,11 +19,14 @@ export interface Plan extends Step {
 /** How long a member that is about to stop stays out of elections. A restart ends the freeze early. */
 const STAND_ASIDE_SECONDS = 120;
 /**
- * How long the other electable members are frozen: longer than a step-down takes, but short enough that they can still
- * replace a successor that fails.
+ * How long a step-down keeps every secondary except the chosen successor out of elections. The freeze must outlast the
+ * step-down, but end soon enough for another member to take over if the successor fails.
  */
 const FREEZE_SECONDS = 15;
-/** The time to wait for a heartbeat. Heartbeats are sent every 2 s, and tell the primary which members are frozen. */
+/**
+ * How long to wait between freezing members and stepping down. The primary learns which members are frozen from their
+ * heartbeats, which are sent every 2 s.
+ */
 const HEARTBEAT_MS = 2500;
 
 const DONE: Plan = { done: true };

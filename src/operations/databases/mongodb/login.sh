@@ -45,7 +45,8 @@ password=$secret
 export PERDURE_PORT="${port:=27017}" PERDURE_TLS="$tls" PERDURE_TLS_CA="$ca" PERDURE_TLS_CERT="$certificate"
 export PERDURE_USERNAME="$username" PERDURE_PASSWORD="$password" PERDURE_KEY_FILE="$key_file"
 command -v mongosh >/dev/null || { echo 'the image has no mongosh; MongoDB 5.0 or later is required' >&2; exit 1; }
-# mongo_shell SCRIPT: prints what the script passes to `emit`. Without a home directory, mongosh leaves no log file behind.
+# mongo_shell SCRIPT: runs the script in mongosh, and prints what it passes to `emit`. HOME is set to /dev/null, so that
+# mongosh leaves no log file behind.
 mongo_shell() {
   printed=$(HOME=/dev/null MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING=1 mongosh --nodb --norc --quiet --eval "$1" 2>&1 </dev/null) ||
     { printf '%s\n' "$printed" | sed '/^perdure:/d; /^Warning: Could not access file/d; /^$/d' >&2; return 1; }

@@ -38,8 +38,8 @@ function writeLock(admin) {
   }
 }
 
-// Returns the default write concern. A shard does not report the cluster's default. Its migrations and transactions
-// need "majority", so that value is assumed.
+// Returns the default write concern. A shard refuses this query, so "majority" is assumed there, because chunk
+// migrations and transactions need a majority.
 function defaultW(admin) {
   try {
     return admin.runCommand({ getDefaultRWConcern: 1 }).defaultWriteConcern?.w;
@@ -63,7 +63,8 @@ function describe(admin, hello, answer) {
       featureCompatibilityVersion: 1,
     }).featureCompatibilityVersion;
   } catch (error) {
-    // A member has no feature compatibility version before its initial sync.
+    // Before its initial sync, a member has no feature compatibility version, and this query fails. So errors are
+    // ignored, except for a permission error from a replica set member.
     if (error.code === UNAUTHORIZED && hello.setName) throw error;
   }
   if (hello.isreplicaset) return { state: 'REMOVED' };

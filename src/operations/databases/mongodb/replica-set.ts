@@ -105,8 +105,9 @@ export function successors({ members, primary }: ReplicaSet): readonly Member[] 
 }
 
 /**
- * Returns a reason if the other members could not keep a primary and acknowledge writes without this member. With
- * `removed`, the member has left the configuration. Otherwise the member is only down.
+ * Returns a reason if the other members could not keep a primary and acknowledge writes without this member. By
+ * default, the check assumes that the member is down but still configured, as in a restart. If `removed` is true, it
+ * assumes that the member has left the configuration, which can lower the majority.
  */
 export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Reason | null {
   const configured = set.members.filter((each) => !removed || each !== member);
@@ -125,8 +126,8 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
   const others = writers.filter((each) => each !== member);
   const needed = byCount ?? Math.min(majority, writers.length);
-  // In a replica set with an arbiter, majority writes may need every data-bearing member. MongoDB then defaults to w:
-  // 1.
+  // In a replica set with an arbiter, majority writes may need every data-bearing member, so no such member could ever
+  // stop. But MongoDB then defaults to `w: 1`. With that default, it is enough that all the others have caught up.
   const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
   const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
   const current = others.length - unavailable.length;

@@ -24,7 +24,8 @@ archive() {
     tar -cf - -b1 --warning=no-file-changed --warning=no-file-removed "$@" || [ $? = 1 ]
     return
   fi
-  # BusyBox exits with 1 after any error, and prints its last message only if it has finished the archive.
+  # BusyBox tar exits with 1 after any error, so only its messages show whether the error was harmless. Accept messages
+  # about vanished files, but require the closing message, which tar prints only after it has finished the archive.
   { errors=$(tar -cf - "$@" 2>&1 >&5) && return; } 5>&1
   finished='tar: error exit delayed from previous errors'
   [ "$(printf '%s\n' "$errors" | grep -v ': No such file or directory$')" = "$finished" ] || { echo "$errors" >&2; return 1; }
@@ -39,7 +40,7 @@ files() {
   # Exclude temporary files if tar supports it, which some builds of BusyBox do not. The server deletes these files at
   # startup anyway.
   if tar --help 2>&1 | grep -q -e --exclude; then set -- --exclude='pgsql_tmp*' --exclude='pg_internal.init*' "$@"; fi
-  # head removes the two blocks that end an archive.
+  # head cuts off tar's end-of-archive marker (two blocks), so that the WAL can be appended to the same archive.
   { failed=$({
     { archive "$@" || echo tar >&4; } | head -c -1024 >&3 || echo head
   } 4>&1); } 3>&1
@@ -70,8 +71,8 @@ case $1 in
     # shellcheck disable=SC2086
     wal $PERDURE_SEGMENTS ;;
   rest)
-    # Prints everything except the files that restic has copied. $2 is what hold.sql printed. load.sh takes the owner
-    # from PG_VERSION.
+    # restic has copied the data files, so print only the empty directories, the backup label and the WAL. $2 is the
+    # output of hold.sql. PG_VERSION is included too, because load.sh gives all restored files the owner of that file.
     PERDURE_LABEL=$(printf '%s.' "${2#*|}" | tr '|' '\n')
     PERDURE_LABEL=${PERDURE_LABEL%.}
     for name in $EMPTY; do entry "$name/" 5 700 0; done

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# The volumes are new: anything in these directories was put there by an init container, such as an empty database.
+# Empties the data directories, and unpacks the backup into them. Emptying them is safe because the volumes are new.
+# They can hold only what an init container has created, such as an empty database.
 each() { printf '%s\n' "${LOCATIONS:-data$tab$PGDATA}" | while IFS=$tab read -r role path; do "$1" "$role" "$path"; done; }
 empty() { for name in "$2"/* "$2"/.[!.]*; do [ "$name" = "$2/lost+found" ] || rm -rf "$name" 2>/dev/null || :; done; }
 create() {

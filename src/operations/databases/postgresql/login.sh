@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # login QUERY: finds a way to connect as the superuser, leaves the connection settings in libpq's variables, and sets
-# $answer to the query's result. The variables are those of the official, Bitnami, Red Hat, Spilo and Patroni images.
+# $answer to the query's result. It looks for credentials in the environment variables that the official, Bitnami, Red
+# Hat, Spilo and Patroni images use.
 login() {
   query=$1 refusal='' tried='' given=${PGPASSWORD:-} socket=${PGHOST:-} address=''
   lock=${PATRONI_POSTGRESQL_DATA_DIR:-${PGDATA:-}}/postmaster.pid

@@ -32,8 +32,9 @@ if ! $as id -un >/dev/null 2>&1; then
   done
 fi
 
-# In single-user mode the server accepts no connections, archives no WAL and runs no subscriptions. The configuration
-# may name files that exist only in a member's pod, so the settings that recovery needs are taken from the control file.
+# Recover in single-user mode, where the server accepts no connections, archives no WAL and runs no subscriptions.
+# postgresql.conf is not loaded, because it may name files that exist only in a member's pod. The settings that recovery
+# needs are read from the control file instead.
 control() { LC_ALL=C TZ=UTC pg_controldata . | sed -n "s/^$1: *//p"; }
 checkpoint=$(control 'Time of latest checkpoint')
 position=$([ -z "$2" ] || last_commit_by "$1" "$2")

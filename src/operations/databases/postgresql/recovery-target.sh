@@ -1,13 +1,16 @@
 # shellcheck shell=sh
-# last_commit_by TIMELINE TIME: prints the position of the last commit up to TIME. It prints nothing unless the WAL
-# drops a database or tablespace. Such a DROP deletes its files before it commits. Recovery to a time runs until the
-# first later commit, so it could replay that deletion. Stopping at the printed position avoids this.
+# When PostgreSQL recovers to a time, it replays the WAL up to the first commit after that time. But dropping a database
+# or tablespace deletes the files before the commit. So recovery could replay the deletion of a DROP that committed
+# after the target time. Stopping at the last commit before the target avoids this.
+# last_commit_by TIMELINE TIME: prints the WAL position of the last commit up to TIME. If the WAL has no such DROP, it
+# prints nothing.
 last_commit_by() {
   until=$2
   set -- "pg_wal/$(printf %08X "$1")"????????????????
   for last; do :; done
   dump() { LC_ALL=C TZ=UTC pg_waldump "$@" "${last#*/}" 2>/dev/null || :; }
-  # Skip leading segments that cannot be read. A log piece may hold only the end of a segment from before the backup.
+  # Skip leading segments that pg_waldump cannot read. The WAL is archived in ranges of pages, so a segment from before
+  # the backup may have been restored without its beginning.
   while [ $# -gt 1 ] && [ -z "$(dump -n 1 "$1")" ]; do shift; done
   { dump -r Database "$1"; dump -r Tablespace "$1"; } | grep -q 'desc: DROP' || return 0
   dump "$1" | awk -v until="$until" '

@@ -1,7 +1,8 @@
 # shellcheck shell=sh
 # Prints pages of pg_wal, with each range of pages preceded by a line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS".
-# The script forces no segment switch, so an idle database writes almost nothing. The first segment of a timeline begins
-# with a copy of the parent timeline's segment, and is sent from its start.
+# Copying pages instead of whole segments needs no forced segment switch, so an idle database writes almost nothing.
+# After a timeline switch, the WAL continues in a new segment file, which begins with a copy of the old timeline's last
+# segment. The new file is sent from its start, including that copied part.
 had=$1 at=$2 term=$3 to=$4
 size=$(sql -d postgres -c "select pg_size_bytes(current_setting('wal_segment_size'))")
 cd pg_wal || exit 1

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Prints one tar archive: the data directory, its tablespaces, and the WAL that makes them consistent. pg_basebackup
-# needs a replication entry in pg_hba.conf, and cannot print tablespaces or keep symbolic links. Where pg_basebackup
-# cannot be used, the files are copied between pg_backup_start and pg_backup_stop.
+# Prints one tar archive: the data directory, its tablespaces, and the WAL that makes them consistent. pg_basebackup is
+# used where possible. But it needs a replication entry in pg_hba.conf, cannot write tablespaces to stdout, and does not
+# keep symbolic links. The fallback is to copy the files between pg_backup_start and pg_backup_stop:
 # https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-LOWLEVEL-BASE-BACKUP
 basebackup=true
 for link in * pg_tblspc/*; do [ ! -L "$link" ] || [ "$link" = pg_wal ] || basebackup=false; done

@@ -22,7 +22,10 @@ const CHANGES_PER_STEP = 20;
 /** The timeout for querying a node that the other nodes cannot reach, because such a node may hang. */
 const UNREACHABLE_TIMEOUT_MS = 10_000;
 
-/** A node that the cluster still lists, but cannot reach, may be serving clients in another cluster. */
+/**
+ * Whether a pod's node now belongs to a different cluster. This cluster may list the node as unreachable while the pod
+ * is Ready and serves clients, so such a node is asked for its own cluster ID.
+ */
 async function isForeign(session: Session, member: Peer, { version }: Broker, { id }: Cluster): Promise<boolean> {
   if (!member.ready || version !== undefined || id === null) return false;
   const own = await surveyFrom(session, member, { timeoutMs: UNREACHABLE_TIMEOUT_MS }).catch(() => null);
@@ -92,7 +95,8 @@ const action =
   };
 
 /**
- * The state of a task that put its member into maintenance mode. Perdure must not end maintenance that the user began.
+ * This task state records that Perdure put the member into maintenance mode. Without this state, `revive` does nothing,
+ * so that Perdure never ends maintenance that the user began.
  */
 const OURS = 'maintenance';
 

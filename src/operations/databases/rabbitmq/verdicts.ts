@@ -23,8 +23,8 @@ export function whyUnhealthy(broker: Broker, cluster: Cluster): Reason | undefin
   if (broker.maintenance) return why.InMaintenance({});
   for (const group of replicated(broker.node, cluster)) {
     const replica = replicaOn(broker.node, group)!;
-    // A new replica does not vote until it has caught up, and does not make this node unhealthy. Neither does a Raft
-    // group that has no leader.
+    // Two cases do not make this node unhealthy: a new replica that is still catching up and does not vote yet, and a
+    // replica whose Raft group has no leader.
     if (replica.voter === false || isInSync(replica, cluster)) continue;
     if (!group.replicas.some(({ state }) => state === 'leader') && replica.state !== 'recover') continue;
     return replica.state === 'follower'
@@ -47,8 +47,9 @@ function whyClassic(node: string, cluster: Cluster): Reason | undefined {
 
 export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   const critical = replicated(node, cluster).filter((group) => whyCritical(node, group, cluster) !== undefined);
-  // Prefer a group with at least three voters, which can recover. A smaller group loses its majority in every restart,
-  // so waiting does not help.
+  // If several Raft groups would lose their majority, report a group with at least three voters first. Such a group can
+  // spare this node once its other replicas are in sync, so it is worth waiting. A smaller group loses its majority in
+  // every restart, so waiting does not help.
   const degraded = critical.find((group) => votersOf(group).length >= 3);
   const group = degraded ?? critical[0];
   // Object to a restart during a disk alarm. A full disk can damage a node's Raft log, and the damage shows only when
@@ -95,7 +96,10 @@ export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Clu
   return whyStuck(node, cluster) ?? (running && !maintenance ? why.NotInMaintenance({}) : undefined);
 }
 
-/** A node that is down and still has queues. A pod that matches no node's name may be this node. */
+/**
+ * Finds an unreachable node that still has queues. If a pod matches no node's name, callers assume that the pod ran
+ * this node.
+ */
 export const strayIn = (cluster: Cluster): Broker | undefined =>
   cluster.nodes.find(
     ({ node, version }) => version === undefined && groupsOn(node, cluster).some(({ kind }) => kind !== 'internal'),

@@ -1,9 +1,10 @@
 # shellcheck shell=sh
-# Runs after the copy. $1 is the replication offset from before the copy. Each new key adds at least 7 bytes to the
-# offset. The growth of the offset therefore limits how many of the current keys the copy can lack. A restored server is
-# counted without an offset.
+# Counts the keys after the backup, and works out how many of them the backup must contain. $1 is the replication offset
+# from before the backup. Creating a key advances the offset by at least 7 bytes. So if the offset has grown by 70, at
+# most 10 of the current keys can be too new for the backup. On a restored server, $1 is empty.
 before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
-# checksum DATABASE: prints its name, how many keys were read, and their checksum. Prints nothing if a script cannot read them all.
+# checksum DATABASE: prints the database's name, the number of keys read, and their checksum. Prints nothing if the Lua
+# script in $CHECKSUM cannot read all keys.
 checksum() {
   step='0 0 0' field_expiry=$(cli COMMAND INFO HPTTL | sed -n '/^hpttl/p')
   # shellcheck disable=SC2086
@@ -19,8 +20,8 @@ case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esa
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;
-    # Only expired keys may be missing. Evicted keys count as lost, and can occur if the restored server has less memory
-    # than its source.
+    # Keys that have expired since the restore are added back to the count. Evicted keys are not, so they show up as
+    # lost. A restored server may evict keys if it has less memory than its source.
     expired_keys:*) gone=${line#*:} ;;
     rdb_last_load_keys_expired:*) dropped=${line#*:} ;;
     db[0-9]*:keys=*) keyspace="$keyspace $line" ;;
@@ -38,7 +39,7 @@ for line in $keyspace; do
   keys=${line#*keys=} expiring=${line#*expires=}
   keys=${keys%%,*} expiring=${expiring%%,*}
   all=$((all + keys - expiring)) volatile=$((volatile + expiring))
-  # A scan may return a key twice. The scan's checksum is then not used.
+  # SCAN may return a key twice, so use the checksum only if the number of keys read matches the count from INFO.
   sum=$(printf '%s\n' "$checksums" | sed -n "s/^${line%%:*} $((keys - expiring)) //p")
   counted "${line%%:*} (keys without expiry)" $((keys - expiring)) exact "$sum"
 done

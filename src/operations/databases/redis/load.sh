@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# The volumes are new: anything at these paths was put there by an init container.
+# Deleting these paths is safe because the volumes are new. They can hold only what an init container has created.
 rm -rf "$rdb" "$aof" "$aofDirectory"
 mkdir -p "${rdb%/*}/"
 cat >"$rdb"
@@ -8,8 +8,8 @@ cat >"$rdb"
 if [ "$(tail -c 49 "$rdb" | od -An -N1 -tx1)" = ' ff' ] && [ "$(tail -c 40 "$rdb" | tr -cd 0-9a-f | wc -c)" -eq 40 ]; then
   dd if=/dev/null of="$rdb" bs=1 seek=$(($(wc -c <"$rdb") - 40)) 2>/dev/null
 fi
-# With appendonly on, the server ignores the RDB file, but reads an AOF in RDB format. finish.sh removes the AOF if the
-# server did not use it.
+# With appendonly on, the server ignores the RDB file and loads only the AOF. An AOF may be in RDB format, so provide
+# the same file under both names. finish.sh removes the AOF if the server did not use it.
 ln "$rdb" "$aof" 2>/dev/null || cp "$rdb" "$aof"
 [ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g "${rdb%/*}/")" "$rdb" "$aof" 2>/dev/null || :
 sync

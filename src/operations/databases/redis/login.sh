@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Defines `cli`, the database's client with port, TLS and password, and sets $server to the answer to INFO server.
-# Set $is_sentinel first to reach a Sentinel.
-# The PERDURE_ variables are the policy's overrides, or what the profile discovered in the container's command line.
+# Defines `cli`, which runs redis-cli or valkey-cli with the right port, TLS options and password. Sets $server to the
+# output of INFO server. To connect to a Sentinel, set $is_sentinel before this script.
+# The PERDURE_ variables come from the DataPolicy, or from options that Perdure found in the container's command line.
 client=redis-cli port='' configured='' login=${PERDURE_USERNAME:-} tls_port='' tls_ca='' tls_cert='' tls_key=''
 case ${is_sentinel:-} in '') kind='' default_port=6379 ;; *) kind=SENTINEL_ default_port=26379 ;; esac
 command -v redis-cli >/dev/null || client=valkey-cli
@@ -45,7 +45,8 @@ cli() {
   "$client" -p "$port" ${login:+--user "$login"} "$@"
 }
 server=$(cli INFO server 2>&1) || :
-# Where the default user is disabled, the password belongs to an ACL user.
+# If the default user rejects the password, that user may be disabled. Try again as the ACL user that the container's
+# variables name.
 case $login:$server in :*WRONGPASS*)
   secret REDIS_USERNAME VALKEY_USERNAME
   login=$secret

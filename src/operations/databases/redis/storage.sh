@@ -21,7 +21,8 @@ saves_at_shutdown() {
   esac
 }
 
-# Prints what the configuration file sets $1 to. CONFIG SET does not outlast a restart.
+# Prints the value of the setting $1 in the configuration file. The running server may have a different value, but a
+# change made with CONFIG SET is lost in a restart.
 configured() {
   for file in "$(printf '%s\n' "$server" | tr -d '\r' | sed -n 's/^config_file://p')" /opt/bitnami/*/etc/redis.conf /opt/bitnami/*/etc/valkey.conf; do
     [ -r "$file" ] || continue
@@ -32,7 +33,8 @@ configured() {
 
 appends_at_start() { echo "${PERDURE_APPENDONLY:-$(configured appendonly)}"; }
 
-# Whether CONFIG SET may have been used. Redis 6 has one counter for all CONFIG commands, including our own CONFIG GET.
+# Succeeds if someone may have run CONFIG SET since the server started. Redis 6 has one counter for all CONFIG commands,
+# so on that version even this script's CONFIG GET looks like a possible change.
 was_reconfigured() {
   case $(cli INFO commandstats) in *'cmdstat_config|set:'* | *cmdstat_config:*) ;; *) return 1 ;; esac
 }
@@ -56,7 +58,8 @@ persists() {
     *aof_enabled:1*aof_rewrite_in_progress:0*aof_rewrite_scheduled:0*aof_last_rewrite_time_sec:-1*) echo true ;;
     *aof_enabled:1*)
       if [ "$(appends_at_start)" = yes ] || ! was_reconfigured || [ "$(saves_at_shutdown)" = true ]; then echo true; fi ;;
-    # If the configuration enables appendonly, the next start loads an outdated AOF or nothing.
+    # The AOF is off now. If the startup configuration turns it on, the next start ignores the RDB file and loads an
+    # outdated AOF or nothing, so saving at shutdown would not help.
     *aof_enabled:0*) if [ "$(appends_at_start)" != yes ]; then saves_at_shutdown; fi ;;
   esac
 }

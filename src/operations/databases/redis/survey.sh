@@ -10,7 +10,8 @@ setting() {
     value=$(sed -n "s/^ *$1  *[\"']\{0,1\}\([^\"']*\).*/\1/p" "$configuration" | tail -n 1)
   printf '%s\n' "$value"
 }
-# Without CAP_SYS_PTRACE, only the server's own user may read its working directory.
+# Prints the server's working directory. Without CAP_SYS_PTRACE, even root cannot read that link in /proc for another
+# user's process, so the fallback is to read it as the server's user.
 working_directory() {
   process=/proc/$(field "$server" process_id)
   readlink "$process/cwd" && return

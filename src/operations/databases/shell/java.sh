@@ -12,7 +12,7 @@ find_java() {
 }
 # argument SCRIPT: runs a sed script on the JVM's arguments.
 argument() { printf '%s\n' "$arguments" | sed -n "$1"; }
-# jar_version NAME: the version of the JVM's open NAME-VERSION.jar. NAME is a regular expression.
+# jar_version NAME: finds NAME-VERSION.jar among the JVM's open files, and prints VERSION. NAME is a regular expression.
 jar_version() (
   set +f
   readlink "$server"/fd/* 2>/dev/null | sed -n "s|.*/$1-\\([0-9][0-9.]*[0-9]\\)[^/]*\\.jar\$|\\1|p" | head -n 1

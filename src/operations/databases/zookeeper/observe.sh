@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# $1 is the request that opens a session, and its reply has 41 bytes. $2 has the requests to send in that session. srvr
-# is the only four-letter command that ZooKeeper always allows.
+# Queries the server in two ways. First it uses the client protocol: it sends $1 to open a session, reads the 41-byte
+# reply, and sends the requests in $2. Then it sends srvr, the only four-letter command that ZooKeeper always allows.
 replies=$(talk "printf '$1' >&3 && head -c 41 <&3 && printf '$2' >&3 && cat <&3" 2>/dev/null | base64 | tr -d '\n')
 talk 'printf srvr >&3 && cat <&3' || { echo "no answer to srvr on port $port" >&2; exit 1; }
 printf '%s\n' "Replies: $replies" "Id: $id" "Log directory: $log"

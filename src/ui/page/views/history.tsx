@@ -74,7 +74,7 @@ function useDrag({ fromMs, toMs }: History) {
   return { handlers, selection };
 }
 
-/** Controls for selecting a period with the keyboard. */
+/** Buttons that shift and zoom the period, so that keyboard users have an alternative to dragging. */
 function Steps({ history: { fromMs, toMs } }: { readonly history: History }) {
   const lengthMs = toMs - fromMs;
   const steps = [

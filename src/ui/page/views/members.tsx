@@ -53,7 +53,10 @@ function MayStop({ report }: { readonly report: MemberReport | undefined }) {
 
 type Column = readonly [title: string, cell: (member: MemberInfo) => ComponentChildren];
 
-/** A column appears if any member reports its value. */
+/**
+ * Builds the columns for what the database reports, such as role and lag. A column is hidden if no member has a value
+ * for it.
+ */
 function reportColumns({ members, unit, profile }: Members): readonly Column[] {
   const column = <Key extends keyof MemberReport>(
     title: string,

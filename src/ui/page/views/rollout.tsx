@@ -82,7 +82,8 @@ function Ladder({
   readonly data: Rollout;
   readonly set: SetName;
 }) {
-  // Find the first step whose member is below the rollout's `partition`, which counts members from the lowest ordinal.
+  // The steps run from the highest ordinal to the lowest. With a partition of 2, for example, the last two steps are
+  // below the partition. Find the first such step.
   const firstBelow = partition === undefined ? undefined : steps[Math.max(0, steps.length - partition)];
   return (
     <ol class="ladder">

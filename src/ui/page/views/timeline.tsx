@@ -5,7 +5,7 @@ import { HistoryCard, NotesCard } from './history.tsx';
 import { MemberSource } from './members.tsx';
 import { isProblem, Problems } from './why.tsx';
 
-/** The time window around a failover. The old leader's events in this window are possible causes. */
+/** The time window around a failover in which the page searches the old leader's events for a possible cause. */
 const BEFORE_MS = 120_000;
 const AFTER_MS = 30_000;
 

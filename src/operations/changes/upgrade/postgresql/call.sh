@@ -1,5 +1,6 @@
 #!/bin/sh
-# A proxy for a program of the old version. serve.sh runs the real program.
+# convert.sh installs this script under the names of the old PostgreSQL version's programs, such as pg_ctl. It forwards
+# each call to serve.sh, which runs the real program in the old image's container.
 cd /perdure-upgrade || exit 1
 rm -f status
 printf '%s\n' "$PERDURE_OLD_DATA" "${0##*/}" "$@" >request.new

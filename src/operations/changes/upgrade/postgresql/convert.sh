@@ -25,7 +25,8 @@ mkdir bin
 for program in postgres pg_ctl pg_controldata pg_resetwal; do printf '%s\n' "$CALL" >"bin/$program"; done
 chmod 755 bin/*
 
-# attempt WHAT COMMAND: if the command fails, exits with its output and the details from the files that it left.
+# attempt DESCRIPTION COMMAND...: runs the command. If it fails, prints excerpts of its output and of its report and log
+# files, and ends the script.
 attempt() {
   what=$1
   shift

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# This script runs in the old image's container. pg_upgrade needs the programs of both versions, so this script runs the
-# old programs on request, where they have their own libraries, locales and extensions. A request has the data
-# directory, the program and its arguments, one on each line.
+# pg_upgrade runs in the new image, but also needs the programs of the old PostgreSQL version. Those programs depend on
+# the old image's libraries, locales and extensions. So this script waits in a container of the old image, and runs them
+# whenever call.sh writes a request. A request lists the data directory, the program and its arguments, one per line.
 trap 'exit 1' TERM
 cd "$work" || exit 1
 umask 022

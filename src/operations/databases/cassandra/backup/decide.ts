@@ -50,10 +50,11 @@ export const valuesOf = (layout: string, key: string): readonly string[] =>
   [...layout.matchAll(new RegExp(`^${key}=(.*)$`, 'gm'))].map(([, value]) => value!);
 
 /**
- * Returns a reason if the seeds could lead a restored copy to the source cluster. The copy has the source's host IDs,
- * so its nodes would replace the source's nodes on contact. Seeds that use the StatefulSets' own Services are safe,
- * because a restore rewrites those names. It rewrites no other names. The node's own address is also accepted, because
- * the images use it as the default seed.
+ * Returns a reason if a restored copy could find the source cluster through its seed list. The copy has the source's
+ * host IDs, so its nodes would replace the source's nodes on contact.
+ *
+ * A restore rewrites the names of the StatefulSets' own Services, so seeds that use those names are safe. Any other
+ * name would stay as it is. The node's own address is also accepted, because the images use it as the default seed.
  */
 export function whySeedsUnsafe(layout: string, address: string, sets: readonly StatefulSet[]): string | null {
   const seeds = valuesOf(layout, 'seeds').flatMap((each) => each.match(/[^\s,]+/g) ?? []);
@@ -119,8 +120,8 @@ export const comparedTables = ({ tables }: SavedNode): readonly string[] =>
 export const objectName = (table: string, position: number): string => `${table} on node ${position}`;
 
 /**
- * Lists the tables that a restored node serves, according to `nodetool tablestats`. A table without SSTables is marked
- * as unread, because expired data looks the same as data that was never loaded.
+ * Lists the tables that a restored node serves, according to `nodetool tablestats`. If a table has no SSTables, either
+ * its data has expired or it was never loaded. The two cases look the same, so such a table is marked `unread`.
  */
 export function servedBy(node: SavedNode, position: number, stats: string): readonly CountRow[] {
   const sstables = new Map<string, number>();

@@ -48,7 +48,7 @@ export async function count(access: RestoreAccess<Index>): Promise<readonly Coun
     if (failure && access.isTest) throw failure;
     const tables = servedBy(access.index.nodes[position]!, position, await access.text(member, nodetool('tablestats')));
     if (failure === undefined) return tables;
-    // A real restore goes on, because the other replicas may have the damaged rows.
+    // Unlike a restore test, a real restore only warns, because other replicas may have intact copies of the rows.
     access.warn(`nodetool verify failed on ${member}, so some data may be unreadable: ${failure.message}`);
     return tables.map(([name = '']) => [name, '-', '0', 'unread']);
   };

@@ -36,8 +36,8 @@ async function prepare(access: SaveAccess, { name, address }: Member, tag: strin
 }
 
 /**
- * Runs `work` on every node. Even if one call fails, this function waits for all the others, so that no snapshot is
- * created after the clean-up.
+ * Runs `work` on every node. If one call fails, this function waits for the others before it throws. Otherwise a slow
+ * node could create its snapshot after the clean-up has run, and that snapshot would be left behind.
  */
 async function onEach<T>(
   sources: readonly Source[],

@@ -17,11 +17,12 @@ settled() {
 for directory; do
   cd "$directory"
   case $action in
-  # Create a marker file. A concurrent backup deletes the marker before it deletes the snapshot, so a snapshot that
-  # still has its marker is complete. The marker lists the SSTables that exist before the snapshot.
-  # Unlike the shell, cat names the cause of a failed write.
+  # Create a marker file that lists the SSTables that exist before the snapshot. The marker also shows that the snapshot
+  # is intact: if a concurrent backup removes the snapshot, it deletes the marker first.
+  # Write through cat, because its error message gives the cause of a failed write, and the shell's does not.
   begin) printf '%s\n' */*/*-Data.db | settled | cat >"$tag" ;;
-  # Print the SSTables that the snapshot of their table lacks, although they existed before and after the snapshot.
+  # Print the SSTables that the snapshot missed. They existed before the snapshot and still exist, but are not in their
+  # table's snapshot directory.
   skipped)
     settled <"$tag" | while read -r file; do
       copy=${file%/*}/snapshots/$tag

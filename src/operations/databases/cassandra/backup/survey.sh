@@ -4,8 +4,9 @@ for directory in $directories; do
   row data "data-$number" "$directory"
   number=$((number + 1))
 done
-# A snapshot makes the directories below redundant, and a restored node must start without their contents. A directory
-# that is not on a volume is skipped, because it starts empty anyway.
+# The backup does not need the commit log, hints or saved caches. Their directories are still reported, because they
+# must be empty when a restored node starts. A directory that is not on a volume is skipped, because it starts empty
+# anyway.
 for role in commitlog hints saved_caches; do
   directory=$(setting "${role}_directory")
   directory=${directory:-$(property 'cassandra\.storagedir')/$role}

@@ -1,5 +1,6 @@
-// A snapshot includes the settings that restrict where shards may go. They come from maintenance on the source, or name
-// the source's nodes. If no node accepts a shard at first, the restore of that shard fails for good.
+// A snapshot includes the source's shard allocation restrictions, such as a filter that names the source's nodes, or a
+// setting left over from maintenance. In the new cluster, these could make every node reject a shard. The restore of
+// that shard would then fail and never be retried, so the restrictions are lifted before the restore.
 import type { Api } from './api.ts';
 
 const NODE_FILTERS = ['require', 'include', 'exclude'].flatMap((rule) =>

@@ -13,7 +13,10 @@ const PATHS_PER_COMMAND = 25;
 const SILENCE_MS = 5 * 60_000;
 const POLLS_PER_ROUND = 20;
 
-/** The REST API of one member that has a master, and the cluster as that member saw it. */
+/**
+ * A client for the REST API of one member that can reach the elected master. `state` is that member's view of the
+ * cluster.
+ */
 export class Api {
   readonly state: ClusterState;
   readonly via: Peer;

@@ -20,7 +20,10 @@ export async function positionsOf(api: Api): Promise<Positions> {
 
 const ofPrimary = (copies: readonly CopyStats[] = []) => copies.find(({ routing }) => routing.primary)?.seq_no;
 
-/** The queries that count an index's unchanged documents. Null if nothing was written between the two readings. */
+/**
+ * Builds one query per shard, which counts the documents that have not changed since `before` was read. Returns null if
+ * nothing was written to the index between `before` and `after`.
+ */
 export function unchangedQueries(
   before: Positions[string] | undefined,
   after: Positions[string],

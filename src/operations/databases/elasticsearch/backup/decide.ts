@@ -23,11 +23,11 @@ export interface Index {
   /** The creation times of the user's indices, by name. */
   readonly indices: Readonly<Record<string, string>>;
   /**
-   * `archive` is the archive format if the repository is stored in the backup. Otherwise `external` is the repository
-   * that holds the snapshot.
+   * Where the snapshot is. If the backup contains the repository's files, `archive` is their format (tar or zip). If
+   * the snapshot stays in a repository that the user registered, `external` describes that repository.
    */
   readonly location: { readonly archive: string } | { readonly external: Repository };
-  /** The source's configuration that a snapshot does not restore, in words for the user. */
+  /** The parts of the source's configuration that a snapshot does not restore. A restore lists them in a warning. */
   readonly omitted?: readonly string[];
 }
 
@@ -60,8 +60,8 @@ export function noRepository(registered: readonly string[]): string {
 const NO_CLUSTER = '_na_';
 
 /**
- * Decides from the members' cluster UUIDs whether `cluster` is their only cluster. A member that has lost its volume may
- * found a new, empty cluster, and a snapshot of that cluster would look complete.
+ * Checks that every member reports the cluster UUID `cluster`. A member that has lost its volume may bootstrap a new,
+ * empty cluster. A snapshot taken through that member would look complete, but would have none of the data.
  */
 export function judgeMembership(
   cluster: string,

@@ -4,11 +4,14 @@ import script from './files.sh?raw' with { type: 'text' };
 
 type Action = 'format' | 'pack' | 'unpack' | 'unpacked' | 'remove' | 'prune';
 
-/** The stored file that has the repository. */
+/** The name of the backup file that holds the archived snapshot repository. */
 export const ARCHIVE = 'repository';
 
 export const files = (action: Action, directory = '', format = ''): Command =>
   shell([script], action, directory, format);
 
-/** The parent of a cluster's temporary repositories. Several clusters may share `path.repo`. */
+/**
+ * The directory for a cluster's temporary repositories. Each cluster gets a separate directory, because several
+ * clusters may share `path.repo`.
+ */
 export const scratchOf = (root: string, cluster: string): string => `${root}/perdure-${cluster}`;

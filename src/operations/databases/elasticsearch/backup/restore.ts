@@ -37,7 +37,8 @@ async function provide(access: Access, api: Api): Promise<{ repository: Reposito
   const root = await api.root();
   if (root === undefined) throw new OperationError('the members have no path.repo in common');
   const scratch = scratchOf(root, `restore-${access.token}`);
-  // A restore test replaces an NFS volume with an emptyDir, so each member may need its own copy.
+  // With a shared volume, unpacking the repository once is enough. But a restore test replaces an NFS volume with an
+  // emptyDir in each pod, so unpack it in every member that does not see the files yet.
   for (const member of access.members)
     if ((await access.text(member, files('unpacked', scratch))) === '')
       await access.feed(ARCHIVE, member, files('unpack', scratch, stored.archive));

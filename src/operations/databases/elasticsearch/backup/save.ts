@@ -23,7 +23,10 @@ const TEMPORARY = 'perdure-temporary-';
 interface Destination {
   readonly repository: string;
   readonly missing: NonNullable<Saved<Index>['missing']>;
-  /** Runs once the snapshot is known to be whole. */
+  /**
+   * Makes the snapshot part of the backup, and returns its location. Called only once the snapshot is known to be
+   * complete.
+   */
   keep(): Promise<Index['location']>;
 }
 

@@ -12,14 +12,19 @@ export const RECORDS = 'records';
 
 export const SURVEY: Command = shell([ROWS, JAVA, server, survey]);
 
-/** Prints nothing in KRaft mode, where the configuration may still have the setting. */
+/**
+ * Prints the broker's `zookeeper.connect`. A broker in KRaft mode prints nothing, even if it still has that setting.
+ */
 export const ZOOKEEPER_CONNECT: Command = shell([
   JAVA,
   server,
   'case $roles in *zookeeper) setting zookeeper.connect ;; esac',
 ]);
 
-/** The first line of `compiled` is the hash of the Java sources. */
+/**
+ * Builds a command that runs the Java backup program. `compiled` has two lines: the hash of the Java sources, and the
+ * jar in base64.
+ */
 export const program = (action: 'describe' | 'save' | 'load' | 'load-test' | 'count', report = ''): Command =>
   shell([CREDENTIALS, JAVA, server, login, scratch, run], compiled.split('\n')[1]!, action, report);
 

@@ -8,8 +8,8 @@ import type { Node } from '../answers.ts';
 /** This index is stored in backups, so later releases must be able to read it. */
 export interface Index {
   /**
-   * In KRaft mode, only the topic IDs identify the source cluster. The cluster ID does not, because a restored copy gets
-   * the same cluster ID from the manifests.
+   * The source's topic IDs, which a restore uses to check that it is not connected to the source. In KRaft mode, the
+   * cluster ID cannot show that, because a restored copy gets the same cluster ID from the manifests.
    */
   readonly topicIds: readonly string[];
   /** The source's cluster ID, if ZooKeeper generated it. A broker with this cluster ID uses the source's ZooKeeper. */
@@ -38,8 +38,8 @@ export interface Membership {
 const LIST_ALL = 'List all its StatefulSets in one DataPolicy';
 
 /**
- * Returns a reason if the members' roles rule out a backup. A controller outside the backup rules it out, because the
- * restored brokers would join that controller.
+ * Returns a reason if the members' roles rule out a backup. For example, every controller must be part of the backup.
+ * Otherwise the restored brokers would connect to a controller of the source cluster.
  */
 export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | null {
   if (new Set(nodes.flatMap(({ cluster }) => cluster ?? [])).size > 1) return 'the members have different cluster IDs';
@@ -60,7 +60,10 @@ export function whyRolesUnfit({ nodes, facts, replicas }: Membership): string | 
 export const zooKeeperHosts = (setting: string): readonly string[] =>
   (setting.replace(/\/.*/s, '').match(/[^\s,]+/g) ?? []).map((address) => address.replace(/:\d+$/, ''));
 
-/** The releases before Kafka 3.1, whose libraries lack methods that java/ calls. Confluent numbers them 5.x to 7.0. */
+/**
+ * Matches the releases before Kafka 3.1, which Confluent numbers 5.x to 7.0. Their libraries lack methods that the
+ * backup program in java/ needs.
+ */
 const TOO_OLD = /^([0-256]\.|[37]\.0\.)/;
 
 /**
@@ -97,8 +100,8 @@ export function whyNotWhole(description: string, { nodes, replicas }: Membership
 }
 
 /**
- * Returns the topics that have a partition directory on disk but are missing from the cluster's description. An
- * authorizer hides topics without reporting an error.
+ * Returns the topics that have a partition directory on disk but are missing from the cluster's description. If the
+ * login lacks permission for a topic, Kafka omits the topic without an error, and the backup would silently lack it.
  */
 export function hiddenTopics(description: string, directories: readonly string[]): readonly string[] {
   const known = new Set(['__cluster_metadata', ...names(description, 'topic')]);
@@ -136,8 +139,9 @@ export const whyUnfit = ({ replicationFactor }: Index, _: StatefulSet, members: 
   replicationFactor > members.length ? `the backup's topics need at least ${replicationFactor} brokers` : null;
 
 /**
- * Returns the record count of each partition. `isCleaned` means that retention and compaction are on. If they have
- * removed records from a partition, the count is the total number of records that the partition accepted.
+ * Returns the record count of each partition. `isCleaned` means that retention and compaction are on, as they are after
+ * a real restore. If they have already deleted records from a partition, its end offset is used as the count, because
+ * that is the number of records that were written to it.
  */
 export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [
   ...rows(report, 'partition').map(([name = '', count = '', checksum = '', end = '']) =>

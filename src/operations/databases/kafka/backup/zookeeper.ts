@@ -1,4 +1,5 @@
-// The ZooKeeper of brokers that do not use KRaft. A restore creates the topics again, so it needs an empty ZooKeeper.
+// Finds and checks the ZooKeeper ensemble of a Kafka cluster that does not use KRaft. A restore recreates the topics
+// through Kafka, so the restored ZooKeeper has to start empty.
 import { OperationError } from '../../../base/context.ts';
 import type { ClusterBackup } from '../../cluster-backup.ts';
 import { outsiderIn } from '../../zookeeper/backup/plan.ts';
@@ -12,7 +13,8 @@ export const zooKeeperStore: NonNullable<ClusterBackup['metadataStore']> = {
   profile: zookeeper,
   async hosts(brokers) {
     const session = await brokers.session();
-    // A broker may be down. `whyZooKeeperUnfit` refuses the backup if ZooKeeper is in use and no broker has named it.
+    // Ignore errors, because a broker may be down. If the cluster uses ZooKeeper and no broker returns its address,
+    // `whyZooKeeperUnfit` refuses the backup later.
     const answers = session.members.map((member) => session.exec(member, ZOOKEEPER_CONNECT).catch(() => ''));
     return [...new Set((await Promise.all(answers)).flatMap(zooKeeperHosts))];
   },

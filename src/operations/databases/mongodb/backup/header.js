@@ -1,5 +1,5 @@
-// Prints a hash of the schema, together with a flag that says whether mongodump must log in. Then prints the first line
-// of the backup, which load.sh reads.
+// Prints two lines. The first says whether mongodump must log in, and has a hash of the schema. The second holds the
+// server's settings for the restore, and becomes the first line of the backup.
 const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
 const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
 const settings = {
@@ -13,8 +13,9 @@ if (hello.setName) {
   for (const name of ['defaultReadConcern', 'defaultWriteConcern'])
     if (concerns[`${name}Source`] === 'global') settings.concerns = { ...settings.concerns, [name]: concerns[name] };
   oplogMegabytes = Math.ceil(Number(local.runCommand({ collStats: 'oplog.rs' }).maxSize) / 2 ** 20);
-  // mongodump starts copying the oplog at the last existing entry. It fails on three kinds of entry: a rename, a change
-  // to a user, and a change to the compatibility version. Appending a no-op moves the start past such an entry.
+  // mongodump fails if the oplog that it copies contains a rename, a change to a user, or a change to the compatibility
+  // version. Its copy starts at the newest existing entry, so even a change from before the dump can make it fail. If
+  // the newest entry could be such a change, append a no-op for mongodump to start from.
   const last = oplog.find({}, { op: 1, ns: 1 }).sort({ $natural: -1 }).limit(1).next();
   if (last.op === 'c' || last.ns.startsWith('admin.'))
     try {

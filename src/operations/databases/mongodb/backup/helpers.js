@@ -5,7 +5,8 @@ const local = admin.getSiblingDB('local');
 const oplog = local.getCollection('oplog.rs');
 const oplogEnd = (direction) => oplog.find({}, { ts: 1 }).sort({ $natural: direction }).limit(1).next().ts;
 
-// The collections that a dump holds, apart from users and roles. A time series is stored in its buckets.
+// Lists the collections that a dump holds, apart from users and roles. A time series is listed as the system.buckets
+// collection that stores its data.
 function collections() {
   const all = [];
   for (const { name } of admin.runCommand({ listDatabases: 1, nameOnly: true }).databases) {

@@ -11,7 +11,7 @@ function end() {
   const time = hello.localTime.toISOString();
   let status = admin.runCommand({ replSetGetStatus: 1 });
   const { ts, t: term } = status.optimes.appliedOpTime;
-  // An entry is never rolled back once a majority of the members has it.
+  // Before archiving, wait until a majority of the members has the last entry, so that it cannot be rolled back.
   const deadline = Date.now() + MAJORITY_MS;
   while (purpose === 'archive' && isBefore(status.optimes.lastCommittedOpTime.ts, ts)) {
     if (Date.now() > deadline)

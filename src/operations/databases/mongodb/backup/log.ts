@@ -32,8 +32,8 @@ function placeOf(cursor: string) {
 }
 
 /**
- * A log piece includes the oplog entries at its start and end cursors. Those two entries prove that the oplog was
- * neither truncated nor rolled back while the piece was read.
+ * Yields one piece of the archived log: the oplog entries from the cursor `from` to the cursor `to`, inclusive. Both of
+ * those entries must be present, which proves that the oplog was neither truncated nor rolled back during the read.
  */
 export async function* pieceOf(
   stream: AsyncIterable<Buffer>,

@@ -70,7 +70,10 @@ const command = (database: string, fields: Record<string, Value>): Value =>
   document(Object.entries({ ...fields, $db: string(database) }));
 const applyOps = (operations: readonly Value[]): Value =>
   command('admin', { applyOps: array(operations), bypassDocumentValidation: TRUE });
-/** Identify the collection by name, because a restored collection has a different UUID. */
+/**
+ * Strips an oplog entry down to its operation. Without the collection's UUID, the server finds the collection by name.
+ * That is necessary because a restored collection has a new UUID.
+ */
 const byName = (entry: Fields): Value =>
   document([...entry].filter(([name]) => ['op', 'ns', 'o', 'o2'].includes(name)));
 
@@ -121,7 +124,7 @@ export async function* changesIn(
 ): AsyncGenerator<Change> {
   const open = new Map<string | undefined, Fields[]>();
   let [reach, isReached] = [0n, false];
-  // Each piece is read to its end, where its checksum is verified.
+  // Keep reading even after the target time is reached, because a piece's checksum is verified only at its end.
   for (const piece of pieces)
     for await (const bytes of entriesIn(piece())) {
       const entry = fieldsOf(bytes);

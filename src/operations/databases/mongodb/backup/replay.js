@@ -1,4 +1,5 @@
-// Sends the messages of oplog.ts to the temporary server, one at a time. This is plain Node.js, which mongosh does not rewrite.
+// Sends the messages that oplog.ts built to the temporary server, one at a time. log.ts loads this file with
+// `new Function`, so it runs as plain Node.js and bypasses mongosh's code rewriting.
 async function replay(require, path, port) {
   const { openSync, readSync } = require('node:fs');
   const file = openSync(path);

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# Runs a server on the restored files. The first command in the loader reads the backup's header from stdin.
+# Defines `start` and `stop` for a temporary server on the restored files. The server's settings come from the backup's
+# header. The load step reads that header from stdin, and saves it in a file for the replay step.
 dbpath=$(location dbpath) log=/perdure-restore/mongod.log
 [ "$step" != load ] || { IFS= read -r header && printf '%s\n' "$header" >/perdure-restore/header; }
 IFS='|' read -r magic name oplog per_database for_indexes settings </perdure-restore/header

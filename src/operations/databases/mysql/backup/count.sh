@@ -1,8 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Counts the rows after the copy. $1 holds the server's activity counters from before the copy, and is empty for a
-# restored server. The counters give an upper bound on the rows that any table has gained since. The checksums computed
-# here are separate from those in the dump. They detect changes made after the load, so they need a server that is idle
-# and runs no scheduled events.
+# Counts the rows of each table, either on the source after the dump, or on a restored server. On the source, $1 holds
+# the activity counters from before the dump. Their growth is an upper bound on the rows that any table has gained
+# since. On a restored server, $1 is empty.
+# The script also computes checksums, but only if the server is idle and runs no scheduled events. Unlike the checksums
+# inside the dump, which are compared during the load, these detect changes made after the load.
 values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
 if [ -n "$1" ]; then
   activity
@@ -31,5 +32,6 @@ fi
   elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact ${unchanged:+"$checksum"}
   else row "$name" "$count" $((count - gained)); fi
 done
-# Also list the tables whose rows are stored elsewhere, without a row count, because older backups expect those tables.
+# On a restored server, also list the tables whose rows are stored elsewhere, such as FEDERATED tables. They get no row
+# count, but older backups recorded them, so the comparison expects their names.
 [ -n "$1" ] || sql -e "$session SELECT $table, '-' $tables AND $external"

@@ -17,7 +17,8 @@ options=$(sql -e "$session SHOW GLOBAL VARIABLES WHERE Variable_name IN ('innodb
     'explicit_defaults_for_timestamp', 'div_precision_increment', 'default_week_format', 'aria_block_size', 'myisam_data_pointer_size', 'thread_stack');
   SELECT 'plugin_load_add', CONCAT(dl, ' --', LOWER(name), '=FORCE') FROM $plugins
   WHERE dl IS NOT NULL AND (name IN (SELECT engine $tables AND NOT $external) OR name LIKE 'provider%')")
-# This option is already the default. It tells load.sh that the source was a Galera cluster.
+# Add wsrep_on=OFF as a marker that tells load.sh that the source was a Galera cluster. The option has no effect on the
+# server, because OFF is the default.
 if is_galera; then options="$options
 wsrep_on${tab}OFF"; fi
 printf '%s\n' "-- perdure-mysql|$settings|$probe|$(printf '%s\n' "$options" | sed "s/^/--/; s/$tab/=/" | tr '\n' ' ')"

@@ -10,8 +10,9 @@ start
 # check-values.sh and the log replay read it.
 { cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
 stop
-# The start scripts of Galera charts bootstrap an existing data directory only if this file allows it. The cluster gets a new UUID.
-# The seqno must not be -1. A start script would then run --wsrep-recover, which can exhaust memory on files that have no position.
+# For Galera, write a grastate.dat with a new cluster UUID. The start scripts of Galera charts bootstrap a cluster from
+# existing data only if that file has safe_to_bootstrap: 1. With a seqno of -1, they would run --wsrep-recover, which
+# can exhaust memory if the data files have no Galera position. So the seqno is 0.
 case $options in *--wsrep_on=*)
   printf 'version: 2.1\nuuid: %s\nseqno: 0\nsafe_to_bootstrap: 1\n' "$(cat /proc/sys/kernel/random/uuid)" >"$datadir/grastate.dat"
   own "$datadir/grastate.dat"

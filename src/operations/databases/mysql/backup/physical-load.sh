@@ -1,7 +1,9 @@
 # shellcheck shell=sh disable=SC2154
 # Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new GTID
-# history, so that the members can replicate from each other. That history consists of one purged transaction. An empty
-# replica cannot fetch a purged transaction, so it is refused instead of silently missing the data.
+# history, so that the members can replicate from each other.
+# The restored data is in no binary log, so an empty replica that joins later would silently lack it. To prevent that,
+# the new history consists of one transaction that is marked as purged. An empty replica cannot fetch that transaction,
+# so it gets an error.
 : >"$work/results"
 case $version in
   *MariaDB*)

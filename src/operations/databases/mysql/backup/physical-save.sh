@@ -2,7 +2,8 @@
 # Prints the stream of mariadb-backup, or a tar archive of a MySQL clone.
 datadir=$(sql --raw -e 'SELECT @@datadir') temporary=$(sql --raw -e 'SELECT @@tmpdir')
 datadir=${datadir%/}
-# MySQL refuses to clone into its data directory. The rest of that volume is the next best place.
+# Choose a place for the scratch directory. MySQL refuses to clone into its data directory, so use the parent directory
+# if that is writable and on the same volume. Otherwise use the server's tmpdir.
 parent=${datadir%/*}
 [ -w "$parent" ] && [ "$(stat -c %d "$parent")" = "$(stat -c %d "$datadir")" ] || parent=${temporary%%:*}
 # Each directory is named after the ID and start time of the process that uses it. That distinguishes the leftovers of
@@ -30,7 +31,8 @@ case $version in
     sql -e "CLONE LOCAL DATA DIRECTORY = '$scratch/data'"
     tar -C "$scratch/data" -cf - . ;;
 esac
-# A MEMORY table is restored empty, so replaying its logged changes would fail. MySQL also logs the emptying of the
-# table, which uses up a GTID that the replay needs.
+# Report whether point-in-time recovery can start from this backup. A MEMORY table rules that out: it is restored empty,
+# so replaying its logged changes would fail. MySQL also logs the emptying of the table, which uses up a GTID that the
+# replay needs.
 memory=$(sql -e "SELECT CONCAT('it lacks the rows of MEMORY table ', $table) $tables AND engine = 'MEMORY' LIMIT 1")
 echo "perdure-log-base: ${memory:-ok}" >&2

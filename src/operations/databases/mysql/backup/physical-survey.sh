@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Refuses a server whose files a physical backup would not bring back.
+# Refuses a physical backup if it could not be restored completely, for example because some files are encrypted or lie
+# outside the data directory.
 refuse() { echo "$1" >&2; exit 1; }
 if is_galera; then refuse 'Galera has no physical backup. Omit --physical'; fi
 home=$(sql --raw -e 'SELECT @@datadir')

@@ -24,9 +24,10 @@ schema() {
   text=$(definitions "$@" --no-data --routines --events --triggers --skip-comments) || return
   printf '%s\n' "$text" | LC_ALL=C sed -E '/^(SELECT|DO) SETVAL/d; s/ AUTO_INCREMENT=[0-9]+//'
 }
-# The snapshot does not protect against renames: the dump would hold another table's old rows under the new name.
-# Detecting a rename needs both the statement counters and the table IDs. The counters miss a statement that is already
-# waiting for its lock, and the IDs miss a rename that is undone.
+# The snapshot does not cover table names. If two tables swap names during the dump, one table's rows are saved under
+# the other's name. To detect renames, the statement counters and the table IDs are compared before and after the dump.
+# Both are needed: the counters miss a rename that was already waiting for its lock when the dump began, and the IDs
+# miss a table that was renamed and then renamed back.
 case $version in *MariaDB* | 5.*) dictionary=innodb_sys_tables ;; *) dictionary=innodb_tables ;; esac
 table_ids() {
   sql -e "$session SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_rename_table', 'Com_alter_table');
@@ -41,7 +42,7 @@ rows() {
     FROM (SELECT CONVERT($quoted USING utf8mb4) AS name FROM information_schema.tables WHERE table_type = 'SEQUENCE') AS sequences" | sql --raw)
   echo "SET NAMES utf8mb4; SET sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+00:00', foreign_key_checks = 0;"
   case $version in *MariaDB*) echo 'SET check_constraint_checks = 0;' ;; esac
-  # The byte 0xff is safe as a placeholder, because no name contains it.
+  # The sed script needs a placeholder byte. 0xff is safe, because it cannot occur in an SQL identifier.
   script=$(printf '%s\n' "$ROWS_SED" | LC_ALL=C sed "s/@tab@/$tab/g; s/@spare@/$(printf '\377')/g")
   for attempt in $attempts; do
     begin=$(begin_snapshot "$attempt") || continue
@@ -62,8 +63,8 @@ rows() {
 if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
 ids_before=$(table_ids)
 schema_before=$(schema "$@")
-# The dump program copies rows only from the schema mysql, which holds the accounts. Triggers come last, so that loading
-# the rows fires no trigger.
+# The dump program writes all definitions, but only the rows of the `mysql` schema, which holds the accounts. The
+# function `rows` writes the other rows. Triggers come last, so that loading the rows does not fire them.
 definitions "$@" --routines --events --skip-triggers --where="HEX(DATABASE()) = HEX('mysql')"
 rows
 definitions "$@" --no-create-db --no-create-info --no-data --skip-routines --skip-events --triggers

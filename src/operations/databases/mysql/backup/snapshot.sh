@@ -25,8 +25,9 @@ begin_snapshot() {
         echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
   esac
 }
-# Prints the counters of account changes. The accounts are dumped first, and the snapshot begins later. An account
-# change in between would be missing from both the dump and the replayed log.
+# Prints how many account statements, such as GRANT, the server has run. The accounts are dumped before the snapshot
+# begins, and a log replay starts at the snapshot. A change in between would be in neither the dump nor the replay, so
+# `record_snapshot` checks that these counters have not moved.
 account_changes() { sql -e "SHOW GLOBAL STATUS WHERE Variable_name RLIKE '^Com_((create|alter|drop|rename)_(user|role)|grant|revoke|set_password)'"; }
 [ "$attempts" = plain ] || accounts_before=$(account_changes)
 record_snapshot() {

@@ -9,7 +9,7 @@ if [ "$log_bin" = 1 ]; then
 fi
 if grep -qs '"Value"' "$datadir/mysqld-auto.cnf"; then row missing 'settings of SET PERSIST' 'mysqld-auto.cnf is not restored, because it may name the source'; fi
 activity
-# Subtract the rows that open transactions have written. The counter already includes those rows, but they may become
-# visible only after the snapshot.
+# count.sh uses the growth of $rows to estimate how many rows the backup may lack. The counter already includes the rows
+# of open transactions, which may commit only after the snapshot. Subtract those rows, so that they count as growth.
 open=$(sql -e 'SELECT IFNULL(SUM(trx_rows_modified), 0) FROM information_schema.innodb_trx')
 row state "$((rows - open)) $updates $renames"

@@ -11,9 +11,10 @@ column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))
 columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables AND NOT $external) AS listed ON id = HEX($quoted)"
 # This condition excludes generated columns, whose values are not in a dump.
 dumped="IFNULL(generation_expression, '') = ''"
-# SQL conditions on a JSON column, with ^ as the placeholder for the column. $typed_json holds if converting the value
-# to text and back gives a different value. Sizes are compared too, because a decimal can equal the double that replaces
-# it. $lossy_json holds if no SQL expression can reproduce the value either.
+# Two SQL conditions on a JSON column, with ^ as the placeholder for the column.
+# $typed_json is true if the value changes when it is converted to text and back. For example, a decimal comes back as a
+# double. Those two can compare as equal, so their storage sizes are compared too.
+# $lossy_json is true if the dump cannot preserve such a value even by writing it as an SQL expression.
 parsed='CAST(CAST(^ AS CHAR) AS JSON)'
 typed_json="(^ <> $parsed OR LOCATE('.', ^) AND (CRC32(^) <> CRC32($parsed) OR JSON_STORAGE_SIZE(JSON_ARRAY(^)) <> JSON_STORAGE_SIZE(JSON_ARRAY($parsed))))"
 case $version in 5.*) lossy_json=$typed_json ;; *) lossy_json="LOCATE('base64:type', REPLACE(^, 'base64:type15:', ''))" ;; esac

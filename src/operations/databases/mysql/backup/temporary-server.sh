@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# Runs a server without a network on the restored files. The first command in the loader reads the backup's header from stdin.
+# Defines `start` and `stop` for a temporary server that runs on the restored files, with networking off. The server's
+# settings come from the backup's header. The load stage reads that header from stdin, and saves it for later stages.
 datadir=$(location datadir) work=/perdure-restore/mysql
 mkdir -p "$work"
 [ "$stage" != load ] || { IFS= read -r header && (umask 077 && printf '%s\n' "$header" >"$work/header"); }
@@ -33,8 +34,8 @@ trap '[ -z "$pid" ] || { kill "$pid"; wait "$pid"; }' EXIT
 start() {
   [ "$gtids" != ON ] || set -- "$@" --gtid-mode=ON --enforce-gtid-consistency=ON
   if [ -n "$binlog" ]; then set -- "$@" --log-bin="$binlog"; else set -- "$@" --skip-log-bin; fi
-  # Turn off strict table checks. The source may have created a table under more lenient settings than the defaults,
-  # even if only one session had those settings.
+  # Turn off strict table checks, which could reject a table that the source accepted. Copying the source's global
+  # settings would not be enough, because the session that created the table may have relaxed the checks for itself.
   set -- "$@" --innodb-strict-mode=OFF --loose-restrict-fk-on-non-standard-key=OFF --loose-innodb-read-only-compressed=OFF
   # Use a server ID that no member is likely to have, because a replica skips binary log events that carry its own
   # server ID.

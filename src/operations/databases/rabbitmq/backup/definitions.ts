@@ -27,13 +27,19 @@ const OF_INSTALLATION = ['internal_cluster_id', 'cluster_name', 'imported_defini
 export interface Export {
   /** The output of `rabbitmqctl export_definitions`, exactly as it was printed. */
   readonly definitions: string;
-  /** That output omits internal exchanges, although it has their bindings. */
+  /**
+   * The internal exchanges. They are saved separately, because `export_definitions` omits them but exports their
+   * bindings.
+   */
   readonly internalExchanges?: readonly JsonRecord[];
 }
 
 const idOf = ({ vhost, name }: JsonRecord): string => canonicalJson([vhost, name]);
 
-/** @throws Error if a kind is missing */
+/**
+ * Parses an export, and adds the internal exchanges to it.
+ * @throws Error if the export lacks one of the lists, such as `users` or `queues`
+ */
 export function definitionsIn({ definitions, internalExchanges = [] }: Export): Definitions {
   const parsed: unknown = JSON.parse(definitions);
   const absent = KINDS.find((kind) => !isRecord(parsed) || !Array.isArray(parsed[kind]));

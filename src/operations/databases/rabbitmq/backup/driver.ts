@@ -13,7 +13,10 @@ const JOIN_MS = 5 * 60_000;
 const IMPORT_MS = 60 * 60_000;
 
 const EXPORT = shell([TOOL], 'rabbitmqctl', '--silent', 'export_definitions', '-');
-/** Prints the parent directory of all nodes' data, or this node's data directory if that was configured directly. */
+/**
+ * Prints where the data is. The data directory is normally BASE/NODE-NAME, and BASE is printed. If the directory is not
+ * named after the node, it is printed as it is.
+ */
 const SURVEY = `Own = rabbit:data_dir(),
 io:format("~ndata\\tdata\\t~ts~n", [case filename:basename(Own) =:= atom_to_list(node()) of true -> filename:dirname(Own); _ -> Own end]).`;
 

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Changes the cluster. The arguments are either a Redis command, or one of failover, reshard and fix with the pod's
-# address and further options.
+# Changes the cluster. The arguments take one of three forms: "failover", "reshard|fix POD-ADDRESS OPTION...", or a
+# Redis command to run as it is.
 ok() { reply=$(cli "$@" 2>&1); case $reply in OK*) ;; *) echo "$1 $2: $reply" >&2; exit 1 ;; esac; }
 
 case $1 in
@@ -18,7 +18,8 @@ case $1 in
     done
     # The client passes this address to other members as the target of MIGRATE, so it must not be the loopback address.
     command=$1 address=$2; shift 2
-    # Give `--cluster fix` no confirmation on stdin, so that it does not assign slots that have no owner.
+    # `--cluster fix` asks for confirmation before it assigns slots that have no owner. Leave stdin empty, so that it
+    # never assigns them.
     reply=$(cli --cluster "$command" "$address:$port" "$@" 2>&1 </dev/null) || { printf '%s\n' "$reply" | tail -n 3 >&2; exit 1; } ;;
   *) ok "$@" ;;
 esac

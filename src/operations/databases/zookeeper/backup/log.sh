@@ -1,8 +1,8 @@
 # shellcheck shell=sh
-# Prints the transaction log $1 without its padding of zeros. The server keeps writing into the padding, so a copy of
-# the whole file could have a gap within a record. The server would refuse to load such a copy. It writes in order, so
-# everything before a non-zero byte is final. The script first checks that the whole file is readable, because the
-# search for the padding would mistake an unreadable part for zeros.
+# Prints the transaction log $1 up to its last non-zero byte. ZooKeeper preallocates the file with zeros, and overwrites
+# them with records. A plain copy could read zeros for the start of a record and then data for the rest, and ZooKeeper
+# would refuse to load that copy. The server writes in order, so everything before a non-zero byte is final.
+# First check that the whole file is readable, because the binary search below would mistake a read error for zeros.
 cat "$1" >/dev/null || exit
 low=0 high=$(wc -c <"$1")
 while [ $((high - low)) -gt 1 ]; do

@@ -33,7 +33,8 @@ function firstChanged(schema, other) {
   return schema.find((each) => !present.has(textOf(each)));
 }
 
-// JavaScript moves integer keys to the front of an object, which would change a compound key or a sort order.
+// Whether a definition has a compound key or sort order that JavaScript may have reordered. An object lists its integer
+// keys first, so an index on { a: 1, 2: 1 } would be restored as { 2: 1, a: 1 }.
 function losesOrder(value, name) {
   if (typeof value !== 'object' || value === null || value._bsontype) return false;
   const keys = Object.keys(value);
@@ -55,12 +56,14 @@ function rangesOf(chunks) {
   return ranges;
 }
 
-// Chooses the time of the snapshot, and returns it as a read concern, together with the schema at that time. A schema
-// cannot be read at a past time, so it is read before and after the choice.
+// Chooses the time of the snapshot, and returns it as a read concern, together with the schema at that time. MongoDB
+// cannot read a schema as of a past time. So the schema is read before and after the time is chosen, and the two
+// results must match.
 async function chooseSnapshot(router) {
   let schema = await readSchema(router);
   for (let attempt = 1; ; attempt++) {
-    // The router asks every shard's primary, so the reply's time is not before any write that has been acknowledged.
+    // To answer listDatabases, the router contacts every shard's primary. The cluster time in its reply therefore
+    // covers every write that has been acknowledged so far.
     const { $clusterTime } = await router.run({ listDatabases: 1, nameOnly: true });
     const after = await readSchema(router);
     const changed = firstChanged(schema, after) ?? firstChanged(after, schema);

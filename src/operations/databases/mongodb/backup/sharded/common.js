@@ -27,7 +27,7 @@ async function connect(address = LOCAL, options = {}) {
   };
 }
 
-// Adds a collection's name to the error of some work on that collection.
+// If the promise `work` rejects, prefixes the error message with the collection's name.
 const about = ({ ns }, work) =>
   work.catch((error) => {
     throw new Error(`${ns}: ${error.message}`);

@@ -1,7 +1,7 @@
 // Reads every collection through a router at one cluster time. The reads take no lock and change no setting.
 const { createHash } = require('node:crypto');
 const UNDECODED = { fieldsAsRaw: { firstBatch: true, nextBatch: true } };
-// A snapshot read waits without limit for a shard that cannot commit writes.
+// The socket timeout of the dump. Without it, a snapshot read would wait forever for a shard that cannot commit writes.
 const STALLED_MS = 120000;
 const HISTORY_LOST = ['SnapshotTooOld', 'StaleChunkHistory'];
 
@@ -12,8 +12,8 @@ function writeFrame(parts) {
 }
 
 // Passes a collection's BSON documents to `take` in batches, and returns the collection's CountRow. The checksum is a
-// sum of hashes, so the order of the documents does not matter. A time series has no checksum, because the order of
-// its fields depends on its buckets.
+// sum of hashes, so the order of the documents does not matter. A time series gets no checksum, because the field order
+// in its documents depends on how the server has grouped them into buckets.
 async function scan(router, collection, readConcern, wantsChecksum, take) {
   const { ns, database, name, type } = collection;
   const hasChecksum = wantsChecksum && type !== 'timeseries';

@@ -28,7 +28,10 @@ export interface Index {
   readonly compatibility: string;
   /** Whether the routers accepted the profile's login. */
   readonly logsIn: boolean;
-  /** `needsUser` is true for a shard that had the profile's login as a user of its own. */
+  /**
+   * `needsUser` is true if the user that Perdure logs in as also existed directly on that shard. A restore then creates
+   * the user there too.
+   */
   readonly parts: readonly (Part & { readonly needsUser: boolean })[];
   /** The names of the routers' StatefulSets. */
   readonly routers: readonly string[];
@@ -73,7 +76,8 @@ export function primaryOf({ shard, statefulSet, replicaSet, hosts }: RunningPart
     );
   if (!hosts.includes(set.primary.host)) throw elsewhere;
   const primary = members.find(({ host }) => host === set.primary.host)!;
-  // A snapshot read waits until a majority has an oplog entry that is not older than the snapshot.
+  // A snapshot read waits until a majority of the members has an oplog entry at or after the snapshot's time. That may
+  // take a new write, so the read could hang if the primary is locked or its writes do not reach a majority.
   if (primary.lock === 'db.fsyncLock()')
     throw refusal(`${subject} cannot serve a snapshot, because db.fsyncLock() has locked ${primary.pod}`);
   if (whyUnacknowledged({ ...set, defaultW: 'majority' }) !== null)
@@ -89,7 +93,10 @@ export function whyUnfit({ parts, routers }: Index, members: readonly string[]):
     : `a sharded cluster is restored as a whole, and this restore lacks ${listed(absent)}`;
 }
 
-/** Whether an address names one of `own`, which have the form `POD.SERVICE.NAMESPACE.svc`, in full or in short. */
+/**
+ * Whether `address` refers to one of the hosts in `own`, which have the form `POD.SERVICE.NAMESPACE.svc`. The address
+ * may be shorter, such as `POD.SERVICE`, or may include the cluster domain.
+ */
 export function isAmong(address: string, own: readonly string[]): boolean {
   const host = `${address.replace(/:\d+$/, '')}.`;
   return own.some((each) => host.startsWith(`${each}.`) || `${each}.`.startsWith(host));

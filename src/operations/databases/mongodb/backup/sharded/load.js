@@ -30,15 +30,17 @@ async function createIndexes({ client }, { database, name, options }, wanted) {
   if (indexes.length > 0) await client.db(database).command({ createIndexes: name, indexes, ...MAJORITY });
 }
 
-// The config servers name the fields of a time series' buckets, but shardCollection expects those of its measurements.
+// Returns the key to pass to shardCollection. For a time series, the config servers store the key with the internal
+// field names of the buckets, such as meta.city. shardCollection expects the user's field names, such as sensor.city.
 function shardKeyOf({ sharded: { key }, options: { timeseries } }) {
   if (!timeseries) return key;
   const fieldOf = (path) => (path.startsWith('control.') ? timeseries.timeField : timeseries.metaField + path.slice(4));
   return new Map(Object.entries(key).map(([path, kind]) => [fieldOf(path), kind]));
 }
 
-// Gives each shard the key ranges that it had in the source. An empty collection gets its first chunks from its zones,
-// so temporary zones place the ranges without any migration.
+// Shards a collection, and gives each shard the key ranges that it had in the source. When an empty collection is
+// sharded, MongoDB places its first chunks according to its zones. So each range is assigned to a temporary zone that
+// contains only the right shard, and no chunk has to migrate.
 async function shard(router, collection) {
   const { config, run } = router;
   const { ns, sharded, ranges, indexes, options } = collection;
@@ -68,7 +70,8 @@ async function create(router, collection, isPresent) {
   if (sharded) await shard(router, collection);
 }
 
-// A time series has no unique index, so loading it again would duplicate its measurements.
+// Skips a time series that an earlier run has loaded, and fails if that load is incomplete. A time series has no unique
+// index, so loading it again would duplicate its measurements.
 async function skipLoadedSeries(series, first) {
   let saved = 0;
   for (const frame of framesFrom(first)) for (let at = 0; at < frame.length; at += frame.readUInt32LE(at)) saved++;
@@ -76,7 +79,8 @@ async function skipLoadedSeries(series, first) {
     throw new Error('this time series is partly loaded. Drop it, and repeat the restore');
 }
 
-// The documents take up stdin, so mongorestore reads the password from a configuration file, which is a pipe.
+// mongorestore's stdin carries the documents, so it cannot also carry the password. The password is passed in a
+// configuration file instead, which is really a pipe.
 const MONGORESTORE = 'exec 4<&0; printf %s "$SETTINGS" | mongorestore --config=/dev/fd/3 "$@" - 3<&0 <&4';
 
 async function loadDocuments({ client, isLoggedIn }, { database, name, type }) {
@@ -88,7 +92,8 @@ async function loadDocuments({ client, isLoggedIn }, { database, name, type }) {
   const options = [
     [`--host=${LOCAL}`, `--db=${database}`, `--collection=${name}`],
     type === 'timeseries' ? [] : '--bypassDocumentValidation',
-    // Without this option, mongorestore skips the documents that an earlier run has loaded.
+    // If an earlier run has loaded some documents, they now cause duplicate key errors. Leave out --stopOnError in that
+    // case, so that mongorestore skips those documents.
     isEmpty ? '--stopOnError' : [],
     isLoggedIn ? [`--username=${env.PERDURE_USERNAME}`, '--authenticationDatabase=admin'] : [],
     usesTls ? ['--ssl', '--tlsInsecure'] : [],
@@ -107,8 +112,8 @@ async function loadDocuments({ client, isLoggedIn }, { database, name, type }) {
   if (sent.reason) throw sent.reason;
 }
 
-// Adds the users and roles with the command that mongorestore uses. The restore's own user keeps its ID and password,
-// so that this connection and the restored Secret stay valid.
+// Adds the users and roles with the command that mongorestore uses. The user that this script is logged in as keeps its
+// current ID and password, so that this connection and the restored Secret stay valid.
 async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configServer) {
   const admin = client.db('admin');
   const own = isLoggedIn && (await admin.collection('system.users').findOne({ _id: `admin.${env.PERDURE_USERNAME}` }));
@@ -130,7 +135,8 @@ async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configSe
     ...(roles.length > 0 && { tempRolesCollection: 'admin.perdure_roles' }),
     ...{ db: '', drop: true, ...MAJORITY },
   });
-  // A router refuses to drop a collection of the database admin.
+  // Drop the staging collections directly on the config servers' primary, because a router refuses to drop a collection
+  // in the admin database.
   const { primary } = await (await connect(configServer)).run({ hello: 1 });
   const direct = await connect(primary);
   for (const [name] of staged) await direct.run({ drop: name, ...MAJORITY });
@@ -148,8 +154,9 @@ async function loadSettings({ config, run }, { shards, zones, settings, concerns
     await config.collection('settings').replaceOne({ _id: each._id }, each, { upsert: true, ...MAJORITY });
 }
 
-// The load of a killed restore goes on until its input runs out. An abstract socket serves as the lock, because the
-// kernel frees it when its process ends.
+// If a restore is killed, its load keeps running in the pod until it has used up its input. Take a lock, so that a new
+// load waits for the old load to end. The lock is an abstract Unix socket, which the kernel frees when its process
+// exits.
 async function awaitEarlierLoad() {
   for (; ; await pause(1000))
     try {

@@ -26,8 +26,8 @@ const call = (name: string, files: readonly string[], run = 'mongo_shell "$scrip
   );
 
 /**
- * The dump's output goes to the store, so its summary waits in a file for the next command. /dev/shm is writable even
- * if the root file system is not.
+ * The path prefix of the summary files. The dump's stdout carries the backup itself, so the dump writes its summary to
+ * a file, which `TAKE_SUMMARY` reads afterwards. /dev/shm is writable even if the root file system is not.
  */
 const SUMMARIES = '/dev/shm/perdure-mongodb-';
 

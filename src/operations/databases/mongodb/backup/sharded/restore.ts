@@ -12,7 +12,9 @@ interface Initiated {
   readonly primary: string;
 }
 
-/** Long enough for a router that has crashed without its config servers, and waits for its next restart. */
+/**
+ * A router may crash until its config servers are set up. This timeout allows for the back-off before its next restart.
+ */
 const START_MS = 10 * 60_000;
 
 export const isRouter = ({ routers }: Index, member: string): boolean => routers.includes(setOf(member));
@@ -60,7 +62,8 @@ export async function restore(access: Access): Promise<void> {
     );
   access.progress('loading the collections');
   await access.feed(DUMP_FILE, router, LOAD, { request: JSON.stringify(request) });
-  // Another router may still be waiting for a restart, which the restore's next step would report as a crash loop.
+  // The other routers may have crashed before the config servers were set up, and may not have restarted yet. Wait for
+  // them, because the restore's next step would otherwise report a crash loop.
   const areReady = async (): Promise<boolean> =>
     (await access.session()).members.filter(({ ready }) => ready).length >= access.members.length;
   await access.until('all pods are Ready', areReady, START_MS);

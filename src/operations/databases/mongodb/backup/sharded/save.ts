@@ -8,7 +8,7 @@ import { DUMP, TAKE_SUMMARY } from './programs.ts';
 
 interface Summary {
   readonly counts: readonly CountRow[];
-  /** The collections that could not be read at the time of the snapshot. */
+  /** The collections that do not support snapshot reads, so their current contents were copied instead. */
   readonly live: readonly string[];
   /** The names of the shards at the time of the snapshot. */
   readonly shards: readonly string[];
@@ -35,7 +35,8 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
   const request = { checksums: access.wants.counts, snapshotsCapped: Number.parseInt(compatibility.version, 10) >= 8 };
   const values = { backup: access.name, request: JSON.stringify(request) };
   await access.save(DUMP_FILE, router.pod, DUMP, values).catch(async (error: unknown) => {
-    // A shard in trouble only makes the router time out, so report the shard's state if it explains the failure.
+    // If a shard fails during the dump, the router reports only a timeout. Check the shards again, so that `primaryOf`
+    // can throw an error that names the cause.
     const now = await access
       .session()
       .then(askAll)

@@ -1,7 +1,8 @@
 // Prints the Topology (layout.ts) that a router sees.
 const { admin, loginError } = open(LOCAL, { socketTimeoutMS: 20000, retryReads: false });
 try {
-  // A secondary may answer, so that config servers without a primary can be reported as such.
+  // Allow reads from a secondary. If the config servers have no primary, this query then still succeeds, and the backup
+  // can report the missing primary as the problem.
   const read = (name) => admin.getSiblingDB('config').getCollection(name).find().readPref('primaryPreferred').toArray();
   emit(
     JSON.stringify({
