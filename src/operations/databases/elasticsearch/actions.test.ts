@@ -11,7 +11,7 @@ type Settings = Record<string, Record<string, string>>;
 
 /** A cluster that keeps settings and voting exclusions, and moves its one shard off excluded nodes. A node's ID is its name. */
 function fake(settings: Settings, { nodes = ['a', 'b', 'c', 'd'], leaving = ['d'], exclusions = [] as string[] } = {}) {
-  const cluster = { settings, exclusions, joined: nodes, state: undefined as string | undefined };
+  const cluster = { settings, exclusions, joined: nodes, isFailing: false, state: undefined as string | undefined };
   const each = (value: (id: string) => object) => Object.fromEntries(cluster.joined.map((id) => [id, value(id)]));
   function answer({ name }: Peer, method: string, path: string, body: Settings = {}): object {
     const excluded = settings.transient?.[EXCLUDE] ?? settings.persistent?.[EXCLUDE] ?? '';
@@ -25,6 +25,7 @@ function fake(settings: Settings, { nodes = ['a', 'b', 'c', 'd'], leaving = ['d'
         settings[level] = Object.fromEntries(
           Object.entries({ ...settings[level], ...changes }).filter(([, value]) => value !== null),
         );
+    if (path.includes('node_ids=') && cluster.isFailing) throw new Error('no master');
     if (path.startsWith('_cluster/voting'))
       cluster.exclusions =
         method === 'DELETE' ? [] : [...cluster.exclusions, ...path.split('node_ids=')[1]!.split(',')];
@@ -109,6 +110,15 @@ describe('a scale-down', () => {
     cluster.joined = ['a', 'b', 'c'];
     expect((await run('afterLeave', 'd')).done).toBe(true);
     expect([settings.persistent[EXCLUDE], cluster.exclusions]).toEqual(['x', ['y']]);
+  });
+
+  it("keeps the user's voting exclusions if a request fails after they were cleared", async () => {
+    const { cluster, run } = fake({ persistent: {} }, { exclusions: ['y'] });
+    await run('drain', 'd');
+    cluster.isFailing = true;
+    await expect(run('cancelDrain', 'd')).rejects.toThrow('no master');
+    cluster.isFailing = false;
+    expect([(await run('cancelDrain', 'd')).done, cluster.exclusions]).toEqual([true, ['y']]);
   });
 
   it.each([0, 1, 2, 3, 4, 5])('leaves nothing behind if it is taken back after %i steps', async (steps) => {

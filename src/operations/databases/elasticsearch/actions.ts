@@ -21,6 +21,8 @@ interface Changes {
   readonly excluded?: readonly string[];
   /** The node IDs that the action excluded from voting. */
   readonly votes?: readonly string[];
+  /** The user's own voting exclusions, which must be added again after all exclusions are cleared. */
+  readonly userVotes?: readonly string[];
 }
 
 interface Context {
@@ -61,12 +63,30 @@ async function takeVotes(context: Context, ids: readonly string[]): Promise<Step
 }
 
 /**
- * Undoes the recorded changes, one per step. The API cannot remove a single voting exclusion, so all exclusions are
- * cleared and the user's own exclusions are then added again.
+ * Removes the action's voting exclusions. The API cannot remove a single exclusion, so this takes three steps: record the
+ * user's exclusions, clear all exclusions, and add the user's again.
  */
+async function restoreVotes(context: Context): Promise<Step> {
+  const { state, changes, request } = context;
+  const { votes = [], userVotes = [] } = changes;
+  if (state.exclusions.some((id) => votes.includes(id))) {
+    // If the user excluded a node by name while it was not in the cluster, the exclusion has the placeholder ID
+    // `_absent_`. Such an exclusion has no effect, so it is not added again.
+    const kept = without(state.exclusions, [...votes, '_absent_']);
+    if (without(kept, userVotes).length > 0) return storing({ ...changes, userVotes: kept }, VOTING);
+    await request('DELETE', `${VOTING}?wait_for_removal=false`);
+    return changing(VOTING);
+  }
+  const cleared = without(userVotes, state.exclusions);
+  if (cleared.length === 0) return DONE;
+  await excludeVotes(context, cleared);
+  return changing(VOTING);
+}
+
+/** Undoes the recorded changes, one per step. */
 async function undo(context: Context): Promise<Step> {
   const { state, changes, request } = context;
-  const { enable, excluded, votes } = changes;
+  const { enable, excluded } = changes;
   if (enable !== undefined && state.settings[enable.level][ENABLE] === 'primaries') {
     await set(context, enable.level, ENABLE, enable.value);
     // Trigger shard allocation now, so that the replicas are initializing before the cluster's health is checked again.
@@ -75,14 +95,7 @@ async function undo(context: Context): Promise<Step> {
   }
   const others = without(excludedIn(state), excluded);
   if (others.length < excludedIn(state).length) return setExcluded(context, others);
-  const kept = without(state.exclusions, votes);
-  if (kept.length === state.exclusions.length) return DONE;
-  await request('DELETE', `${VOTING}?wait_for_removal=false`);
-  // If the user excluded a node by name while it was not in the cluster, the exclusion has the placeholder ID
-  // `_absent_`. Such an exclusion has no effect, so it is not added again.
-  const restorable = without(kept, ['_absent_']);
-  if (restorable.length > 0) await excludeVotes(context, restorable);
-  return changing(VOTING);
+  return restoreVotes(context);
 }
 
 /** Keeps the cluster from rebuilding the node's replicas elsewhere while it restarts. */

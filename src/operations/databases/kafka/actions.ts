@@ -162,7 +162,10 @@ export const cancelDrain: Action = onNode(
 export const afterLeave: Action = onNode(
   async (subject, task) => {
     const { client, id } = subject;
-    if (client.members((node) => node.isBroker).length === 0) return DONE;
+    if (client.members((node) => node.isBroker).length === 0) {
+      if (client.missing.every((name) => name === task.member)) return DONE;
+      throw new Error('no broker is running, so its partitions are unknown');
+    }
     const step = await evacuate(subject, ledgerOf(task));
     if (step !== null) return step;
     // With ZooKeeper, a broker is unregistered automatically when its session ends.

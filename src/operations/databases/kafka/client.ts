@@ -71,13 +71,23 @@ export class Client {
 
   /** Runs a tool on a broker. On a controller-only node, only the quorum and features tools work. */
   run(name: Tool, args: readonly string[], input?: string): Promise<string> {
+    return this.#onAny(name, (member) => this.runOn(member, name, args, input));
+  }
+
+  /** Calls `ask` for up to three members that can run the tool, until one call succeeds. */
+  #onAny<T>(name: Tool, ask: (member: Peer) => Promise<T>): Promise<T> {
     const isForControllers = name === 'metadata-quorum' || name === 'features';
     const able = this.members((each) => each.listening && (each.isBroker || isForControllers));
     if (able.length === 0) return Promise.reject(new Error('no node accepts connections'));
     // Concurrent tools are started in different pods, so that no pod needs the memory of several JVMs.
     const first = Object.keys(CONFIG_OPTIONS).indexOf(name) % able.length;
     const order = [...able.slice(first), ...able.slice(0, first)];
-    return askAny(order.slice(0, 3), (member) => this.runOn(member, name, args, input));
+    return askAny(order.slice(0, 3), ask);
+  }
+
+  /** The members that are down or did not respond. Their roles are unknown. */
+  get missing(): readonly string[] {
+    return [...this.silent.keys(), ...this.#session.absent];
   }
 
   get usesZooKeeper(): boolean {
@@ -90,11 +100,13 @@ export class Client {
    */
   async #clusterOnZooKeeper(): Promise<Cluster> {
     if (this.members((each) => !each.usesZooKeeper).length > 0) throw new Error('a migration to KRaft is in progress');
-    const [registered, partitions] = await Promise.all([
-      this.run('broker-api-versions', []).then(parseBrokers),
-      this.run('topics', ['--describe']).then(parsePartitions),
-    ]);
-    return { nodes: this.nodes, quorum: [], registered, partitions };
+    // Both answers must come from the same broker. A broker that is cut off cannot describe topics, but it still lists
+    // brokers, and reports all the others as down.
+    return this.#onAny('topics', async (member) => {
+      const partitions = parsePartitions(await this.runOn(member, 'topics', ['--describe']));
+      const registered = parseBrokers(await this.runOn(member, 'broker-api-versions', []));
+      return { nodes: this.nodes, quorum: [], registered, partitions };
+    });
   }
 
   async cluster(): Promise<Cluster> {

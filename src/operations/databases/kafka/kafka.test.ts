@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { Session } from '../driver.ts';
 import { afterLeave, cancelDrain, drain } from './actions.ts';
 import { parseBrokers, parseFormat, parseNode, parsePartitions, parseQuorum } from './answers.ts';
+import { Client } from './client.ts';
 import { decodeLedger, encodeLedger, planDrain, whyNoSpace } from './moves.ts';
 import { kafka } from './profile.ts';
 import features from './testing/features.txt?raw' with { type: 'text' };
@@ -71,6 +72,17 @@ describe("Kafka's verdicts", () => {
     const [up, down] = [0, 1].map((id) => reportOf(node(id, { usesZooKeeper: true }), state));
     expect(up).toMatchObject({ healthy: { value: true }, mayStop: { why: { reason: 'KafkaLastInSync' } } });
     expect(down.healthy.why.reason).toBe('KafkaNotRegistered');
+  });
+
+  it.each(IDS)('ignores the view of broker %i while it is cut off, with ZooKeeper', async (isolated) => {
+    const others = IDS.filter((id) => id !== isolated);
+    const exec = async ({ id }, command) => {
+      if (command.length === 3) return `id=${id}\nroles=broker,zookeeper\nlistening=true\n`;
+      if (command.includes('--describe')) return id === isolated ? Promise.reject(new Error('timeout')) : topics;
+      return (id === isolated ? [id] : others).map((each) => `a:9092 (id: ${each} rack: null) -> (\n)\n`).join('');
+    };
+    const client = await Client.of({ members: IDS.map((id) => ({ id, name: `kafka-${id}`, ready: true })), exec });
+    expect([...(await client.cluster()).registered]).toEqual(others);
   });
 
   it('needs downtime to restart one of two voters', () => {
@@ -185,6 +197,13 @@ describe("Kafka's driver", () => {
     expect((await afterLeave(holding.session, task)).done).toBe(false);
     expect((await afterLeave(empty.session, task)).done).toBe(true);
     expect([holding.changes, empty.changes]).toEqual([[], [['unregister', '']]]);
+  });
+
+  it('does not conclude that there are no brokers while a member is missing', async () => {
+    const { session } = recorded({}, [100]);
+    const exec = async (...request) => (await session.exec(...request)).replace('roles=broker,', 'roles=');
+    expect((await afterLeave({ ...session, exec }, task)).done).toBe(true);
+    await expect(afterLeave({ ...session, exec, absent: ['kafka-101'] }, task)).rejects.toThrow(/no broker is running/);
   });
 
   it('lets a silent member leave only if the others account for every replica', async () => {

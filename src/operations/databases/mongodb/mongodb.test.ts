@@ -60,6 +60,16 @@ describe('the facts of MongoDB', () => {
     expect(verdicts('mayStop', lagging, 7)).toEqual([true, true, true]);
   });
 
+  it('do not treat stopping the primary as mere downtime while a lagging member could be elected', () => {
+    const lagging = (priority) => (set) => {
+      for (const ordinal of [1, 2]) {
+        set.progress(ordinal, { behind: 7 });
+        set.configure(ordinal, { priority });
+      }
+    };
+    expect([1, 0].map((priority) => reports(lagging(priority))[0].mayStop.downtimeOnly)).toEqual([false, true]);
+  });
+
   it('measure a delayed member from its delay, and never count it towards majority writes', () => {
     const delayed = (behind) => (set) => {
       set.configure(2, { priority: 0, secondaryDelaySecs: 3600 });

@@ -4,7 +4,8 @@ const NOT_A_MEMBER = [93, 94];
 const NO_REPLICATION = 76;
 const NOT_ON_SHARDS = 51301;
 const USER_WRITES_BLOCKED = 2;
-const CATCH_UP_MS = 1500;
+// The primary may learn a secondary's position only from heartbeats, which are 2 s apart.
+const CATCH_UP_MS = 3000;
 
 const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
 

@@ -44,9 +44,14 @@ function whyUnhealthy(
 
 function mayStop(member: Member, set: ReplicaSet): DatabaseVerdict {
   const why = whyNeeded(member, set);
+  if (why === null) return YES;
+  // If the primary stops and a lagging member is elected, the newest writes are rolled back.
+  const risksRollback =
+    member === set.primary &&
+    set.members.some(({ config, current }) => config.priority > 0 && !config.arbiterOnly && !current);
   // If all members are up, this member is needed only because of the replica set's topology, not because of a failure.
   // A restart then causes only downtime, and writes resume as soon as the member returns.
-  return why === null ? YES : { value: false, why, downtimeOnly: set.members.every(({ reachable }) => reachable) };
+  return { value: false, why, downtimeOnly: !risksRollback && set.members.every(({ reachable }) => reachable) };
 }
 
 function whyStaying(member: Member | null | undefined, set: ReplicaSet): Reason | null {

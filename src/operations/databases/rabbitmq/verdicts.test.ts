@@ -56,6 +56,8 @@ it.each([
 ])('with a %s alarm on one node, that any may stop is %s', (resource, value) => {
   const alarmed = { ...cluster([group('quorum', 'abc')]), alarms: [{ node: 'a', resource }] };
   expect(['a', 'b'].map((node) => mayStop(broker(node), alarmed).value)).toEqual([value, value]);
+  const small = { ...cluster([group('quorum', 'ab')]), alarms: alarmed.alarms };
+  expect(mayStop(broker('a'), small).downtimeOnly).toBe(value);
 });
 
 describe('the health of a node', () => {

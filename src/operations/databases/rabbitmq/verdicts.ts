@@ -55,8 +55,8 @@ export function mayStop({ node }: Broker, cluster: Cluster): DatabaseVerdict {
   // Object to a restart during a disk alarm. A full disk can damage a node's Raft log, and the damage shows only when
   // the node next starts.
   const full = cluster.alarms.filter(({ resource }) => resource === 'disk').map((each) => each.node);
-  const alarm = full[0] === undefined ? undefined : why.DiskAlarm({ node: full[0] });
-  const objection = group === undefined ? (alarm ?? whyClassic(node, cluster)) : whyCritical(node, group, cluster);
+  if (full[0] !== undefined) return { value: false, why: why.DiskAlarm({ node: full[0] }), downtimeOnly: false };
+  const objection = group === undefined ? whyClassic(node, cluster) : whyCritical(node, group, cluster);
   return objection === undefined
     ? { value: true }
     : { value: false, why: objection, downtimeOnly: degraded === undefined };
