@@ -18,6 +18,8 @@ function manifests() {
   const [zooConfig, service, , zookeeper] = readManifests(join(root, 'examples/zookeeper/zookeeper.yaml'));
   zooConfig.data['zoo.cfg'] = zooConfig.data['zoo.cfg'].replace(/^server\..*\n/gm, '');
   zookeeper.spec.replicas = 1;
+  const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...zookeeper.spec.volumeClaimTemplates.pop() };
+  zookeeper.spec.template.spec.volumes.push({ name: 'data', persistentVolumeClaim: { claimName: 'data' } });
   const objects = trial.manifests().filter(({ metadata }) => metadata.name === 'kafka');
   const [config, kafka] = ['ConfigMap', 'StatefulSet'].map((kind) => objects.find((each) => each.kind === kind));
   Object.assign(config.data, {
@@ -30,8 +32,9 @@ function manifests() {
   container.command = START_WITH_ZOOKEEPER;
   container.env = container.env.filter(({ name }) => name !== 'KAFKA_PROCESS_ROLES');
   container.env.find(({ name }) => name === 'KAFKA_LISTENERS').value = 'PLAINTEXT://:9092';
+  container.envFrom.push({ secretRef: { name: 'settings', optional: true } });
   kafka.metadata.labels = { app: 'shop' };
-  return [zooConfig, service, zookeeper, ...objects];
+  return [claim, zooConfig, service, zookeeper, ...objects];
 }
 
 let path = '';
@@ -42,6 +45,22 @@ describeBackup({
     async 'is restored beside its source, with its own ZooKeeper'(source) {
       ({ path } = await source.backUp());
       await restoresAllSets(source, path);
+    },
+    async 'is not restored onto an existing ZooKeeper claim, or with a Secret that names the source'({ kube }) {
+      const used = kube.in('used');
+      await kube.ok(['create', 'namespace', 'used']);
+      await used.apply(manifests()[0]);
+      await expect(restore(used, path)).rejects.toThrow(/already has pvc data,.* with -n\./);
+      await used.ok(['delete', 'pvc', 'data']);
+      await used.ok([
+        'create',
+        'secret',
+        'generic',
+        'settings',
+        '--from-literal=KAFKA_ZOOKEEPER_CONNECT=zookeeper.source.svc',
+      ]);
+      await expect(restore(used, path)).rejects.toThrow(/could join.*Secret settings/);
+      expect(await used.ok(['get', 'sts', '-o', 'name'])).toBe('');
     },
     async "is refused while the source's ZooKeeper hangs"(source) {
       await signalServer(source, 'zookeeper-0', 'java', 'SIGSTOP');

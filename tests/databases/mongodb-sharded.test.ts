@@ -124,7 +124,7 @@ describe.skipIf(!kubectl || !image)('a sharded MongoDB', () => {
   it('is restored beside its source, which the copy neither names nor connects to', async () => {
     const copy = new Database(cluster, db.api, { namespace: 'copy', policy: '', set: '' });
     onTestFinished(async () => void (await db.kube.ok(['delete', 'namespace', 'copy'])));
-    await restore(copy.kube, path);
+    expect((await restore(copy.kube, path)).warnings).toContainEqual(expect.stringContaining('other.expiring'));
     await expectRestored('copy');
     const inCopy = (pod: string, command: object) => db.writer.call('command', hostOf(copy, pod), 'admin', command);
     const pods = await copy.pods();
@@ -137,6 +137,50 @@ describe.skipIf(!kubectl || !image)('a sharded MongoDB', () => {
     }
     expect((await inCopy('second-0', { usersInfo: 'root' })).users).toHaveLength(1);
     expect(await db.writer.call('describe', 'router-0.router')).toEqual(contents);
+  });
+
+  it('is restored from a backup with a read-only login and a unique index that one shard lacks', async () => {
+    const user = { createUser: 'saver', pwd: 'secret', roles: ['backup', 'clusterMonitor'] };
+    for (const pod of ['router-0', 'second-0', await primaryOf(db, 'first')]) await run(pod, user);
+    await db.kube.ok([
+      'create',
+      'secret',
+      'generic',
+      'saver',
+      '--from-literal=username=saver',
+      '--from-literal=password=secret',
+    ]);
+    await db.kube.apply({
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'DataPolicy',
+      metadata: { name: 'second' },
+      spec: { connection: { secret: { name: 'saver', usernameKey: 'username' } } },
+    });
+    onTestFinished(async () => {
+      await db.kube.ok(['delete', 'datapolicy', '--all', '--all-namespaces']);
+      await db.kube.ok(['delete', 'namespace', 'limited', '--ignore-not-found']);
+    });
+    await run('router-0', { shardCollection: 'trial.twins', key: { n: 1 } });
+    await run('router-0', { moveRange: 'trial.twins', min: { n: 0 }, toShard: 'second' });
+    await run('router-0', { insert: 'twins', documents: [{ n: -1 }, { n: 1 }, { n: 1 }] }, 'trial');
+    const index = { createIndexes: 'twins', indexes: [{ name: 'half', key: { n: 1, m: 1 }, unique: true }] };
+    await expect(run('router-0', index, 'trial')).rejects.toThrow('duplicate key');
+    const { path, status } = await backUp(db.kube, 'sts/second', store, '--with-secrets');
+    await run('router-0', { drop: 'twins' }, 'trial');
+    expect(status.inventory.notSaved.map(({ name }) => name)).toContain('index half of trial.twins');
+    expect(await restore(db.kube.in('limited'), path)).toMatchObject({ verified: true });
+    const { users } = await db.writer.call('command', 'router-0.router.limited', 'admin', { usersInfo: 'saver' });
+    expect(users[0].roles.map(({ role }) => role).sort()).toEqual(user.roles);
+  });
+
+  it('says so if the routers are down', async () => {
+    const place = async (nodeSelector: object | null) => {
+      await db.change({ template: { spec: { nodeSelector } } }, 'router');
+      await db.kube.ok(['delete', 'pod', 'router-0', '--ignore-not-found']);
+    };
+    onTestFinished(() => place(null).then(writes));
+    await place({ node: 'none' });
+    await expect(save('first')).rejects.toThrow('no pod of sts/router responds');
   });
 
   it('keeps accepting writes and balancing after a backup is killed', async () => {

@@ -104,3 +104,13 @@ function splitPartners<T extends Restorable>(whole: T): readonly T[] {
 /** Whether `splitSets` made this description for a set other than the first. The first set's restore runs the driver. */
 export const isPartner = ({ spec, status }: Backup): boolean =>
   status.partners?.some(({ name }) => name === spec.statefulSet) === true;
+
+/**
+ * Returns the saved DataPolicy whose connection settings a restore uses. The driver of a joint backup must connect as it
+ * did during the backup, so it never uses a policy that covers only other StatefulSets, such as one MongoDB shard.
+ */
+export function policyOf(backup: Backup, manifests: readonly KubeObject[]): KubeObject | undefined {
+  const policies = manifests.filter(({ kind }) => kind === 'DataPolicy');
+  const own = policies.find((policy) => setsOf(policy).includes(backup.spec.statefulSet));
+  return backup.status.partners === undefined || isPartner(backup) ? (own ?? policies[0]) : own;
+}

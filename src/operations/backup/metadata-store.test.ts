@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isMetadataStore, splitSets } from './joint.ts';
+import { isMetadataStore, policyOf, splitSets } from './joint.ts';
 import { metadataStoreAt } from './metadata-store.ts';
 
 const setOf = (name: string, args: string[] = [], pod = {}) => ({
@@ -11,8 +11,14 @@ const setOf = (name: string, args: string[] = [], pod = {}) => ({
 const service = (name: string, selector?: object) => ({ kind: 'Service', metadata: { name }, spec: { selector } });
 const services = [service('zk', { app: 'zk' }), service('other', { app: 'other' }), service('both', { team: 'a' })];
 
-function find(hosts: string, manifests = [setOf('kafka', [hosts])], sets = [setOf('zk'), setOf('other')]) {
-  const surroundings = { namespace: 'shop', services: [...services, service('manual')], sets, manifests };
+function find(hosts: string, manifests = [setOf('kafka', [`connect=${hosts}`])], sets = [setOf('zk'), setOf('other')]) {
+  const surroundings = {
+    namespace: 'shop',
+    services: [...services, service('manual')],
+    sets,
+    manifests,
+    namesPeers: (line) => line.includes('connect='),
+  };
   return metadataStoreAt(hosts.split(','), 'ZooKeeper', surroundings).metadata.name;
 }
 
@@ -33,7 +39,8 @@ describe('the metadata store of a cluster', () => {
   });
 
   it("is refused if a copy would still use the source's address or volume", () => {
-    expect(() => find('zk.shop', [setOf('kafka')])).toThrow(/could join/);
+    for (const args of [[], ['wait-for zk.shop'], ['connect=$HOSTS', 'zk.timeout=5']])
+      expect(() => find('zk.shop', [setOf('kafka', args)])).toThrow(/could join/);
     expect(() => find('manual', undefined, [setOf('zk')])).toThrow(/could join/);
     for (const pod of [{ hostAliases: [{ hostnames: ['zk'] }] }, { dnsConfig: { searches: ['shop.svc.local'] } }])
       expect(() => find('zk', [setOf('kafka', [], pod)])).toThrow(/could join/);
@@ -49,4 +56,10 @@ describe('the metadata store of a cluster', () => {
     expect([cluster.backup, store.backup].map(isMetadataStore)).toEqual([false, true]);
     expect(store.backup.status).toEqual({ metadataStore: status.metadataStore });
   });
+});
+
+it("does not connect to a whole cluster with the settings of one partner's DataPolicy", () => {
+  const policy = { kind: 'DataPolicy', metadata: { name: 'shard' }, spec: {} };
+  const of = (statefulSet) => policyOf({ spec: { statefulSet }, status: { partners: [{ name: 'shard' }] } }, [policy]);
+  expect([of('router'), of('shard')]).toEqual([undefined, policy]);
 });

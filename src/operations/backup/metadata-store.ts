@@ -8,9 +8,9 @@ import { selects } from '../base/facts/selects.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import type { DataProfile } from '../members/index.ts';
-import { withTexts } from './apart.ts';
 import { clusterAccess, databaseAccess } from './cluster-access.ts';
 import { unshared } from './restore/isolation.ts';
+import { settingsOf } from './restore/peers.ts';
 import { readManifests, type SaveOrder } from './save.ts';
 import { workloadOf } from './source.ts';
 import { isWorkload, referenceTo } from './workload.ts';
@@ -21,16 +21,18 @@ interface Surroundings {
   readonly sets: readonly StatefulSet[];
   /** The database's own manifests, as the backup saves them. */
   readonly manifests: readonly KubeObject[];
+  /** Recognizes the setting that names the metadata store. */
+  readonly namesPeers: ((line: string) => boolean) | undefined;
 }
 
-function mentions(manifests: readonly KubeObject[], wanted: string): boolean {
-  let isFound = false;
-  for (const object of manifests)
-    withTexts(object, (text) => {
-      isFound ||= text.includes(wanted);
-      return text;
-    });
-  return isFound;
+/**
+ * Whether a restore can replace the namespace in a Service's host name. That needs both the setting and the host name
+ * in the saved manifests, and not only in the image, for example. The namespace may be a variable.
+ */
+function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
+  const lines = settingsOf(manifests).map(({ line }) => line);
+  const host = new RegExp(String.raw`${service}\.(${namespace}\b|[$%{])`);
+  return lines.some((line) => host.test(line)) && lines.some((line) => namesPeers?.(line));
 }
 
 /**
@@ -51,16 +53,14 @@ const isPinned = (host: string, { manifests, namespace }: Surroundings): boolean
  * after a restore into another namespace.
  */
 function setsBehind(host: string, surroundings: Surroundings): readonly StatefulSet[] {
-  const { namespace, services, sets, manifests } = surroundings;
+  const { namespace, services, sets } = surroundings;
   const leadsTo = (set: StatefulSet, { metadata: { name }, spec: { selector = {}, type } }: KubeObject): boolean => {
     const match = new RegExp(
       String.raw`^(?:${set.metadata.name}-\d+\.)?${name}(\.${namespace}(?:\.svc(?:\..*)?)?)?$`,
     ).exec(host);
     return (
       match !== null &&
-      // A host name such as `zk.shop.svc` includes the namespace, so a restore has to rewrite it. That is possible only
-      // if the name appears in the saved manifests.
-      (match[1] === undefined || mentions(manifests, `${name}.`)) &&
+      (match[1] === undefined || isRewritable(name, surroundings)) &&
       type !== 'ExternalName' &&
       Object.keys(selector).length > 0 &&
       selects({ matchLabels: selector }, set.spec.template.metadata?.labels)
@@ -78,7 +78,7 @@ export function metadataStoreAt(hosts: readonly string[], title: string, surroun
   const foreign = hosts.filter((_, index) => found[index]!.length !== 1 || found[index]![0] !== found[0]![0]);
   if (foreign.length > 0)
     throw new OperationError(
-      `a restored copy could join the ${title} at ${listed(foreign)}. Run ${title} as one StatefulSet in ${surroundings.namespace}, and address it by the name of its Service`,
+      `a restored copy could join the ${title} at ${listed(foreign)}. Run ${title} as one StatefulSet in ${surroundings.namespace}, and address it by the name of its Service, without the namespace`,
     );
   const set = found[0]![0]!;
   const { removed } = unshared(set);
@@ -106,7 +106,8 @@ interface Cluster extends Pick<Surroundings, 'manifests'> {
 export async function readMetadataStore(context: Context, cluster: Cluster, order: SaveOrder) {
   const hosts = await metadataHostsOf(context, cluster.set, cluster.profile, cluster.partners);
   if (hosts.length === 0) return undefined;
-  const { title, profile: builtIn, check } = cluster.profile.clusterBackup!.metadataStore!;
+  const { metadataStore, namesPeers } = cluster.profile.clusterBackup!;
+  const { title, profile: builtIn, check } = metadataStore!;
   if (order.savedClaims !== undefined)
     throw new OperationError(
       `it needs an empty ${title} after a restore, so it cannot be part of an application's backup. Back up ${referenceTo(cluster.set)} by itself`,
@@ -114,7 +115,7 @@ export async function readMetadataStore(context: Context, cluster: Cluster, orde
   const { namespace = '' } = cluster.set.metadata;
   const services = (await context.client.list<KubeObject>({ ...SERVICES, namespace })).items;
   const sets = (await context.client.list({ ...STATEFUL_SETS, namespace })).items as unknown as readonly StatefulSet[];
-  const set = metadataStoreAt(hosts, title, { namespace, services, sets, manifests: cluster.manifests });
+  const set = metadataStoreAt(hosts, title, { namespace, services, sets, manifests: cluster.manifests, namesPeers });
   const profile = { ...builtIn, connection: (await workloadOf(context, set)).profile?.connection ?? {} };
   await check(clusterAccess(context, set, profile));
   const { pods } = (await databaseAccess(context, set, profile)).sets[0]!;

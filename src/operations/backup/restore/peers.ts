@@ -1,6 +1,10 @@
 // Checks whether a restored copy would try to connect to the source's members as its peers.
+import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { withTexts } from '../apart.ts';
+import { namesNeeded, nullIfMissing } from '../manifests.ts';
 import { HOST_ADDRESS, namespacePattern, SERVICE_DOMAIN } from './offline.ts';
 
 interface Move {
@@ -9,7 +13,8 @@ interface Move {
   readonly isRenamed: boolean;
 }
 
-function settingsOf(objects: readonly KubeObject[]) {
+/** Returns each line of the objects' configuration as `key=line`, except for comments. */
+export function settingsOf(objects: readonly KubeObject[]) {
   const settings: { readonly line: string; readonly where: string }[] = [];
   const collect = (text: string, key: string, where: string): string => {
     for (const line of text.split('\n').filter((each) => !/^\s*#/.test(each)))
@@ -40,4 +45,20 @@ export function sharedPeers(
     line.search(HOST_ADDRESS) >= 0 || [...line.matchAll(SERVICE_DOMAIN)].some(([, namespace]) => namespace !== to);
   const stray = settings.filter(({ line }) => inSource.test(line) || (namesPeers(line) && isOutside(line)));
   return [...new Set(stray.map(({ where }) => `an address outside namespace ${to} may be that of a peer (${where})`))];
+}
+
+/**
+ * Reads the Secrets that the workload uses and the backup lacks. The user has created them in the target namespace,
+ * perhaps as copies that still have the source's addresses.
+ */
+export async function suppliedSecrets(
+  { client }: Context,
+  set: StatefulSet,
+  saved: readonly KubeObject[],
+): Promise<readonly KubeObject[]> {
+  const secrets = { ...SECRETS, namespace: set.metadata.namespace ?? '' };
+  const found = [...namesNeeded(set, { optional: true }).secrets]
+    .filter((name) => !saved.some(({ kind, metadata }) => kind === 'Secret' && metadata.name === name))
+    .map((name) => client.get<KubeObject>(secrets, name).catch(nullIfMissing));
+  return (await Promise.all(found)).flatMap((secret) => secret ?? []);
 }

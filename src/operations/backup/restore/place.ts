@@ -64,10 +64,11 @@ export async function checkPlace(
     client.get<KubeObject>({ ...resource, namespace }, name).catch(nullIfMissing);
   const other = await find(resourceOf(set), set.metadata.name ?? '');
   const taken = other === null || isLeftOver(other) ? [] : [`${set.kind?.toLowerCase()} ${set.metadata.name}`];
+  const mustBeNew = [...storage.newClaims, ...(target.startsEmpty ? storage.otherClaims : [])];
   for (const { name = '' } of (await all(PERSISTENT_VOLUME_CLAIMS)).map(({ metadata }) => metadata))
     if (
       templateNames(set).some((template) => isClaimOf(set, template, name)) ||
-      storage.newClaims.some(({ metadata }) => metadata.name === name)
+      mustBeNew.some(({ metadata }) => metadata.name === name)
     )
       taken.push(`pvc ${name}`);
   const peers = (await leaderRecords(context, target)).map(({ object }) =>
@@ -79,9 +80,10 @@ export async function checkPlace(
       peers.some((each) => each.matches(metadata.labels))
     )
       taken.push(`pod ${metadata.name}`);
+  const otherWays = target.peers.length > 0 ? '' : ', another name with --name, or --in-place';
   if (taken.length > 0)
     throw new OperationError(
-      `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n, another name with --name, or --in-place.`,
+      `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n${otherWays}.`,
     );
 }
 

@@ -16,7 +16,7 @@ import { recordedClaimMetadata, withoutClaimMetadata } from '../claim-metadata.t
 import { uidsOf } from '../claims.ts';
 import { type FieldManagers, recordedManagers, withoutManagers } from '../field-managers.ts';
 import type { Backup } from '../format.ts';
-import { isMetadataStore } from '../joint.ts';
+import { isMetadataStore, policyOf } from '../joint.ts';
 import { isLeaderRecord } from '../leader-records.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
@@ -27,7 +27,7 @@ import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
-import { sharedPeers } from './peers.ts';
+import { sharedPeers, suppliedSecrets } from './peers.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
@@ -70,6 +70,8 @@ export interface Target extends ChosenVolumes {
   readonly namespace: string;
   readonly test: boolean;
   readonly inPlace: boolean;
+  /** True for a metadata store, such as Kafka's ZooKeeper, which must not find old data on any claim. */
+  readonly startsEmpty: boolean;
   readonly profile: DataProfile | undefined;
   /** Undefined if the backup has only volumes. */
   readonly commands: OwnBackup | undefined;
@@ -98,15 +100,15 @@ export interface DatabaseTarget extends Target {
 async function profileIn(
   { client }: Context,
   saved: readonly KubeObject[],
-  name: string,
+  backup: Backup,
 ): Promise<DataProfile | undefined> {
   // Prefer the cluster's DataProfile to the saved and built-in profiles, because the user can edit it.
   const named = [
     ...(await profilesIn(client)).filter((each) => !PROFILES.includes(each)),
     ...saved.flatMap((object) => (object.kind === 'DataProfile' ? (profileOf(object) ?? []) : [])),
     ...PROFILES,
-  ].find((each) => each.name === name);
-  return named && { ...named, connection: policySpec(saved.find(({ kind }) => kind === 'DataPolicy')).connection };
+  ].find((each) => each.name === backup.spec.profile);
+  return named && { ...named, connection: policySpec(policyOf(backup, saved)).connection };
 }
 
 /** The profile's backup method with which this backup was taken. */
@@ -200,7 +202,7 @@ export async function targetOf(
   }
   const { volumeLayout = test ? 'disk' : undefined } = choices;
   if (volumeLayout !== undefined && !inPlace) saved = withLayout(saved, volumeLayout);
-  const profile = await profileIn(context, saved, spec.profile);
+  const profile = await profileIn(context, saved, backup);
   const commands = commandsFor(backup, profile);
   const canRestore =
     commands !== undefined && (!withLog || isLogDriver(commands.log) || (commands.log && commands.recover));
@@ -238,7 +240,8 @@ export async function targetOf(
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const { namesPeers } = (isMetadataStore(backup) ? profile?.clusterBackup : commands) ?? {};
   // Skip this check for a restore test, which cannot reach the source's peers.
-  const strays = test ? [] : sharedPeers(objects, namesPeers, { ...move, isRenamed });
+  const supplied = status.metadataStore && !test ? await suppliedSecrets(context, placed, [...objects, ...peers]) : [];
+  const strays = test ? [] : sharedPeers([...objects, ...supplied], namesPeers, { ...move, isRenamed });
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
@@ -289,6 +292,7 @@ export async function targetOf(
   const rest = test ? [...confining, ...others.filter(({ kind }) => kind !== 'NetworkPolicy')] : others;
   const fieldManagers = recordedManagers(manifests);
   return {
+    startsEmpty: isMetadataStore(backup),
     ...chosen,
     namespace,
     test,

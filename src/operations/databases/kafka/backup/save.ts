@@ -66,7 +66,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
       : hiddenTopics(description, await directoriesOf(client)).filter((name) => suspects.includes(name));
   if (hidden.length > 0)
     refuse(
-      `the brokers have files of ${listed(hidden)}, but do not list them. Allow the login to describe and read every topic`,
+      `the brokers have files of ${listed(hidden)}, but do not list them. Allow the login to describe and read every topic. If the topics were deleted, move their leftover directories away`,
     );
 
   const name = access.name.replace(/[^\w-]/g, '-');

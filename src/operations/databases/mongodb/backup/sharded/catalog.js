@@ -91,6 +91,20 @@ async function* batchesOf({ client }, database, command, options) {
   }
 }
 
+// Returns the names of the indexes that are still being built, or that only some shards have. listIndexes does not
+// reveal either, because the router asks a single shard.
+async function unfinishedIndexes({ client }, { database, name, type, sharded, indexes }) {
+  if (type !== 'collection' || !(sharded || indexes.some(({ unique }) => unique))) return [];
+  const copies = await client
+    .db(database)
+    .collection(name)
+    .aggregate([{ $indexStats: {} }], { readConcern: { level: 'local' } })
+    .toArray();
+  const shards = new Set(copies.map(({ shard }) => shard)).size;
+  const isFinished = (index) => copies.filter((each) => each.name === index && !each.building).length === shards;
+  return [...new Set(copies.map((each) => each.name))].filter((index) => !isFinished(index));
+}
+
 async function readCatalog(router, schema, readConcern) {
   async function read(database, name, query) {
     const batches = [];
@@ -104,7 +118,11 @@ async function readCatalog(router, schema, readConcern) {
     const hasRanges = each.sharded && each.type !== 'timeseries';
     const chunks = hasRanges ? await read('config', 'chunks', { filter: { uuid: each.uuid }, sort: { min: 1 } }) : [];
     if (hasRanges && chunks.length === 0) throw new Error(`the config servers have no chunks of ${each.ns}`);
-    collections.push({ ...each, ranges: rangesOf(chunks) });
+    // Leave out an unfinished unique index. The documents may violate it, and the restore would then fail.
+    const unfinished = await about(each, unfinishedIndexes(router, each));
+    const indexes = each.indexes.filter(({ name, unique }) => !(unique && unfinished.includes(name)));
+    const omitted = unfinished.filter((name) => !indexes.some((index) => index.name === name));
+    collections.push({ ...each, indexes, omitted, ranges: rangesOf(chunks) });
   }
   const defaults = await router.run({ getDefaultRWConcern: 1 });
   const concerns = ['defaultReadConcern', 'defaultWriteConcern'].filter(

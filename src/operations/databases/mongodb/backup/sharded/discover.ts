@@ -31,15 +31,22 @@ export async function findRouters(access: ClusterAccess): Promise<readonly [Rout
   const session = await access.session();
   const routers: Router[] = [];
   const failures: string[] = [];
-  for (const name of new Set(session.members.map((each) => setOf(each.name)))) {
+  const silent: string[] = [];
+  for (const {
+    metadata: { name = '' },
+  } of [access.set, ...access.partners]) {
     const members = session.members.filter((each) => setOf(each.name) === name);
-    if ((await roleOf(session, members).catch(() => '')) !== 'mongos') continue;
+    const role = await roleOf(session, members).catch(() => null);
+    if (role === null) silent.push(name);
+    if (role !== 'mongos') continue;
     await askAny(members, async (member) =>
       routers.push({ pod: member.name, ...JSON.parse(await session.exec(member, TOPOLOGY)) }),
     ).catch(({ message }: Error) => failures.push(`the routers of sts/${name} cannot list the shards: ${message}`));
   }
   const { name = '' } = access.set.metadata;
   const own = routers.find((router) => setsOf(router).includes(name));
+  for (const each of silent.filter((set) => !routers.flatMap(setsOf).includes(set)))
+    failures.push(`no pod of sts/${each} responds, and it may run the routers`);
   if (own === undefined)
     throw refusal(
       failures.join('; ') ||

@@ -55,6 +55,8 @@ async function dump({ checksums, snapshotsCapped }) {
   return {
     counts,
     live: live.map(({ ns }) => ns),
+    expiring: schema.filter(expires).map(({ ns }) => ns),
+    omitted: catalog.collections.flatMap(({ ns, omitted }) => omitted.map((name) => `index ${name} of ${ns}`)),
     shards: catalog.shards.map(({ _id }) => _id),
     logsIn: router.isLoggedIn,
   };

@@ -35,6 +35,8 @@ export interface Index {
   readonly parts: readonly (Part & { readonly needsUser: boolean })[];
   /** The names of the routers' StatefulSets. */
   readonly routers: readonly string[];
+  /** The collections that have a TTL. */
+  readonly expiring?: readonly string[];
 }
 
 export const DUMP_FILE = 'cluster.dump';

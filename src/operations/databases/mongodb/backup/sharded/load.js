@@ -113,14 +113,16 @@ async function loadDocuments({ client, isLoggedIn }, { database, name, type }) {
 }
 
 // Adds the users and roles with the command that mongorestore uses. The user that this script is logged in as keeps its
-// current ID and password, so that this connection and the restored Secret stay valid.
+// current ID and password, so that this connection and the restored Secret stay valid. That user also keeps its
+// current roles until the last step, because its saved roles may allow only backups.
 async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configServer) {
   const admin = client.db('admin');
   const own = isLoggedIn && (await admin.collection('system.users').findOne({ _id: `admin.${env.PERDURE_USERNAME}` }));
   const withLogin = (user) =>
-    user._id === own?._id ? { ...user, userId: own.userId, credentials: own.credentials } : user;
+    user._id === own?._id ? { ...user, userId: own.userId, credentials: own.credentials, roles: own.roles } : user;
   const merged = users.map(withLogin);
-  if (own && !users.some(({ _id }) => _id === own._id)) merged.push(own);
+  const saved = users.find(({ _id }) => _id === own?._id);
+  if (own && !saved) merged.push(own);
   const staged = Object.entries({ perdure_users: merged, perdure_roles: roles }).filter(
     ([, documents]) => documents.length > 0,
   );
@@ -140,6 +142,7 @@ async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configSe
   const { primary } = await (await connect(configServer)).run({ hello: 1 });
   const direct = await connect(primary);
   for (const [name] of staged) await direct.run({ drop: name, ...MAJORITY });
+  if (saved) await run({ updateUser: saved.user, roles: saved.roles, ...MAJORITY });
 }
 
 async function loadSettings({ config, run }, { shards, zones, settings, concerns }) {

@@ -1,5 +1,7 @@
 // Restores a sharded cluster by setting up a new cluster and loading it. The backup's data names no host of the source.
+
 import { OperationError } from '../../../../base/context.ts';
+import { listed } from '../../../../base/text.ts';
 import type { Command } from '../../../backup-profile.ts';
 import type { CountRow, RestoreAccess } from '../../../cluster-backup.ts';
 import { DUMP_FILE, type Index, isAmong, podOf, setOf } from './layout.ts';
@@ -52,13 +54,17 @@ async function initiate(access: Access, { statefulSet, replicaSet, shard, needsU
 }
 
 export async function restore(access: Access): Promise<void> {
-  const { parts, clusterId: sourceId, compatibility, logsIn } = access.index;
+  const { parts, clusterId: sourceId, compatibility, logsIn, expiring = [] } = access.index;
   const [config, ...shards] = await Promise.all(parts.map((part) => initiate(access, part)));
   const router = routerOf(access);
   const request = { shards, configServer: config!.primary, sourceId, compatibility, logsIn };
   if (!(await persist<boolean>(access, `${router} has the shards`, router, ADD_SHARDS, request)))
     throw new OperationError(
       `${router} is not connected to the restored config servers, so nothing was loaded. Check its --configdb`,
+    );
+  if (expiring.length > 0)
+    access.warn(
+      `MongoDB deletes expired documents from ${listed(expiring)}, so those counts are not verified. To keep them, set the shards' parameter ttlMonitorEnabled to false before a restore`,
     );
   access.progress('loading the collections');
   await access.feed(DUMP_FILE, router, LOAD, { request: JSON.stringify(request) });

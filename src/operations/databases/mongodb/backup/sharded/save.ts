@@ -13,6 +13,10 @@ interface Summary {
   /** The names of the shards at the time of the snapshot. */
   readonly shards: readonly string[];
   readonly logsIn: boolean;
+  /** The collections that have a TTL. */
+  readonly expiring: readonly string[];
+  /** The indexes that were left out because they are unfinished. */
+  readonly omitted: readonly string[];
 }
 
 const NOT_SAVED = {
@@ -44,7 +48,9 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
     for (const part of parts) primaryOf(part, now);
     throw error;
   });
-  const { counts, live, shards, logsIn }: Summary = JSON.parse(await access.text(router.pod, TAKE_SUMMARY, values));
+  const { counts, live, shards, logsIn, expiring, omitted }: Summary = JSON.parse(
+    await access.text(router.pod, TAKE_SUMMARY, values),
+  );
   if (shards.some((name) => !parts.some(({ shard }) => shard === name)))
     throw refusal('a shard was added during the backup');
   return {
@@ -53,6 +59,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
       clusterId: router.id,
       compatibility: compatibility.version,
       logsIn,
+      expiring,
       parts: parts.map(({ hosts: _, ...part }, at) => ({
         ...part,
         needsUser: logsIn && part.shard !== null && !primaries[at]!.usesKey,
@@ -67,6 +74,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
         name: `a single point in time for ${name}`,
         reason: 'before MongoDB 8.0, a capped collection has no snapshot reads',
       })),
+      ...omitted.map((name) => ({ name, reason: 'it is still being built, or only some shards have it' })),
       NOT_SAVED,
     ],
   };
