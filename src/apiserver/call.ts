@@ -13,7 +13,7 @@ export interface Call {
   /** Empty for the main resource. */
   readonly subresource: string;
   readonly user: UserInfo;
-  /** The effective field manager. */
+  /** The field manager that is recorded in managedFields: `fieldManager` if set, otherwise the client's default. */
   readonly manager: string;
   /** The field manager, if the request specifies one. */
   readonly fieldManager?: string | undefined;
@@ -64,6 +64,6 @@ export interface Body {
   readonly json: unknown;
   /** The strict decoding errors, such as `duplicate field "x"`. */
   readonly strictErrors: readonly string[];
-  /** The numbers that the request body wrote in a non-canonical form, as reported by `parseBody`. */
+  /** The numbers that the body wrote in a non-canonical form, such as `1.0` for 1, as reported by `parseBody`. */
   readonly forms?: readonly NumberForm[];
 }

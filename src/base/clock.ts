@@ -18,8 +18,9 @@ export interface Clock {
   /** Runs `callback` after this turn's pending I/O. Use it to batch the work of one turn. */
   defer(callback: () => void): void;
   /**
-   * True once internal work has used its time slice of this event loop turn. Work that can wait should then be
-   * deferred, so that external requests are served. Simulated clocks omit this method.
+   * True once internal work, such as that of controllers, has used up its time slice in this event loop turn. The
+   * caller should then `defer` work that can wait, so that external requests are served. Simulated clocks omit this
+   * method.
    */
   isTurnOver?(): boolean;
 }
@@ -31,7 +32,10 @@ export function sleep(clock: Clock, delayMs: number): Promise<void> {
   });
 }
 
-/** If this turn's time slice is used up, returns a promise that resolves through `defer`. Otherwise returns null. */
+/**
+ * Lets long-running work yield to the event loop. If this turn's time slice is used up, returns a promise that resolves
+ * when the work may continue. Otherwise returns null, and the caller can continue at once.
+ */
 export function nextTurn(clock: Clock): Promise<void> | null {
   return clock.isTurnOver?.() === true ? new Promise((resolve) => clock.defer(resolve)) : null;
 }
@@ -91,8 +95,8 @@ export const systemClock: Clock = {
     return { cancel: () => clearTimeout(handle) };
   },
   defer: (callback) => {
-    // Call `setImmediate` before queueing the callback. During a simulation, `setImmediate` throws, and the opposite
-    // order would leave the callback in the queue.
+    // Call `setImmediate` before queueing the callback. The simulator makes `setImmediate` throw, and the opposite
+    // order would then leave a callback in the queue with no `serve` call scheduled for it.
     setImmediate(serve);
     deferred.push(callback);
   },

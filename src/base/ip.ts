@@ -77,7 +77,7 @@ export function formatV4(value: bigint): string {
   return [24n, 16n, 8n, 0n].map((shift) => (value >> shift) & 255n).join('.');
 }
 
-/** The canonical form of RFC 5952: the longest run of zeros is left out. */
+/** Formats an IPv6 address in the canonical form of RFC 5952: `::` replaces the longest run of zero groups. */
 export function formatV6(value: bigint): string {
   const groups = Array.from({ length: 8 }, (_, i) => ((value >> BigInt(112 - 16 * i)) & 0xffffn).toString(16));
   let [start, longest] = [0, 1];

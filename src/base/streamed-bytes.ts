@@ -9,9 +9,9 @@ let uncollectedBytes = 0;
 let collect: Collect | undefined;
 
 /**
- * Call this function for each chunk of a stream that may be large. Streaming hardly touches the JavaScript heap, so it
- * rarely triggers a garbage collection. 40 MiB or more of unreachable buffers could pile up. This function frees them
- * by periodically collecting the young generation, which is cheap.
+ * Counts streamed bytes, and runs a cheap young-generation garbage collection every COLLECT_EVERY_BYTES. Call it for
+ * each chunk of a stream that may be large. Buffer contents live outside the JavaScript heap, so streaming alone rarely
+ * triggers a collection, and 40 MiB or more of unreachable buffers could pile up.
  */
 export function noteStreamed(bytes: number): void {
   uncollectedBytes += bytes;

@@ -15,7 +15,10 @@ function podName(argument: string): { readonly name: string; readonly member: st
 
 const modules = () => Promise.all([import('./change.ts'), import('./operation.ts')]);
 
-/** Builds a command's action. The parsed options already have the names that the operation expects. */
+/**
+ * Builds the Commander action that runs `operation`. The parsed flags are passed on without renaming, because their
+ * names match the operation's options.
+ */
 const action =
   (operation: 'resize' | 'move' | 'rebuild' | 'switchover') =>
   async (

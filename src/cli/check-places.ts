@@ -13,12 +13,15 @@ function repositoryPath(file: string): string {
   return withSlashes(isInside(absolute, process.cwd()) ? relative(process.cwd(), absolute) : absolute);
 }
 
-/** The file that a code scanning alert can point to. `fallback` is used for objects from a pipe or a cluster. */
+/**
+ * Returns the repository file and line that a SARIF code scanning alert points to. An object that came from a pipe or a
+ * cluster has no file, so its alert points to the file `fallback`.
+ */
 export function repositoryPlace(place: Place | undefined, fallback: string | undefined): Place | undefined {
   const stats = place && statSync(place.file, { throwIfNoEntry: false });
   if (place && stats?.isFile()) return { ...place, file: repositoryPath(place.file) };
-  // For a directory, point to the kustomization file. The objects' line numbers refer to kustomize's output, which is
-  // not on disk.
+  // If the object was built from a directory, point to the first line of its kustomization file. The object's own line
+  // number is of no use: it refers to kustomize's output, which is not on disk.
   const kustomization =
     place && stats?.isDirectory() ? KUSTOMIZATIONS.map((name) => join(place.file, name)).find(existsSync) : undefined;
   const file = kustomization ?? fallback;

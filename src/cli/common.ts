@@ -50,7 +50,7 @@ export function withCommon(command: Command): Command {
     .addOption(new Option('-o, --output <format>', 'output format').choices(['text', 'json']).default('text'));
 }
 
-/** `applies` is the part of the help text that says which volumes the option affects. */
+/** Creates the `--volume-layout` option. `applies` names the affected volumes in the help text. */
 export const volumeLayoutOption = (applies: string): Option =>
   new Option(
     '--volume-layout <layout>',

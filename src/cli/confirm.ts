@@ -17,7 +17,10 @@ function terminal(): NodeJS.ReadStream | null {
   }
 }
 
-/** Shows a plan on stderr and asks whether to continue. Null if there is no terminal. */
+/**
+ * Shows a plan on stderr and asks whether to continue, unless `yes` is set. Returns null if there is no terminal to ask
+ * on.
+ */
 async function prompt(plan: readonly string[], yes: boolean, signal?: AbortSignal): Promise<boolean | null> {
   process.stderr.write(`${plan.map(printable).join('\n')}\n`);
   if (yes) return true;

@@ -135,10 +135,16 @@ async function optionsOf(flags: DrillFlags): Promise<DrillOptions> {
   };
 }
 
-/** The node lease duration: 80% of the grace period, as in Kubernetes, in whole seconds and at least 4 s. */
+/**
+ * Derives the node lease duration from the node monitor grace period. The result is 80% of that period, as with
+ * Kubernetes' defaults, rounded down to whole seconds and at least 4 s.
+ */
 const leaseFor = (graceMs: number): number => Math.max(4, Math.floor((graceMs * 0.8) / 1000)) * 1000;
 
-/** Checks an output path up front, because a drill takes minutes. */
+/**
+ * Throws if a report cannot be written to `path`. This is checked before the drill, so that the user does not wait
+ * minutes for a report that cannot be saved.
+ */
 function checkWritable(flag: string, path: string | undefined): void {
   if (path === undefined) return;
   try {

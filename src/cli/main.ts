@@ -4,7 +4,7 @@ import { createProgram } from './program.ts';
 
 const program = createProgram(PERDURE_VERSION);
 
-// A closed pipe must not end a running cluster.
+// Ignore write errors on stdout. Otherwise a closed pipe, as in `perdure up | head`, would crash the running cluster.
 process.stdout.on('error', () => {});
 
 // This timer keeps the process alive until the command is done. The timers of the cluster's components are

@@ -36,7 +36,7 @@ function sourcesOf(path: string): Source[] {
   return names.map((name) => file(join(path, name)));
 }
 
-/** Uses the kustomize that is built into kubectl. */
+/** Builds the kustomization in `directory` with `kubectl kustomize`, and returns the resulting YAML. */
 function kustomize(directory: string): Uint8Array {
   try {
     return execFileSync('kubectl', ['kustomize', directory], {

@@ -29,7 +29,10 @@ async function push(source: ImageSource, version: string, { onProgress }: Operat
   return `${withTag(image, tag)}@${assembled.index.descriptor.digest}`;
 }
 
-/** The package that this command runs from. */
+/**
+ * Gives the operator's installer access to the Perdure package that this command runs from, either as an archive or as
+ * an image pushed to a registry.
+ */
 export const installedPackage = (version: string, context: OperationContext): PackageSupplier => ({
   archive: () => packageArchive(packageDirectory()),
   push: (source) =>

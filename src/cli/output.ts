@@ -63,7 +63,7 @@ function write(text: string): void {
   else process.stdout.write(text);
 }
 
-/** Respects NO_COLOR (no-color.org) and dumb terminals. */
+/** Whether colours are allowed. NO_COLOR (no-color.org) and `TERM=dumb` turn them off. */
 const mayPaint = (): boolean => !process.env.NO_COLOR && process.env.TERM !== 'dumb';
 
 export function outputFor(format: OutputFormat): Output {

@@ -23,7 +23,7 @@ export interface Unready {
   readonly lack: NonNullable<NotReady>;
 }
 
-/** How often `runs` is polled. */
+/** How often `Wait.runs` is called again for the pods that it has not yet confirmed as running. */
 const POLL_MS = 50;
 
 /** Returns a short reason why a pod is not Ready yet, similar to kubectl's STATUS column. */
@@ -70,7 +70,7 @@ async function follow(
   };
 }
 
-/** The collection to watch. Null for kinds that are ready as soon as they exist. */
+/** Returns the collection to watch for the object's readiness, or null if its kind is ready as soon as it exists. */
 function listOf(object: KubeObject): Target | null {
   return takesTime(object) ? targetOf(object) : null;
 }
@@ -105,8 +105,9 @@ class Awaited {
   }
 
   /**
-   * Returns true if the command waits for this pod and can trust its status. A Ready status must first be confirmed by
-   * `runs`. An unconfirmed pod is remembered until it is confirmed, finishes or is deleted.
+   * Returns true if the command waits for this pod and can trust its status. A Ready status is trusted only if the
+   * `runs` callback confirms that the pod is really running. Otherwise the pod stays in `#unproved`, and counts as not
+   * ready, until it is confirmed, finishes or is deleted.
    */
   proves(pod: KubeObject, gone: boolean): boolean {
     const uid = pod.metadata.uid!;
@@ -118,7 +119,7 @@ class Awaited {
     return proved;
   }
 
-  /** Pods that have been found running since the last poll. */
+  /** Checks the pods in `#unproved` again, and returns those that are now confirmed as running. */
   provedSince(): readonly KubeObject[] {
     return [...this.#unproved.values()].filter((pod) => isReady(pod) && this.proves(pod, false));
   }

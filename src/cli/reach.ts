@@ -22,9 +22,9 @@ export interface Reached {
   readonly client: Client & PodExec & { close(): void };
   /** The kubectl command line for the same cluster. */
   readonly kubectl: string;
-  /** Set if the cluster is a Perdure with a non-default data directory. */
+  /** The cluster's data directory. Set only for a local Perdure cluster that does not use the default directory. */
   readonly dataDir?: string;
-  /** The files that were loaded; absent in a pod. */
+  /** The kubeconfig files that were loaded. Absent if the in-cluster configuration of a pod is used. */
   readonly kubeconfigs?: readonly string[];
 }
 
@@ -104,8 +104,8 @@ function dataDirOf(kubeconfigs: readonly string[]): string | undefined {
 }
 
 /**
- * Whether to use kubectl's cluster. Setting `$KUBECONFIG` selects it, and so does running `kubectl perdure`. An
- * explicit data directory overrides both.
+ * Whether to connect to the cluster that kubectl would use, instead of the local cluster. This is the case if
+ * `$KUBECONFIG` is set or the command runs as `kubectl perdure`, unless the user has named a data directory.
  */
 const isAsKubectl = ({ dataDirNamed }: ReachOptions): boolean =>
   !dataDirNamed && (Boolean(process.env.KUBECONFIG) || basename(process.argv[1] ?? '') === 'kubectl-perdure');

@@ -25,8 +25,8 @@ export function registerReset(program: Command): void {
       }
       if (directory.running() !== null) await stopRunning(directory, output);
       const started = performance.now();
-      // If the data directory is a copy, locking it also drops its records of the original cluster's processes and
-      // mounts. The cleanup below therefore leaves the original cluster alone.
+      // A data directory that was copied from another cluster still lists that cluster's processes and mounts. `lock`
+      // drops those records, so the cleanup below leaves the other cluster alone.
       const store = await directory.lock();
       const { releasePods } = await import('../cluster/release-pods.ts');
       await releasePods(directory);

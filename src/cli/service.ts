@@ -106,7 +106,7 @@ async function status(options: ServiceOptions): Promise<void> {
   if (!(await report(await openUnit(options), outputFor(options.output)))) process.exitCode = 2;
 }
 
-/** Must be registered after `up`, whose options it shares. */
+/** Registers `perdure service`. Call this after `up` is registered, because `service install` reuses its options. */
 export function registerService(program: Command): void {
   const up = program.commands.find((command) => command.name() === 'up')!;
   const service = program.command('service').description('run the local cluster as a systemd service');

@@ -5,8 +5,8 @@ export const SHELLS = ['sh', 'fish', 'powershell', 'cmd'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /**
- * Returns the likely shell. On Windows, `SHELL` indicates a POSIX shell such as Git Bash. Fish understands `export`, so
- * it needs no detection.
+ * Guesses the user's shell: PowerShell on Windows, unless `SHELL` indicates a POSIX shell such as Git Bash, and `sh`
+ * elsewhere. Fish is not detected, because it also understands the `export` command that is printed for `sh`.
  */
 const usualShell = (): Shell => (isWindows && !process.env.SHELL ? 'powershell' : 'sh');
 

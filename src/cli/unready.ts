@@ -11,7 +11,10 @@ import { DEFAULT_TIMEOUT, type UpOptions } from './up-options.ts';
 /** How many unready objects get an explanation. The rest are only listed. */
 const MAX_EXPLAINED = 3;
 
-/** All existing workloads, which a restarted cluster runs again. */
+/**
+ * Lists all StatefulSets, Deployments and DaemonSets. `perdure up --wait` waits for these if it has no manifests,
+ * because a restarted cluster starts their pods again.
+ */
 export async function workloads(client: Client): Promise<readonly KubeObject[]> {
   const lists = await Promise.all(
     [STATEFUL_SETS, DEPLOYMENTS, DAEMON_SETS].map((target) => client.list<KubeObject>(target)),

@@ -97,7 +97,10 @@ function evictionHard(text = DEFAULT_EVICTION): string {
   }
 }
 
-/** Stays below the 120 s that `perdure down` and systemd (for user services) wait for a shutdown. */
+/**
+ * The upper limit for `--shutdown-grace-period`. The cluster has to stop within 120 s, because `perdure down` and
+ * systemd (for user services) wait no longer than that.
+ */
 export const MAX_SHUTDOWN_GRACE_S = 90;
 
 export const DEFAULT_TIMEOUT = '10m';

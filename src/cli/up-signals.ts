@@ -6,7 +6,10 @@ import type { Output } from './output.ts';
  * session ends. An unhandled SIGHUP would kill the process during shutdown.
  */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** Under `npm start` or `npx`, one Ctrl-C arrives twice: from the terminal, and forwarded by the parent process. */
+/**
+ * A SIGINT within this time of the first signal is not counted as a second Ctrl-C. Under `npm start` or `npx`, one
+ * keypress arrives twice: once from the terminal, and once forwarded by the parent process.
+ */
 const SAME_KEYPRESS_MS = 500;
 
 /**

@@ -58,7 +58,7 @@ export interface Client {
   create<T extends KubeObject>(target: Target, object: object, options?: WriteOptions): Promise<T>;
   /** POST to a subresource (`binding`, `eviction`, `token`). */
   createSub<T>(target: Target, name: string, subresource: string, object: object, options?: WriteOptions): Promise<T>;
-  /** Uses optimistic concurrency if the object has a metadata.resourceVersion. */
+  /** Replaces the object. If it has a metadata.resourceVersion that is no longer current, throws Conflict. */
   update<T extends KubeObject>(
     target: Target,
     object: KubeObject,

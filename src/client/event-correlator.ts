@@ -67,7 +67,7 @@ export class EventCorrelator {
     this.#clock = clock;
   }
 
-  /** Records an event. Returns the key to write it under, or null if the rate limit drops it. */
+  /** Records an event. Returns the key to pass to `next` for its API write, or null if the rate limit drops it. */
   observe(draft: EventDraft): { readonly key: string } | null {
     const now = this.#clock.now();
     const o = draft.involvedObject;
@@ -90,7 +90,10 @@ export class EventCorrelator {
     return { key };
   }
 
-  /** Returns the pending write for `key`, or null if an earlier write already covered it. */
+  /**
+   * Returns the create or patch to send for the event `key`, and marks it as sent. Returns null if an earlier write
+   * already included the event's latest count.
+   */
   next(key: string): EventWrite | null {
     const known = this.#known.get(key);
     if (known === undefined || known.written === known.count) return null;

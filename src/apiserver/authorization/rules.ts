@@ -36,7 +36,10 @@ export function ruleAllows(rule: PolicyRule, request: AccessRequest): boolean {
   );
 }
 
-/** Splits a rule into rules with one verb, group, resource (or URL) and name each, for the escalation check. */
+/**
+ * Splits a rule into single permissions, each with one verb, group, resource (or URL) and name. The check for privilege
+ * escalation tests these one by one, because a user may hold them through several different rules.
+ */
 function breakdown(rule: PolicyRule): PolicyRule[] {
   const out: PolicyRule[] = [];
   for (const verb of rule.verbs) {

@@ -7,8 +7,8 @@ import { update } from '../resources/update.ts';
 import type { BootstrapObject } from './objects.ts';
 
 /**
- * Creates the required objects that are missing. An existing object is updated if its `current` flag is set. All writes
- * go into one commit.
+ * Creates each of `objects` that does not exist yet. If an entry has the `current` flag and its object exists, the
+ * stored object is updated to match the entry. All writes go into one commit.
  */
 export async function bootstrap(core: Core, objects: readonly BootstrapObject[]): Promise<void> {
   const writes: Promise<unknown>[] = [];

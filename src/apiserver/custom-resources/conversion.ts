@@ -15,7 +15,10 @@ export interface ConversionWebhook {
 const TIMEOUT_SECONDS = 30;
 const GROUP = 'apiextensions.k8s.io';
 
-/** A conversion webhook may change labels and annotations; all other metadata is restored (KEP-598). */
+/**
+ * Returns the converted object, `after`, with the original metadata from `before`. Only the labels and annotations come
+ * from `after`, because a conversion webhook may change no other metadata (KEP-598).
+ */
 function settled(before: KubeObject, after: Record<string, unknown>): KubeObject {
   const { labels: _labels, annotations: _annotations, ...metadata } = before.metadata;
   const returned = isRecord(after.metadata) ? after.metadata : {};
@@ -80,7 +83,7 @@ export async function convertByWebhook(
     const text = await core.webhooks.call(core, clientConfig, JSON.stringify(review), TIMEOUT_SECONDS);
     answers = convertedBy(text, version, uid);
   } catch (error) {
-    // Simulated pods cannot run the webhook, so convert the objects by changing only their apiVersion.
+    // The webhook's pods are simulated, so no process can answer the call. Fall back to changing only the apiVersion.
     if (error instanceof OnlySimulated) return objects.map((object) => ({ ...object, apiVersion }));
     throw internalError(`${webhookName} failed: ${error instanceof Error ? error.message : String(error)}`);
   }

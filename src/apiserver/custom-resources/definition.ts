@@ -112,8 +112,8 @@ function customKind(apiVersion: string, schemas: Schemas, webhook: ConversionWeb
 }
 
 /**
- * Returns the part of the object that is validated against the CRD's schema. Of the metadata, only the name is kept,
- * because metadata is validated separately.
+ * Returns the part of the object that is validated against the CRD's schema. The result has no metadata except the
+ * name, because metadata is validated separately.
  */
 function body(object: KubeObject): Record<string, unknown> {
   const { apiVersion, kind, metadata, ...rest } = object;
@@ -157,8 +157,8 @@ function strategies(
 
 function takeStatus(draft: Draft, old: KubeObject): void {
   takeStatusWithoutMetadata(draft, old);
-  // Drop `status: null` if the stored object has no status. Validation treats that case as unchanged, so the null would
-  // otherwise be stored.
+  // Drop `status: null` if the stored object has no status. Validation does not count the step from a missing status to
+  // null as a change, so it would not reject the null, and the null would be stored.
   if (draft.status === null && old.status === undefined) delete draft.status;
 }
 

@@ -12,7 +12,10 @@ import { errorText } from '../resources/decoding.ts';
 
 type Visit = (resource: JsonRecord, path: string) => void;
 
-/** Returns a function that visits the embedded resources in a value, or null if the schema has none. */
+/**
+ * Returns a function that visits the embedded resources in a value, or null if the schema has none. An embedded
+ * resource is a nested Kubernetes object, which the schema marks with `x-kubernetes-embedded-resource`.
+ */
 export function embeddedResources(schema: Schema): ((value: unknown, path: string, visit: Visit) => void) | null {
   const fields = Object.entries(schema.properties ?? {}).flatMap(([key, field]) => {
     const walk = embeddedResources(field);
@@ -63,7 +66,8 @@ export function validateEmbedded(resource: JsonRecord, path: string, errors: Fie
       errors.invalid(`${path}.kind`, kind, `may have mixed case, but should otherwise match: ${messages.join(',')}`);
   }
   if (resource.metadata === undefined) return;
-  // An embedded resource needs neither a name nor a namespace.
+  // An embedded resource needs neither a name nor a namespace. `validateMetadata` requires a name, so supply a
+  // placeholder.
   const metadata: ObjectMeta = { name: 'unnamed', ...resource.metadata };
   const found = new FieldErrors();
   const rules = { namespaced: metadata.namespace !== undefined, nameRule: 'path', anyFinalizers: true } as const;

@@ -40,7 +40,7 @@ function stepOf(groups: Readonly<Record<string, string | undefined>>): Step | nu
   return steps && { kind: 'filter', path: steps, operator, operand: operand.replace(/^['"]|['"]$/g, '') };
 }
 
-/** Null for a path that cannot be parsed. */
+/** Parses a JSONPath into its steps. Returns null if the path cannot be parsed. */
 function stepsOf(path: string): readonly Step[] | null {
   const text = /^([.[]|$)/.test(path) ? path : `.${path}`;
   const matches = [...text.matchAll(STEP)];

@@ -13,7 +13,10 @@ function shaped(object: KubeObject, schema: Schema, defaults: boolean): KubeObje
   return { ...pruned, metadata } as unknown as KubeObject;
 }
 
-/** Converts stored objects to one version. Results are cached for the lifetime of the stored object. */
+/**
+ * Converts stored custom resources of any version to the version `apiVersion`. Each result is cached for the lifetime
+ * of the stored object.
+ */
 export class VersionReader {
   readonly #apiVersion: string;
   readonly #schemas: Schemas;
@@ -49,9 +52,10 @@ export class VersionReader {
   }
 
   trust(object: KubeObject): void {
-    // If the schema has a default status, a newly written object can still lack it: a write to the main resource drops
-    // the status after defaulting. Leave such an object out of the cache, so that `read` adds the default status, as
-    // upstream does.
+    // The object was just written under the current schema, so cache it as the result of `read`. The exception is an
+    // object that lacks the schema's default status, which happens because a write to the main resource drops the
+    // status after defaulting. Leave that object out of the cache, so that `read` adds the default status, as upstream
+    // does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

@@ -72,7 +72,7 @@ export function apiResourceList(groupVersion: string, kinds: readonly ServedKind
   return { kind: 'APIResourceList', apiVersion: 'v1', groupVersion, resources };
 }
 
-/** One version of `APIGroupDiscoveryList`. */
+/** Builds the entry for one group version in an `APIGroupDiscoveryList` (aggregated discovery). */
 export function aggregatedVersion(version: string, kinds: readonly ServedKind[]): object {
   return { version, resources: [...kinds].sort(byPlural).map(aggregated), freshness: 'Current' };
 }

@@ -23,7 +23,7 @@ export interface Messages {
   readonly binary: boolean;
   /** Whether to send an empty first message, which tells the client that the stream has started. */
   readonly greeting: boolean;
-  /** Selects one of the requested subprotocols. Throws BadRequest. */
+  /** Selects one of the subprotocols that the client requested. Throws BadRequest if none is supported. */
   choose(requested: readonly string[]): string;
   /** Splits a written chunk into messages. */
   split(chunk: Buffer, protocol: string): Iterable<Buffer | string>;
@@ -56,12 +56,16 @@ export interface Exchange {
 
 type Settable = Record<string, string | string[]>;
 
-/** Responses of this size may fill a connection's write buffer (16 KiB, including headers). */
+/**
+ * A body of this size or more, plus its headers, may fill the connection's 16 KiB write buffer. Such a response is
+ * ended with `endOnceDrained`.
+ */
 const LARGE_BYTES = 8 * 1024;
 
 /**
- * Ends a response only after the write buffer has drained. Otherwise the client could send its next request while the
- * buffer is still full. Node.js pauses the connection during that time, and the request would fail with a parse error.
+ * Ends a response only after the write buffer has drained. Node.js pauses a connection while that buffer is full. If
+ * the response ended earlier, the client's next request could arrive on the paused connection and fail with a parse
+ * error.
  */
 function endOnceDrained(response: ServerResponse, last?: Buffer): void {
   const end = (): void => void response.end(last);

@@ -10,21 +10,24 @@ export interface Flushable {
  * its change in the cache, and would repeat the write.
  */
 const FEW = 32;
-/** A flush that takes longer than this delays the next flush. Only flushes to more than FEW watchers are timed. */
+/**
+ * If a flush takes longer than this, the next flush is postponed so that it batches more events. Only flushes to more
+ * than FEW watchers are timed.
+ */
 const CHEAP_MS = 2;
 /**
- * A delayed flush runs after a quiet period without events. That period is the previous flush's duration multiplied by
- * this factor.
+ * A postponed flush runs once no event has arrived for a while. That quiet period is the previous flush's duration
+ * multiplied by this factor.
  */
 const QUIET_FACTOR = 0.5;
-/** The longest delay, as a multiple of the last flush's duration. */
+/** The longest time that a flush is postponed, as a multiple of the previous flush's duration. */
 const PAUSE_FACTOR = 3;
 const MAX_PAUSE_MS = 100;
 
 /**
- * Batches the watch events of one event loop turn into one socket write per watcher. With many watchers, a flush costs
- * much more than a store commit. After such a flush, the next flush is delayed while events keep arriving, so that each
- * write carries more events and time is left to serve requests.
+ * Batches the watch events of one event loop turn, and then flushes them with one socket write per watcher. With many
+ * watchers, a flush costs much more than a store commit. After an expensive flush, the queue therefore postpones the
+ * next one while events keep arriving. Each socket write then carries more events, which leaves time to serve requests.
  */
 export class FlushQueue {
   readonly #clock: Clock;
@@ -64,8 +67,9 @@ export class FlushQueue {
   #runWhenQuiet(deadline: number): void {
     this.#hasNewEvents = false;
     const now = this.#clock.monotonic();
-    // Clients may stop writing while they read the previous flush, and that pause must not be mistaken for the end of a
-    // burst. Reading a flush takes about as long as sending it did, so wait at least that long after the flush ended.
+    // Clients may stop sending API writes while they read the events of the previous flush. That pause must not be
+    // mistaken for the end of a burst. Reading the events takes about as long as sending them did, so wait at least
+    // that long after the previous flush ended.
     const quietAt = Math.max(now + this.#lastCostMs * QUIET_FACTOR, this.#lastEndedAt + this.#lastCostMs);
     this.#clock.setTimer(Math.min(quietAt, deadline) - now, () => {
       if (this.#hasNewEvents && this.#clock.monotonic() < deadline) this.#runWhenQuiet(deadline);

@@ -178,7 +178,8 @@ export class RequestHandler {
     if (!kind.definition.namespaced && info.namespace !== '' && !isNamespace) throw noSuchResource();
     const single = info.verb !== 'list' && info.verb !== 'watch' && info.name !== '';
     if (kind.definition.namespaced && info.namespace === '' && single) throw noSuchResource();
-    // A create-only kind has no object URLs and no all-namespaces collection.
+    // A kind without the `get` verb, such as TokenReview, can only be created. It has no URL for a single object and no
+    // all-namespaces URL, so both get a 404.
     const outside = kind.definition.namespaced && info.namespace === '';
     if ((single || outside) && !verbsOf(kind).includes('get')) throw noSuchResource();
   }

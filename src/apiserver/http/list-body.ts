@@ -20,8 +20,9 @@ export function listMeta(listing: Listing): Record<string, unknown> {
 }
 
 /**
- * The JSON body of a list, assembled from the stored bytes of its objects. Items of built-in lists have no kind and apiVersion, so that
- * fixed prefix is cut from their bytes.
+ * The JSON body of a list, assembled from the stored bytes of its objects. Each stored object starts with the same
+ * `kind` and `apiVersion` fields. Kubernetes omits both from the list items of built-in kinds, so that prefix is cut
+ * from each such item.
  */
 export class ListBody {
   readonly #head: Buffer;

@@ -86,7 +86,7 @@ export class Listener {
         ),
       );
     });
-    // Watches and uploads can take arbitrarily long.
+    // Disable the request timeout, because watches and uploads can take arbitrarily long.
     this.#http1.requestTimeout = 0;
     this.#http1.keepAliveTimeout = 90_000;
     this.#tls = createTlsServer({

@@ -3,7 +3,7 @@ import type { Messages } from './exchange.ts';
 
 const NEWLINE = 0x0a;
 
-/** JSON watch events: one text message per line. Accepts any subprotocol and selects the first. */
+/** Sends a JSON watch over a WebSocket, one text message per event. Selects the client's first subprotocol. */
 export const JSON_EVENTS: Messages = {
   binary: false,
   greeting: false,
@@ -17,7 +17,10 @@ export const JSON_EVENTS: Messages = {
   },
 };
 
-/** Protobuf watch events: one binary message each, without the length prefix used in a plain stream. */
+/**
+ * Sends a protobuf watch over a WebSocket, one binary message per event. The length prefix that separates events over
+ * plain HTTP is removed.
+ */
 export const PROTOBUF_EVENTS: Messages = {
   ...JSON_EVENTS,
   binary: true,
@@ -32,7 +35,10 @@ export const PROTOBUF_EVENTS: Messages = {
 
 const BASE64 = 'base64.binary.k8s.io';
 
-/** Container logs: an empty message, then raw bytes or base64 text (upstream: wsstream.Reader). */
+/**
+ * Sends container logs over a WebSocket. The first message is empty, and the rest carry raw bytes or base64 text,
+ * depending on the subprotocol (upstream: wsstream.Reader).
+ */
 export const LOG_BYTES: Messages = {
   binary: true,
   greeting: true,

@@ -154,7 +154,7 @@ export function wantsPretty(format: Format, pretty: string | null, userAgent: st
   return format.pretty || PRETTY_AGENTS.some((agent) => userAgent?.startsWith(agent) === true);
 }
 
-/** A watch has no YAML form. */
+/** Throws NotAcceptable if the client requested a watch as YAML. Only JSON and protobuf can be streamed. */
 export function checkStreamable({ media }: Format): void {
   if (media !== 'yaml') return;
   const types = 'application/json;stream=watch, application/vnd.kubernetes.protobuf;stream=watch';

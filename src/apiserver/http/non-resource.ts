@@ -166,8 +166,8 @@ export class NonResourceHandler {
   }
 
   /**
-   * If the API group is served but the version is not, the response is a NotFound Status. Other unknown paths get a
-   * plain-text 404.
+   * Responds with 404 to an unknown path. A path under `/api`, `/version` or a served API group, such as an unknown
+   * version of that group, gets a NotFound Status. Any other path gets plain text.
    */
   #unknown(request: ApiRequest): void {
     const [root, group = ''] = request.info.path.split('/').filter((part) => part !== '');

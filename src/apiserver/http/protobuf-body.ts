@@ -11,7 +11,7 @@ import type { Format } from './negotiation.ts';
 import { partialObject } from './transforms.ts';
 
 export const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';
-/** Each watch frame is a four-byte length followed by the event. */
+/** The content type of a protobuf watch, in which each frame is a four-byte length followed by the event. */
 export const PROTOBUF_WATCH_TYPE = 'application/vnd.kubernetes.protobuf;stream=watch';
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1.';
@@ -24,7 +24,10 @@ interface Typed {
 
 const structs = new Map<string, StructInfo | null>();
 
-/** The structure of a response object; null if it has no protobuf form (custom kinds, path lists). */
+/**
+ * Returns the structure that is needed to encode a response object as protobuf. Returns null if the object has no
+ * protobuf form, such as a custom resource or the list of paths served at `/`.
+ */
 function structOfAnswer({ apiVersion, kind }: Typed): StructInfo | null {
   const key = `${apiVersion.includes('/') ? '' : '/'}${apiVersion}/${kind}`;
   let struct = structs.get(key);

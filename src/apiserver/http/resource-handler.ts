@@ -68,7 +68,7 @@ export class ResourceHandler {
     const { verb } = request.info;
     if (verb === 'patch') patchKindOf(request.exchange.headers['content-type'], kind);
     if ((verb === 'update' || verb === 'patch') && request.info.name === '') throw badRequest('name must be provided');
-    // Negotiate first, so that a request with no acceptable response format has no effect.
+    // Check the Accept header first, so that a request that ends in a 406 error does not write anything.
     formatFor(kind, request);
     const measured = this.#resources.measured(kind);
     if (measured !== null) return this.#measure(measured, kind, request);
@@ -196,7 +196,7 @@ export class ResourceHandler {
     const options = writeQuery(request.query, 'PatchOptions', patchKind === 'apply');
     const { namespace, name, subresource } = request.info;
     const body = await parsePatch(await readBody(exchange), patchKind).catch((error: unknown) => {
-      // Look up the object first, so that a missing object is reported as NotFound even if the patch is also invalid.
+      // The patch cannot be parsed. If the object is also missing, NotFound takes precedence, and `get` throws it.
       if (patchKind !== 'apply' || subresource !== '') this.#resources.get(kind, namespace, name);
       throw error;
     });
@@ -229,7 +229,8 @@ export class ResourceHandler {
     const bytes = await readBody(exchange);
     const { deletion, dryRun } = await deleteOptions(bytes, exchange.headers['content-type'], query).catch(
       async (error: unknown) => {
-        // Parse the selectors first, so that their error is reported even if the delete options are also invalid.
+        // The delete options are invalid. An error in the list options or selectors takes precedence, so run a list
+        // only to let it throw that error.
         const { labelSelector, fieldSelector } = listQuery(query);
         checkListQuery(listQuery(query));
         await this.#resources.listConverted(kind, request.info.namespace, { labelSelector, fieldSelector });

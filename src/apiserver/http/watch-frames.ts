@@ -84,7 +84,10 @@ function partialFramer(kind: ServedKind, version: string): Framer {
   };
 }
 
-/** Frames with Table rows; only the first carries the column definitions (k8s.io/apiserver pkg/endpoints/handlers/watch.go). */
+/**
+ * Returns a framer that sends each object as a one-row Table. Only the first frame of a watch carries the column
+ * definitions (k8s.io/apiserver pkg/endpoints/handlers/watch.go).
+ */
 function tableFramer(kind: ServedKind, version: string, includeObject: string, now: () => number): Framer {
   let first = true;
   const table = (object: KubeObject): Record<string, unknown> => {

@@ -70,7 +70,10 @@ function sharedBatch(
   return buffer;
 }
 
-/** One watch over HTTP. Frames are collected per turn and written together. A client that falls too far behind is disconnected. */
+/**
+ * One watch over HTTP. The frames of one event loop turn are collected and written together. A client that falls too
+ * far behind is disconnected.
+ */
 export class WatchStream implements Flushable {
   readonly #core: Core;
   readonly #kind: ServedKind;
@@ -146,8 +149,8 @@ export class WatchStream implements Flushable {
       this.#state = this.#stateFrames(now);
       this.#queue.add(this);
     }
-    // A selector on version-specific fields cannot be evaluated on stored objects. In that case, watch every object,
-    // and let `#convert` filter the converted objects.
+    // If `ofVersion` is set, the selector uses fields of the watch's API version, which the stored objects may not have
+    // until they are converted. In that case, watch every object, and let `#convert` filter after the conversion.
     const first = selection.ofVersion ? { ...selection, everything: true } : selection;
     const place = { kind: this.#kind, namespace: this.#namespace, selection: first };
     const after = initial || revision === 0 ? now : revision;

@@ -19,8 +19,8 @@ export interface Action {
 }
 
 /**
- * Runs admission policies and webhooks for an action. Admission may mutate `object`. Returns null if no policy or
- * webhook is configured.
+ * Runs admission policies and webhooks for an action. `object` is the request's payload, such as the Eviction, and `as`
+ * is its kind. Admission may mutate `object`. Returns null instead of a promise if no policy or webhook is configured.
  */
 export function admitAction(
   core: Core,

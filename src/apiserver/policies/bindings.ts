@@ -63,8 +63,8 @@ const BINDINGS = {
 type Policies = keyof typeof BINDINGS;
 
 /**
- * Whether any policy of this type has a binding. If there are no policies, policy admission does no work beyond this
- * check.
+ * Whether policies of this type can apply to the request: at least one binding exists, and the request is outside the
+ * admissionregistration.k8s.io group. Callers use this cheap check to skip policy admission altogether.
  */
 export const anyPolicies = (plural: Policies, { core, kind }: Attributes): boolean =>
   core.store.count(BINDINGS[plural].prefix) > 0 && kind.definition.group !== GROUP;
@@ -94,7 +94,11 @@ export function boundPolicies<Spec extends PolicySpec>(
 /** Thrown when a policy or binding is misconfigured and cannot be evaluated. */
 export class Misconfigured extends Error {}
 
-/** The param objects of a binding, or `[null]` if it has none. Throws Misconfigured. */
+/**
+ * Returns the objects that a binding's `paramRef` selects. The caller evaluates the policy once for each of them. If no
+ * params are configured, returns `[null]`, so that the policy is still evaluated once. Throws Misconfigured if the
+ * reference cannot be resolved.
+ */
 export function paramsOf<Spec extends PolicySpec>(
   { spec, binding }: Bound<Spec>,
   { core, namespace }: Attributes,

@@ -129,8 +129,8 @@ export interface Condition {
 }
 
 /**
- * Whether a request meets all match conditions. Throws CelError if a condition fails to evaluate. A false condition
- * takes precedence over that error.
+ * Whether a request meets all match conditions. Returns false if any condition is false, even if another one fails to
+ * evaluate. Otherwise, a condition that fails to evaluate causes a CelError.
  */
 export function meets(conditions: readonly Condition[], expressions: Expressions): boolean {
   const failures: string[] = [];

@@ -72,7 +72,10 @@ function judge({ spec, kind }: Bound<Spec>, attributes: Attributes, param: KubeO
     return [...refusals, ...(spec.auditAnnotations ?? []).flatMap((one) => guarded(spec, () => annotated(one)))];
   });
 
-  /** There is no audit log, but an audit annotation that fails to evaluate still denies the request. */
+  /**
+   * Evaluates an audit annotation and discards the value, because this server has no audit log. The evaluation is still
+   * needed, because an error in it can deny the request.
+   */
   function annotated({ valueExpression }: { readonly valueExpression: string }): readonly Refusal[] {
     const value = expressions.evaluate(valueExpression);
     if (value === null || typeof value === 'string') return [];

@@ -18,7 +18,10 @@ export function encodeToken(token: ContinueToken): string {
   return Buffer.from(json).toString('base64url');
 }
 
-/** The offset at which Go's unpadded base64url decoder fails, or -1 if the text is valid. */
+/**
+ * Returns the offset at which Go's unpadded base64url decoder would fail, or -1 if the text is valid. Upstream's error
+ * message for a corrupt token includes this offset.
+ */
 function corruptAt(text: string): number {
   const odd = text.search(/[^A-Za-z0-9_-]/);
   if (odd >= 0) return odd;

@@ -16,7 +16,7 @@ import { servedBytes, toServed } from './versions.ts';
 
 type Propagation = 'Foreground' | 'Background' | 'Orphan';
 
-/** `DeleteOptions` after parsing; see `deleteOptions`. */
+/** The validated `DeleteOptions` of a request, as built by `deletionOf`. */
 export interface Deletion {
   /**
    * True if the delete comes from an Eviction, which has already passed admission. As in upstream, admission does not
@@ -35,9 +35,9 @@ export interface Deletion {
 export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
 /**
- * The delay between a pod's final update and its removal. Upstream's two writes are milliseconds apart, and operators
- * depend on that gap. Some operators act only on a pod that is still terminating. If two events arrive together,
- * Zalando's Postgres operator drops the second.
+ * The delay between the update that ends a pod's grace period and the removal of the pod. In upstream, these two writes
+ * are milliseconds apart, and operators depend on that gap. Some operators act on a terminating pod only while it still
+ * exists. Zalando's Postgres operator drops the second of two watch events that arrive together.
  */
 const SEEN_MS = 8;
 
@@ -219,14 +219,14 @@ async function removeOnce(
     ? (old.metadata.finalizers ?? [])
     : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
-  // Respond as if the deletion were still pending. Upstream removes a CRD only after sending the response, even if the
-  // CRD has no custom resources.
+  // This CRD has no custom resources, so it is removed right away. Upstream would remove it only after sending the
+  // response, so use the status code of a deletion that is still pending.
   if (!waits && startsCleanup(call, old)) return accepted(deletion, await removeNow(core, call, key, entry, false));
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
   return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));
 }
 
-/** Responds with 202 (deletion pending) only if the client sent `orphanDependents: false`. */
+/** Sets the status code for a pending deletion: 202 if the client sent `orphanDependents: false`, otherwise 200. */
 const accepted = (deletion: Deletion, answer: Answer): Answer =>
   deletion.orphanDependents === false ? { ...answer, code: 202 } : answer;
 
@@ -306,7 +306,8 @@ async function removeNow(
       await sleep(core.clock, SEEN_MS);
     }
     const current = marked ? core.store.getPending<KubeObject>(key) : entry;
-    // A watcher may have removed the object in the meantime, and a new object may have the same name.
+    // During the pause above, another client may have removed the object, and even created a new one with the same
+    // name. Delete only if the UID still matches.
     if (current?.value.metadata.uid === old.metadata.uid) {
       gone = (await core.store.delete<KubeObject>(key, expectation(current!), encoder(kind.stored, last))).value;
       core.allocations.release(kind.stored, gone);

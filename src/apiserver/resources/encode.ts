@@ -54,8 +54,8 @@ export function encoder(kind: ServedKind, draft: Draft | KubeObject): Encode<Kub
 }
 
 /**
- * Like `encoder`, but modifies the object in place. The object must come from `finished`, have a resourceVersion, and
- * be used by this write only.
+ * Like `encoder`, but sets the resourceVersion on `object` itself instead of on a copy. The caller must pass an object
+ * that `finished` built with a non-empty resourceVersion, and must not use it for any other write.
  */
 export function finishedEncoder(object: KubeObject): Encode<KubeObject> {
   return (revision) => {

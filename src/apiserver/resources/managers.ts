@@ -18,7 +18,10 @@ export function resetPaths(call: Call): readonly (readonly string[])[] {
   return call.subresource === '' && definition.status !== undefined ? [['status']] : [];
 }
 
-/** As upstream, managedFields entries lose their timestamp when copied from a Scale to its parent. */
+/**
+ * Removes the timestamp from a managedFields entry that was written through the scale subresource. Upstream drops that
+ * timestamp when it copies the entry from the Scale to the scaled object.
+ */
 function untimed(entry: ManagedFieldsEntry): ManagedFieldsEntry {
   if (entry.subresource !== 'scale') return entry;
   const { time: _time, ...rest } = entry;

@@ -154,7 +154,10 @@ function withSoundMetadata(merged: JsonRecord): JsonRecord {
   return { ...merged, metadata: Object.fromEntries(sound) };
 }
 
-/** Decodes the result of an apply. Unlike other writes, an apply does not drop a null from a custom resource. */
+/**
+ * Decodes the merged result of a server-side apply. Other writes drop null values from a custom resource. An apply
+ * keeps them, so that validation sees them.
+ */
 export function appliedDraft(call: Call, target: BodyKind, merged: JsonRecord, patch: Patch, creates: boolean): Draft {
   let draft: Draft;
   try {

@@ -6,7 +6,10 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Call } from '../call.ts';
 import { decodeRaw } from './decoding.ts';
 
-/** The stored object as this release would decode and default it. */
+/**
+ * Decodes and defaults the stored object again, because an earlier Perdure release may have stored it with different
+ * defaults.
+ */
 function refreshed({ kind }: Call, old: KubeObject): KubeObject {
   const { draft } = decodeRaw(clone(old), kind.stored.body);
   kind.stored.definition.defaults?.(draft);

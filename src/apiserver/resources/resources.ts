@@ -59,9 +59,9 @@ export class Resources {
   }
 
   /**
-   * Runs `write`, and delays any error until all pending writes are durable. The error may have been caused by one of
-   * those pending writes. Without the delay, the client could learn of that write too soon. It could also retry in a
-   * tight loop until that write became visible.
+   * Runs `write`. If it fails, waits until the store's pending writes are durable before it rethrows the error. The
+   * error may have been caused by a pending write, such as AlreadyExists for an object that is not on disk yet. Without
+   * the wait, the client would learn of that object too soon, and might retry in a tight loop until it became visible.
    */
   async #settledRefusal<T>(write: () => Promise<T>): Promise<T> {
     try {

@@ -35,8 +35,8 @@ function merged(a: Fields, b: Fields): Fields {
 }
 
 /**
- * Builds the managedFields of a Scale from those of its parent. Only entries that own the replicas are included
- * (apimachinery pkg/util/managedfields).
+ * Builds the managedFields of a Scale from the `entries` of the scaled object, such as a StatefulSet. Includes only the
+ * entries that own the replicas field at `path` (apimachinery pkg/util/managedfields).
  */
 export function toScaleFields(
   entries: readonly ManagedFieldsEntry[],
@@ -50,7 +50,10 @@ export function toScaleFields(
 const sameManager = (a: ManagedFieldsEntry, b: ManagedFieldsEntry): boolean =>
   a.manager === b.manager && a.operation === b.operation && (a.subresource ?? '') === (b.subresource ?? '');
 
-/** Copies ownership of the replicas back to the parent after a Scale write. Other ownership is unchanged. */
+/**
+ * Returns the scaled object's managedFields after a write to its Scale. The owners of the replicas field are taken from
+ * `scale`. All other fields keep their owners from `entries`.
+ */
 export function fromScaleFields(
   entries: readonly ManagedFieldsEntry[],
   scale: readonly ManagedFieldsEntry[],

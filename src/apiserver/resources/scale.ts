@@ -45,7 +45,10 @@ function mappingOf(call: Call): ScaleMapping {
   return scale;
 }
 
-/** If a custom resource has no replicas field, its Scale holds this placeholder value while a patch is applied. */
+/**
+ * If a custom resource has no replicas field, its Scale holds this placeholder while a patch is applied. If the
+ * placeholder is still there afterwards, the patch did not set the replicas, and the request is rejected.
+ */
 const UNSET = -(2 ** 31);
 
 const lacksReplicas = (object: KubeObject, { path }: ScaleMapping): boolean =>
@@ -64,7 +67,7 @@ export function getScale(core: Core, call: Call): Answer {
 
 const DEFAULT_PATH = ['spec', 'replicas'];
 
-/** Returns the Scale with managedFields. These are the parent's entries that own the replicas. */
+/** Adds managedFields to the Scale: those entries of the parent object, `live`, that own the replicas field. */
 function withOwners(scale: KubeObject, live: KubeObject, { path = DEFAULT_PATH }: ScaleMapping): KubeObject {
   const managedFields = toScaleFields(live.metadata.managedFields ?? [], path);
   return managedFields.length === 0 ? scale : { ...scale, metadata: { ...scale.metadata, managedFields } };

@@ -4,8 +4,9 @@ import type { Booking } from '../admission/plugin.ts';
 import type { Core } from '../core.ts';
 
 /**
- * Stores an object and records its quota usage. Both writes happen in the same turn, so they become durable atomically. If the store
- * rejects the object (a conflict, or the name is taken), no usage is recorded.
+ * Stores an object, then calls `bookings` to record its ResourceQuota usage. These writes happen in the same event loop
+ * turn, so they become durable atomically. If the store rejects the object (a conflict, or the name is taken), no usage
+ * is recorded.
  */
 export function storeObject(
   core: Core,

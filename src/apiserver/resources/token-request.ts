@@ -29,7 +29,10 @@ const EXTENDED_SECONDS = 365 * 24 * 3600;
 
 const BINDABLE: Readonly<Record<string, string>> = { Pod: 'pods', Secret: 'secrets', Node: 'nodes' };
 
-/** Resolves the object whose deletion invalidates the token. Throws NotFound, Conflict or BadRequest. */
+/**
+ * Looks up the Pod, Secret or Node that `spec.boundObjectRef` names. The token is valid only while that object exists.
+ * Throws NotFound, Conflict or BadRequest.
+ */
 function boundObject(
   core: Core,
   call: Call,

@@ -166,7 +166,10 @@ async function changeOnce(
   }
 }
 
-/** In a PUT, the UID is a precondition. In a patch it is not: a changed UID fails validation as an immutable field. */
+/**
+ * Throws Conflict if the request's object has a different UID from the stored object, because a PUT treats the UID as a
+ * precondition. A patch that changes an object's UID instead fails validation, as the field is immutable.
+ */
 export function checkUid({ kind, namespace, name }: Call, draft: Draft, live: KubeObject): void {
   const uid: string | undefined = draft.metadata.uid;
   if (uid && uid !== live.metadata.uid)
@@ -185,7 +188,10 @@ function checkVersion(call: Call, draft: Draft, live: KubeObject): void {
   }
 }
 
-/** Upstream's storage keys normally contain the plural resource name. The kinds below use a different name. */
+/**
+ * The `uidMismatch` message quotes the key under which upstream would store the object. That key normally contains the
+ * plural resource name, but the kinds below use a different name.
+ */
 const REGISTRY_NAMES: Readonly<Record<string, string>> = {
   ReplicationController: 'controllers',
   Node: 'minions',

@@ -51,7 +51,10 @@ export function ready(core: Core, kind: ServedKind, objects: readonly KubeObject
   return Promise.all(each).then(() => {});
 }
 
-/** Wraps an encoder to mark a custom resource as written under the current schema. */
+/**
+ * Wraps an encoder to mark a custom resource as written under the current schema. Reads can then return the object
+ * without pruning and defaulting it again.
+ */
 export function trusted(kind: ServedKind, encode: Encode<KubeObject>): Encode<KubeObject> {
   const { custom } = kind.stored;
   if (custom === null) return encode;

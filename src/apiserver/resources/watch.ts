@@ -86,9 +86,10 @@ function watchPrefix({ kind, namespace, selection }: WatchPlace): string {
 }
 
 /**
- * Delivers the changes after `revision` in batches, at commit. `raw` is the store's batch, shared by all watchers of the same prefix.
- * Throws Expired (410) if the history, which all kinds share, does not reach back to `revision`. This can only happen when a watch starts,
- * never while it runs.
+ * Calls `onChanges` with the changes after `revision`, in batches as the store commits them. `raw` holds the batch's
+ * unfiltered store events, and is shared by all watchers of the same prefix. Throws Expired (410) if the store's event
+ * history, which all kinds share, no longer reaches back to `revision`. A watch can expire only when it starts, never
+ * while it runs.
  */
 export function watchChanges(
   core: Core,

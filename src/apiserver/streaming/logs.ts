@@ -44,8 +44,9 @@ export function parseLogOptions(query: URLSearchParams, podName: string): LogOpt
 }
 
 /**
- * Handles GET pods/log. Returns null if the pod has no node yet; respond with 204 and no body. Otherwise returns a stream to send as
- * `text/plain`, flushing each chunk if `follow` is set. Destroy the stream when the client disconnects.
+ * Handles GET pods/log, and returns the log stream. The caller must send it as `text/plain`, flush each chunk if
+ * `follow` is set, and destroy it when the client disconnects. Returns null if the pod has no node yet, in which case
+ * the caller must respond with 204 and no body.
  */
 export async function handleLog(params: {
   readonly pod: KubeObject;

@@ -57,7 +57,10 @@ export interface NodeEndpoint {
   page(path: string): Promise<NodePage | null>;
   /** The current resource usage of the node's running pods. */
   usage?(): Promise<readonly PodUsage[]>;
-  /** Signals that an external client is about to delete the pod, and may look it up by name immediately afterwards. */
+  /**
+   * Tells the agent that an external client is about to delete the pod. The agent then delays the pod's final removal,
+   * because the client may look the pod up by name immediately after its delete request.
+   */
   deletionRequested?(pod: KubeObject): void;
 }
 

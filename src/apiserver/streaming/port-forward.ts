@@ -29,8 +29,9 @@ interface Pair {
 }
 
 /**
- * Serves port-forward on a SPDY transport until it closes: each connection is an `error` and a `data` stream with the
- * same `requestID` (KEP-4006). Clients without request ids open the data stream right after the error stream.
+ * Serves port-forward on a SPDY transport until the transport closes. For each forwarded TCP connection, the client
+ * opens an `error` and a `data` stream with the same `requestID` header (KEP-4006). A client that omits the header
+ * opens the data stream right after the error stream, so those streams are paired by their consecutive stream IDs.
  */
 export async function servePortForward(transport: Duplex, target: ForwardTarget, clock: Clock): Promise<void> {
   const pairs = new Map<string, Pair>();
@@ -112,8 +113,9 @@ async function forward(
 }
 
 /**
- * Copies client data to the pod until the pod's connection closes. The client's stream stays open, because the pod's
- * last output may still be in flight. `pipeline` would destroy that stream.
+ * Copies client data to the pod until the pod's connection closes. The client's stream must stay open after that,
+ * because the pod's last output may still be in flight. This function therefore uses `pipe` rather than `pipeline`,
+ * which would destroy the client's stream.
  */
 async function passOn(data: Duplex, remote: Duplex): Promise<void> {
   data.once('close', () => data.readableEnded || remote.destroy());
@@ -145,8 +147,8 @@ export function portsOf(query: URLSearchParams): number[] {
 }
 
 /**
- * Serves the older WebSocket form. Port i uses data channel 2i and error channel 2i+1; the first message on each
- * channel is the port number.
+ * Serves port-forward over the older WebSocket protocol, which uses numbered channels instead of SPDY streams.
+ * `ports[i]` uses data channel 2i and error channel 2i+1. The first message on each channel is the port number.
  */
 export async function servePortForwardChannels(
   ws: WebSocket,

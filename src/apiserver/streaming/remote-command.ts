@@ -3,8 +3,9 @@ import { finished } from 'node:stream/promises';
 import type { ExecSession } from '../../base/exec-session.ts';
 
 /**
- * How long a client may take to close after the last message. Megabytes can still be in the kernel's buffers at that point. If the server
- * closed first, the client's next ping would cause a TCP reset that discards them.
+ * How long the server waits, after sending its last message, for the client to close the connection. Megabytes of
+ * output can still be in the kernel's buffers at that point. If the server closed first, the client's next ping would
+ * cause a TCP reset that discards that output.
  */
 export const LINGER_MS = 600_000;
 
@@ -98,7 +99,10 @@ async function commandEnd(session: ExecSession, command: readonly string[] | nul
   }
 }
 
-/** Pipes one output. Never rejects, because a client that closes one stream still needs the other. */
+/**
+ * Pipes the command's stdout or stderr to the client. Never rejects, because a client that closes one of the two
+ * streams still needs the other.
+ */
 async function flow(from: Readable, to: Writable | null): Promise<void> {
   if (to === null) from.resume();
   else {

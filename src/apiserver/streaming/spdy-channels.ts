@@ -103,7 +103,10 @@ function channels(
   };
 }
 
-/** Drains the read side of an output stream, on which the client sends only EOF. */
+/**
+ * Drains the read side of a stdout or stderr stream. SPDY streams are bidirectional, but the client sends nothing
+ * except EOF on these two.
+ */
 function drained(stream: SpdyStream | undefined): SpdyStream | null {
   stream?.resume();
   return stream ?? null;

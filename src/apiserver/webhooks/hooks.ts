@@ -135,10 +135,7 @@ const PREFIXES: Readonly<Record<Phase, string>> = {
   validating: storePrefix(GROUP, PLURALS.validating),
 };
 
-/**
- * Whether any webhook is configured for the phase. If there are no webhooks, webhook admission does no work beyond this
- * check.
- */
+/** Whether any webhook is configured for the phase. Callers use this cheap check to skip webhook admission. */
 export const anyHooks = (core: Core, phase: Phase): boolean => core.store.count(PREFIXES[phase]) > 0;
 
 /** The webhooks that match a request, ordered by the name of their configuration. */

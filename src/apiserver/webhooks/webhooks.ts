@@ -142,7 +142,7 @@ export class Webhooks {
       return verdict;
     } catch (error) {
       if (error instanceof StatusError) throw error;
-      // A webhook backed by simulated pods allows everything.
+      // Simulated pods have no process that could answer the call, so allow the request whatever the failurePolicy.
       if (hook.failurePolicy === 'Ignore' || error instanceof OnlySimulated) return null;
       throw calling(hook, error instanceof Error ? error.message : String(error));
     }

@@ -57,7 +57,10 @@ const STATEFUL_SETS: MeasuredKind = {
   ],
 };
 
-/** Resolves an integer or a percentage of the replicas. Percentages are rounded up. */
+/**
+ * Builds the sample for `maxSurge` or `maxUnavailable`. A percentage is converted to a number of pods, based on
+ * `spec.replicas` and rounded up.
+ */
 const scaled = (value: number | string | undefined, { spec }: KubeObject): Samples => {
   if (value === undefined) return NOTHING;
   if (typeof value === 'number') return one(value);

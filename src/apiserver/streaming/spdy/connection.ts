@@ -13,9 +13,10 @@ interface SpdyOptions {
 }
 
 /**
- * SPDY/3.1 over any byte stream, as Kubernetes clients use it after an upgrade. Sending does not wait for window updates, because the
- * clients in use (moby/spdystream) neither send nor track them; backpressure comes from the transport. Window updates are still sent for
- * clients that track them. As upstream, a slow reader blocks the whole connection.
+ * A SPDY/3.1 connection over any byte stream, as Kubernetes clients use it after an HTTP upgrade. Their SPDY library
+ * (moby/spdystream) neither sends nor tracks window updates, so this class does not wait for them and relies on the
+ * transport's backpressure. It still sends window updates, for other clients that do track them. As in upstream, one
+ * stream that is read slowly blocks the whole connection.
  */
 export class SpdyConnection implements StreamOwner {
   /** Resolves when the transport is closed, for whatever reason. */

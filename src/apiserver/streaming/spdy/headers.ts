@@ -17,7 +17,7 @@ export function encodeHeaderBlock(headers: SpdyHeaders): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Throws RangeError on a block that ends early. */
+/** Parses a decompressed header block. Throws RangeError if the block is truncated. */
 export function decodeHeaderBlock(block: Buffer): SpdyHeaders {
   const headers = new Map<string, readonly string[]>();
   let offset = 4;
@@ -55,7 +55,10 @@ export class HeaderCodec {
     this.#zlib = direction === 'compress' ? createDeflate(options) : createInflate(options);
   }
 
-  /** Rejects on corrupt input and on blocks that grow beyond 64 KiB; the codec is useless afterwards. */
+  /**
+   * Compresses or decompresses one header block. Rejects if the input is corrupt or the output exceeds 64 KiB. The
+   * codec cannot be used after such an error.
+   */
   run(block: Buffer): Promise<Buffer> {
     const result = this.#last.then(() => this.#pass(block));
     this.#last = result.catch(() => undefined);

@@ -48,7 +48,7 @@ export class SpdyStream extends Duplex {
     this.#owner.sendReply(this.streamId);
   }
 
-  /** Ends both directions at once with a status (RESET). */
+  /** Aborts both directions of the stream by sending RST_STREAM. `status` is one of the `RESET` codes. */
   reset(status: number = RESET.cancel): void {
     if (this.destroyed) return;
     this.#wasReset = true;
@@ -91,7 +91,7 @@ export class SpdyStream extends Duplex {
     this.release();
   }
 
-  /** Resolves a pending deliver(). */
+  /** Resolves the promise of a waiting `deliver` call, so that the connection continues to read frames. */
   release(): void {
     const wanted = this.#wanted;
     this.#wanted = null;
