@@ -2,7 +2,10 @@ import type { KindDefinition } from '../schema/kind.ts';
 import { structOf } from '../schema/structure.ts';
 import type { StructInfo } from '../schema/types.ts';
 
-/** A kind definition that refers to its structure by name. */
+/**
+ * The input of `defineKind`: a KindDefinition without `struct`, the description of the kind's fields. `struct` is
+ * looked up by its OpenAPI definition name instead.
+ */
 type KindSource = Omit<KindDefinition, 'struct'> & {
   /** The OpenAPI definition name. By default it is derived from the group, version and kind. */
   readonly structName?: string;
@@ -32,7 +35,7 @@ class Structured {
   }
 }
 
-/** Creates a KindDefinition whose structure is loaded lazily. */
+/** Creates a KindDefinition whose `struct` is built on first use. */
 export function defineKind(source: KindSource): KindDefinition {
   const { structName, ...rest } = source;
   return Object.assign(new Structured(structName ?? structNameOf(source.group, source.version, source.kind)), rest);

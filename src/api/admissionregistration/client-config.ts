@@ -12,7 +12,10 @@ export function validateClientConfig(config: Json, field: string, errors: FieldE
   else validateService(service, `${field}.service`, errors);
 }
 
-/** Splits a URL reference as in RFC 3986, appendix B. `new URL` would normalize input that the API must reject. */
+/**
+ * Splits a URL into its parts, as in RFC 3986, appendix B. `new URL` is not used, because it would normalize input that
+ * the API must reject.
+ */
 const URL_PARTS = /^(?:([A-Za-z][A-Za-z0-9+.-]*):)?(?:\/\/(?:([^/?#]*)@)?([^/?#]*))?([^?#]*)(?:\?([^#]*))?(?:#(.*))?$/s;
 const HOST = /^(\[[^\]]*\]|[^\s:\\^`{|}]*)(:\d*)?$/;
 

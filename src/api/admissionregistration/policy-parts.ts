@@ -66,7 +66,10 @@ function validateParamKind({ apiVersion = '', kind = '' }: Json, errors: FieldEr
     );
 }
 
-/** Validates the fields common to both policy kinds: failure policy, param kind, match constraints, conditions and variables. */
+/**
+ * Validates the fields that ValidatingAdmissionPolicy and MutatingAdmissionPolicy share: `failurePolicy`, `paramKind`,
+ * `matchConstraints`, `matchConditions` and `variables`.
+ */
 export function validatePolicyCommon(spec: Json, errors: FieldErrors): void {
   const { failurePolicy, paramKind, matchConstraints } = spec;
   if (failurePolicy !== undefined && !FAILURE_POLICIES.includes(failurePolicy)) {

@@ -65,7 +65,7 @@ export function validateStatus({ status }: KubeObject, _old: KubeObject, errors:
   validateConditions(status?.conditions, 'status.conditions', errors);
 }
 
-/** Mutating policies cannot match DELETE. */
+/** Checks that the resource rules name only operations that a mutating policy can match, which excludes DELETE. */
 export function validateMutatingOperations(match: Json, field: string, errors: FieldErrors): void {
   for (const operation of (match?.resourceRules ?? []).flatMap((rule: Json) => rule.operations ?? [])) {
     optionalOneOf(operation, ['*', 'CONNECT', 'CREATE', 'UPDATE'], `${field}.resourceRules.operations`, errors);

@@ -12,7 +12,7 @@ function approvalOf({ metadata }: KubeObject): 'missing' | 'bypassed' | 'approve
   return /^[a-z][a-z\d+.-]*:\/\/[^/?#\s]/i.test(value) ? 'approved' : 'invalid';
 }
 
-/** A CRD in a Kubernetes project API group must have an approval annotation (KEP-2337). */
+/** Checks that a CRD in an API group under `k8s.io` or `kubernetes.io` has an approval annotation (KEP-2337). */
 export function validateApproval(object: KubeObject, old: KubeObject | null, errors: FieldErrors): void {
   const approval = approvalOf(object);
   if (!PROTECTED_GROUP.test(object.spec?.group ?? '') || (old !== null && approvalOf(old) === approval)) return;

@@ -76,7 +76,10 @@ interface Place {
   readonly unrelated: string | null;
 }
 
-/** The maximum number of items or map entries in a node (1 for other nodes); null if unbounded. */
+/**
+ * Returns the maximum number of items in a list, or of entries in a map, that the schema allows. Returns null if the
+ * schema sets no limit, and 1 if it describes neither a list nor a map.
+ */
 function spread(schema: Schema): number | null {
   if (schema.type === 'array') return schema.maxItems ?? null;
   return valueSchema(schema) === null ? 1 : (schema.maxProperties ?? null);
@@ -177,7 +180,10 @@ class RuleCheck {
   }
 }
 
-/** Compiles the rules of a schema. Call it after the schema's other errors have been added to `errors`. */
+/**
+ * Compiles the CEL rules of a schema and checks their estimated cost. Call it after the rest of the schema has been
+ * validated, because it reads `errors` to skip the rules of invalid schema nodes.
+ */
 export function validateRules(schema: Json, field: string, errors: FieldErrors): void {
   const check = new RuleCheck(errors);
   check.node(schema as Schema, { field, count: 1, unrelated: null }, true);

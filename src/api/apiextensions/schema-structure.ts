@@ -26,7 +26,7 @@ const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
 export const isSchema = (value: Json): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** The subschemas under a node's junctors, with their field paths. */
+/** Returns the subschemas under a node's junctors (allOf, anyOf, oneOf, not), each with its field path. */
 export function junctors(schema: Json, field: string): [Json, string][] {
   const out: [Json, string][] = [];
   if (schema.not !== undefined) out.push([schema.not, `${field}.not`]);
@@ -51,7 +51,10 @@ function validateConstraints(schema: Json, field: string, either: boolean, error
   }
 }
 
-/** A schema inside a junctor may only constrain values (KEP-2335, structural schemas). */
+/**
+ * Validates a subschema inside allOf, anyOf, oneOf or not. It may constrain values, for example with `minimum`, but
+ * must not declare structure, for example with `type` (KEP-2335, structural schemas).
+ */
 function validateNested(schema: Json, field: string, either: boolean, errors: FieldErrors): void {
   validateConstraints(schema, field, either, errors);
   for (const [keyword, wanted] of Object.entries(STRUCTURE_ONLY)) {
@@ -166,7 +169,10 @@ function validateDeclared(constraint: Json, declared: Json, from: string, field:
   }
 }
 
-/** Validates that a schema is structural: every node has a type, as pruning and defaulting require. Errors are sorted, as upstream. */
+/**
+ * Validates that a schema is structural, meaning that every node has a type. Pruning and defaulting depend on that.
+ * Errors are sorted by their text, as upstream sorts them.
+ */
 export function validateStructure(schema: Json, field: string, errors: FieldErrors): void {
   const found = new FieldErrors();
   validateNode(schema, field, 'root', found);

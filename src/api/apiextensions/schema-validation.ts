@@ -50,7 +50,7 @@ function aroundProperty(schema: Json, name: string, root: boolean, around: Aroun
   return { inMeta: true, noDefault: root ? `in top-level ${name}` : around.noDefault };
 }
 
-/** Recursively validates keywords, list types and rule texts. */
+/** Validates the keywords, list types and CEL rules of a schema node and its descendants. It compiles no rules. */
 function validateNode(schema: Json, field: string, around: Around, errors: FieldErrors): void {
   if (schema.default !== undefined && around.noDefault !== '')
     errors.forbidden(`${field}.default`, `must not be set ${around.noDefault}`);

@@ -110,8 +110,8 @@ function validateSelectable(fields: readonly Json[], schema: Schema, field: stri
 }
 
 /**
- * Returns the field path for errors in a per-version setting. If all versions share the setting, upstream's internal
- * type moves it to `spec`, and errors use that path.
+ * Returns the field path for errors in the setting `part` (such as `schema`) of version `i`. If the setting is the same
+ * in all versions, upstream moves it from `spec.versions[i]` up to `spec` before validating, so errors name `spec`.
  */
 function fieldOf(versions: readonly Json[], part: string, i: number): string {
   const same = versions.every((version) => deepEqual(version[part] ?? null, versions[0]![part] ?? null));

@@ -88,7 +88,10 @@ const COUNTS = [
   'numberUnavailable',
 ] as const;
 
-/** Writes the DaemonSet's template generation to the annotation that stores it. Clients cannot set this annotation. */
+/**
+ * Writes the DaemonSet's template generation, a counter of pod template changes, to the annotation that stores it. Any
+ * value that the client sent is overwritten.
+ */
 function setTemplateGeneration(draft: Draft, generation: number): void {
   draft.metadata.annotations = { ...draft.metadata.annotations, [GENERATION_ANNOTATION]: String(generation) };
 }

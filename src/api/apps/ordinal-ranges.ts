@@ -5,8 +5,8 @@ export interface OrdinalRange {
 }
 
 /**
- * The highest ordinal that may be reserved. The limit keeps the ordinals that follow a reserved range within int32, as
- * pod names require.
+ * The highest ordinal that a StatefulSet may reserve (skip). Pods get the ordinals after a reserved range instead, and
+ * the ordinal in a pod name must fit in an int32, so the limit leaves room for those pods.
  */
 const MAX_ORDINAL = 1_000_000_000;
 const ADVICE = `use comma-separated ordinals from 0 to ${MAX_ORDINAL} or ranges, for example "1,4-6"`;

@@ -72,7 +72,7 @@ interface ClaimSpec {
   readonly resources?: { readonly requests?: Readonly<Record<string, string>> };
 }
 
-/** The uncached form of `optInsOf`, for mutable drafts. */
+/** Parses the opt-in annotations. Unlike `optInsOf` it caches nothing, so it suits an object that may still change. */
 export function readOptIns(annotations: Annotations, templates: ClaimTemplates): StatefulSetOptIns {
   if (!Object.values(OPT_IN).some((key) => annotations[key] !== undefined)) return NONE;
   const problems: string[] = [];

@@ -6,7 +6,7 @@ import { horizontalPodAutoscaler } from './horizontal-pod-autoscaler.ts';
 import { metricFromV1, metricToV1 } from './metrics-v1.ts';
 
 const PREFIX = 'autoscaling.alpha.kubernetes.io/';
-/** Data that has no field in v1 is carried as JSON in these annotations. */
+/** The autoscaling/v2 fields that v1 lacks are carried as JSON in these annotations of the v1 object. */
 const METRICS = `${PREFIX}metrics`;
 const BEHAVIOR = `${PREFIX}behavior`;
 const CURRENT_METRICS = `${PREFIX}current-metrics`;
@@ -40,7 +40,7 @@ function withoutCarried(metadata: Json): Json {
   return Object.keys(annotations).length === 0 ? rest : { ...rest, annotations };
 }
 
-/** Converts v1 to v2: the CPU target and the annotation's metrics become one list. */
+/** Converts v1 to v2. The CPU target and the metrics in the `METRICS` annotation are merged into `spec.metrics`. */
 function toStored(object: Draft): Draft {
   const { targetCPUUtilizationPercentage: cpu, ...spec } = object.spec ?? {};
   const annotations = object.metadata?.annotations;
@@ -78,7 +78,10 @@ function toStored(object: Draft): Draft {
   return out;
 }
 
-/** Converts v2 to v1: the first CPU utilization target becomes a field, and everything else goes into annotations. */
+/**
+ * Converts v2 to v1. The first CPU utilization target becomes `spec.targetCPUUtilizationPercentage`. Data that has no
+ * field in v1 goes into annotations.
+ */
 function fromStored(object: KubeObject): Draft {
   const { metrics = [], behavior, ...spec } = object.spec ?? {};
   const { currentMetrics, conditions, ...status } = object.status ?? {};

@@ -1,4 +1,5 @@
-// Converts metrics to and from their form in the annotations of an autoscaling/v1 object.
+// An autoscaling/v1 HorizontalPodAutoscaler has no list of metrics, so it carries them as JSON in annotations, with
+// different field names than v2. This file converts metrics between the two forms.
 import type { Json } from '../shared/json.ts';
 
 /** Maps each field of a v1 metric source to its path in the v2 metric source. */

@@ -5,7 +5,7 @@ import { invalidEach, validateDnsLabel } from '../shared/checks.ts';
 import type { Json } from '../shared/json.ts';
 import { validateContainerResourceName } from '../shared/resource-requirements.ts';
 
-/** The source field for each metric type. */
+/** Maps a metric's `type` to the field of the metric that holds the settings for that type. */
 const FIELD: Readonly<Record<string, string>> = {
   ContainerResource: 'containerResource',
   External: 'external',

@@ -22,7 +22,10 @@ import { scheduleError, timeZoneError } from './schedule.ts';
 const MAX_NAME = 52;
 const CONCURRENCY: readonly string[] = ['Allow', 'Forbid', 'Replace'];
 
-/** The job template does not get Job defaults; those are applied when a Job is created from it. */
+/**
+ * Applies the CronJob defaults. Job defaults such as `backoffLimit` are deliberately not applied to the job template.
+ * Each Job gets them when it is created from the template.
+ */
 function defaults(draft: Draft): void {
   draft.spec ??= {};
   const spec = draft.spec;

@@ -44,7 +44,10 @@ export const JOB_NAME = 'batch.kubernetes.io/job-name';
 export const LEGACY_CONTROLLER_UID = 'controller-uid';
 export const LEGACY_JOB_NAME = 'job-name';
 
-/** Generates a unique selector and template labels. Values set by the client are kept and checked by validation. */
+/**
+ * Gives a Job a unique selector and matching pod template labels, unless `manualSelector` is set. If the client already
+ * set one of these labels, its value is kept, and validation later rejects it if it is wrong.
+ */
 export function generateSelector(draft: Draft): void {
   const spec = draft.spec;
   if (spec.manualSelector === true) return;

@@ -21,7 +21,10 @@ function validateSpec(spec: Json, errors: FieldErrors): void {
   if (matcher !== null) validateTemplateLabels(spec.template, matcher, 'spec.template', errors);
 }
 
-/** Unless manualSelector is set, the selector and labels must match those that the server generates. */
+/**
+ * Checks that the selector and pod template labels match those that the server generates from the Job's name and UID. A
+ * Job with `manualSelector` is exempt.
+ */
 function validateGenerated(job: KubeObject, errors: FieldErrors): void {
   const { spec, metadata } = job;
   if (spec.manualSelector === true || !spec.selector) return;
@@ -91,7 +94,10 @@ function withPlacementOf(template: Json, old: Json): Json {
   return spec;
 }
 
-/** Validates a Job update. As upstream, the spec is validated twice: once as part of the Job and once for the update. */
+/**
+ * Validates a Job update. The spec is deliberately validated twice, in `validateJob` and again here, because upstream
+ * does the same.
+ */
 export function validateJobUpdate(job: KubeObject, old: KubeObject, errors: FieldErrors): void {
   validateJob(job, errors);
   validateSpec(job.spec, errors);

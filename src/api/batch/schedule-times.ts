@@ -3,12 +3,18 @@ import type { Fields, Schedule } from './schedule.ts';
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;
 const DAY = 24 * HOUR;
-/** A schedule with no match within this many days, such as 31 February, never fires. */
+/**
+ * How many days to search for the next firing time. A schedule with no match in that period, such as one for 31
+ * February, is treated as never firing.
+ */
 const DAYS_AHEAD = 5 * 366;
 
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
-/** The wall-clock time in `zone` at an instant, expressed as a UTC timestamp. */
+/**
+ * Returns the wall-clock time in `zone` at the instant `at`, encoded as if it were UTC. For example, if clocks in the
+ * zone show 14:00, the result is the timestamp of 14:00 UTC on the same date.
+ */
 export function wallTime(at: number, zone: string): number {
   if (zone === 'UTC') return at;
   let clock = clocks.get(zone);

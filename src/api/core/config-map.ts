@@ -25,7 +25,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   if (size > MAX_DATA_BYTES) errors.tooLong('[]', MAX_DATA_BYTES);
 }
 
-/** Once a ConfigMap or Secret has `immutable: true`, neither its data nor the `immutable` field may change. */
+/** Rejects changes to the data `fields` or to `immutable` if the stored ConfigMap or Secret has `immutable: true`. */
 export function validateImmutableFlag(
   object: KubeObject,
   old: KubeObject,
@@ -36,8 +36,9 @@ export function validateImmutableFlag(
   const why = 'field is immutable when `immutable` is set';
   if (object.immutable !== true) errors.forbidden('immutable', why);
   for (const field of fields) {
-    // Sending an empty map counts as a change, because upstream's immutability check distinguishes an empty map from an
-    // absent map. A ConfigMap's `data` is the exception: upstream defaults it to an empty map.
+    // Sending `{}` for a field that the stored object lacks counts as a change, because upstream's immutability check
+    // distinguishes an empty map from an absent one. A ConfigMap's `data` is the exception: upstream defaults it to an
+    // empty map, so it is never absent.
     const emptied = wasSentEmpty(object, field) && !(object.kind === 'ConfigMap' && field === 'data');
     if (emptied || !deepEqual(object[field] ?? {}, old[field] ?? {})) errors.forbidden(field, why);
   }

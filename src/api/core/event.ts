@@ -14,8 +14,8 @@ function limit(errors: FieldErrors, path: string, value: string | undefined, max
 }
 
 /**
- * The validation shared by both Event versions, applied to the core/v1 form. For an old-style Event (one without eventTime), only the
- * namespace is checked.
+ * Runs the validation that core/v1 and events.k8s.io Events share. `object` must be in core/v1 form. For an old-style
+ * Event (one without eventTime), only the namespace is checked.
  */
 export function validateEvent(object: KubeObject, errors: FieldErrors, controllerField: string): void {
   const own = object.metadata.namespace ?? '';

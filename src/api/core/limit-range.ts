@@ -51,7 +51,10 @@ function validateNames(errors: FieldErrors, path: string, type: string, resource
   }
 }
 
-/** Looks up an own property only, because users choose the resource names and may use one such as `toString`. */
+/**
+ * Returns the amount of the resource `name`. Inherited properties are ignored, because users choose the resource names
+ * and could pick one such as `toString`.
+ */
 const amountOf = (amounts: Readonly<Record<string, string>> | undefined, name: string): string | undefined =>
   amounts !== undefined && Object.hasOwn(amounts, name) ? amounts[name] : undefined;
 

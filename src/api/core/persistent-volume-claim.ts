@@ -30,8 +30,8 @@ function isClaimOrSnapshot(source: Json): boolean {
 }
 
 /**
- * Drops a `dataSource` that is neither a PVC nor a VolumeSnapshot. If only one of `dataSource` and `dataSourceRef` is set, copies it to the
- * other (KEP-1495).
+ * Keeps `dataSource` and `dataSourceRef` in sync: if only one is set, it is copied to the other (KEP-1495). A newly set
+ * `dataSource` that is neither a PVC nor a VolumeSnapshot is dropped instead of copied.
  */
 function alignDataSources({ spec }: Draft, old: Json): void {
   // Drop a new `dataSourceRef` that names a namespace, because the feature gate for cross-namespace data sources is
@@ -77,7 +77,10 @@ function comparableSpecs(object: KubeObject, old: KubeObject): { readonly before
   return { before, after };
 }
 
-/** The beta storage class annotation is immutable, but may be replaced by `storageClassName` with the same value. */
+/**
+ * Rejects a change to the beta storage class annotation. As an exception, an update may remove the annotation if it
+ * also adds `storageClassName` with the same value.
+ */
 function validateClassAnnotation(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const before = old.metadata.annotations?.[CLASS_ANNOTATION];
   const now = object.metadata.annotations?.[CLASS_ANNOTATION];

@@ -188,7 +188,10 @@ function validateAttributesClass(spec: Json, field: string, errors: FieldErrors)
     errors.required(`${field}.csi`, 'has to be specified when using volumeAttributesClassName');
 }
 
-/** Validates the inline CSI volume spec of a VolumeAttachment, which has no PersistentVolume. */
+/**
+ * Validates the `inlineVolumeSpec` of a VolumeAttachment. It has the form of a PersistentVolume's spec, but describes a
+ * CSI volume for which no PersistentVolume object exists.
+ */
 export function validateInlineVolume(spec: Json, field: string, errors: FieldErrors): void {
   const inline = 'in the context of inline volumes';
   for (const name of ['claimRef', 'capacity', 'nodeAffinity', 'storageClassName']) {

@@ -20,7 +20,10 @@ const statusField =
   (pod: KubeObject): string =>
     pod.status?.[name] ?? '';
 
-/** An unscheduled or finished pod is deleted without a grace period (pkg/registry/core/pod/strategy.go, CheckGracefulDelete). */
+/**
+ * Returns the grace period for deleting a pod. It is 0 for an unscheduled or finished pod, which has no containers to
+ * stop (upstream's CheckGracefulDelete in pkg/registry/core/pod/strategy.go).
+ */
 function graceSeconds(pod: KubeObject, requested: number | undefined): number {
   if (!pod.spec?.nodeName || isFinished(pod)) return 0;
   const grace = requested ?? pod.spec.terminationGracePeriodSeconds ?? 30;

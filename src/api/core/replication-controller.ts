@@ -15,7 +15,7 @@ import { takeAllButStatus, takeStatusOnly } from '../shared/transitions.ts';
 import { replicaColumns, templateColumns } from '../shared/workload-columns.ts';
 import { replicaScale, templateWarnings, validateReplicaCounts } from '../shared/workload-spec.ts';
 
-/** The selector and labels default to the template's labels. */
+/** Applies the defaults. A missing `spec.selector` or `metadata.labels` is copied from the pod template's labels. */
 function defaults(draft: Draft): void {
   draft.spec ??= {};
   const spec = draft.spec;

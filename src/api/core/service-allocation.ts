@@ -15,8 +15,9 @@ import {
 } from './service-types.ts';
 
 /**
- * The cluster IPs and node ports allocated by one write. `commit` releases the old values that the updated Service no
- * longer uses. `rollback` is idempotent.
+ * The cluster IPs and node ports allocated for one create or update of a Service. If the write succeeds, call `commit`
+ * to release the old values that the Service no longer uses. If it fails, call `rollback` to release the new values.
+ * Calling `rollback` twice is safe.
  */
 export interface Allocation {
   commit(): void;
@@ -31,14 +32,15 @@ export interface AllocationRanges {
 }
 
 /**
- * The default Service CIDR is a subset of the range that cluster installers use by default. The subset does not overlap
- * the pod and node addresses.
+ * The default ranges. The Service CIDR is only part of the range that cluster installers use by default, so that it
+ * does not overlap Perdure's pod and node addresses.
  */
 export const DEFAULT_RANGES: AllocationRanges = { serviceCidr: '10.96.0.0/16', nodePorts: [30000, 32767] };
 
 /**
- * Tracks the allocated numbers in a range. By convention, users who request a specific number choose a low one. Dynamic
- * allocation therefore prefers numbers above the reserved low band, which makes collisions rare (KEP-3070, KEP-3668).
+ * Tracks the allocated numbers (IP addresses or ports) in a range. By convention, users who request a specific number
+ * choose a low one. `takeNext` therefore uses the lowest `band` numbers only when all others are taken, which makes
+ * collisions with such requests rare (KEP-3070, KEP-3668).
  */
 class NumberPool {
   readonly #used = new Set<number>();
@@ -102,8 +104,8 @@ function changesPrimary(draft: Draft, old: KubeObject | null): boolean {
 }
 
 /**
- * Allocates the cluster IPs and node ports of all Services (pkg/registry/core/service/storage/alloc.go). Its state is in memory only, so
- * call `restore` at startup.
+ * Allocates the cluster IPs and node ports of all Services (pkg/registry/core/service/storage/alloc.go). Allocations
+ * are tracked only in memory, so call `restore` with the stored Services at startup.
  */
 export class ServiceAllocator {
   readonly #ranges: AllocationRanges;
@@ -213,8 +215,8 @@ export class ServiceAllocator {
   }
 
   /**
-   * Allocates node ports on create. Two ports share a node port only if they have the same number and different
-   * protocols.
+   * Allocates node ports on create. Entries of `spec.ports` share a node port only if they have the same `port` and
+   * different protocols, such as 53/TCP and 53/UDP.
    */
   #fillNodePorts(draft: Draft, taken: (() => void)[]): void {
     const ports: ServicePort[] = draft.spec.ports ?? [];

@@ -10,7 +10,10 @@ import {
   type ServicePort,
 } from './service-types.ts';
 
-/** Applies the v1 defaults (pkg/apis/core/v1/defaults.go). The allocator fills in the values that depend on the cluster. */
+/**
+ * Applies a Service's v1 defaults (pkg/apis/core/v1/defaults.go). Values that depend on the cluster, such as the
+ * cluster IP and node ports, are filled in later by `ServiceAllocator`.
+ */
 export function defaultService(draft: Draft): void {
   draft.spec ??= {};
   const { spec } = draft;
@@ -45,7 +48,10 @@ function usedNodePorts(ports: readonly ServicePort[]): Set<number> {
   return new Set(ports.map((port) => port.nodePort ?? 0).filter((port) => port !== 0));
 }
 
-/** Keeps previously allocated values that an update omits. Idempotent. */
+/**
+ * If an update omits cluster IPs or node ports, copies them from the stored Service, so that the Service keeps them. It
+ * is safe to call this twice for the same update.
+ */
 export function carryAllocated(draft: Draft, old: KubeObject): void {
   const { spec } = draft;
   const before = old.spec;

@@ -15,7 +15,10 @@ function validateFamilies(families: readonly string[], errors: FieldErrors): voi
   }
 }
 
-/** Validates the addresses themselves. Returns false if one is invalid, so that the caller can skip the IP family checks. */
+/**
+ * Validates the entries of `spec.clusterIPs`. Returns false if an entry is invalid, so that the caller can skip the IP
+ * family checks.
+ */
 function validateAddresses(addresses: readonly string[], errors: FieldErrors): boolean {
   const before = errors.list.length;
   for (const [i, address] of addresses.entries()) {

@@ -66,8 +66,8 @@ const byDefinition = new Map(
 );
 
 /**
- * The descriptions of the fields that all objects and lists have. Do not change the opening words: some clients use
- * them to recognize these fields in custom resources.
+ * The descriptions of the fields that all objects and lists have. Do not change their opening words, such as
+ * "APIVersion defines": some clients look for those words to recognize these fields in custom resources.
  */
 const COMMON: Readonly<Record<string, string>> = {
   apiVersion:

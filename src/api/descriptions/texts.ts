@@ -1,7 +1,7 @@
 /**
- * The descriptions of one group-version, keyed by definition (`StatefulSetSpec`) and then by field. The empty field
- * name holds the description of the definition itself. The texts describe Perdure's behavior and are not copied from
- * upstream. Use only ASCII, because such strings take half the memory.
+ * The `kubectl explain` texts of one group-version, keyed by OpenAPI definition (such as `StatefulSetSpec`) and then by
+ * field. The key `''` holds the text for the definition itself. The texts describe Perdure's behavior and are not
+ * copied from upstream. Use only ASCII, which V8 stores in one byte per character instead of two.
  */
 export interface Texts {
   /** The prefix of the definition names, such as `io.k8s.api.apps.v1`. */

@@ -111,7 +111,7 @@ const FROZEN = [
   'reportingInstance',
 ];
 
-/** An update may change only the Event's `series` field. */
+/** Validates an update. Apart from the metadata, only the Event's `series` field may change. */
 function validateUpdate(given: KubeObject, before: KubeObject, errors: FieldErrors): void {
   const object = asCore(given);
   const old = asCore(before);

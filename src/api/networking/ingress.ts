@@ -85,7 +85,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   if (spec.ingressClassName !== undefined) validateSubdomain(spec.ingressClassName, 'spec.ingressClassName', errors);
 }
 
-/** If both the legacy class annotation and `ingressClassName` are set, they must match. */
+/** Validates a new Ingress. If both the legacy class annotation and `ingressClassName` are set, they must match. */
 function validateCreate(object: KubeObject, errors: FieldErrors): void {
   validate(object, errors);
   const annotated = object.metadata.annotations?.[CLASS_ANNOTATION];

@@ -32,7 +32,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
     );
 }
 
-/** The CIDRs are immutable, except that a CIDR of the other IP family can be added. */
+/** Rejects any change to `spec.cidrs`, except for appending a second CIDR of the other IP family. */
 function validateUpdate(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const cidrs: readonly string[] = object.spec?.cidrs ?? [];
   const before: readonly string[] = old.spec?.cidrs ?? [];

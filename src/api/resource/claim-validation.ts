@@ -72,7 +72,7 @@ function validateRequest({ name, exactly, firstAvailable }: Json, field: string,
   }
 }
 
-/** Validates a `request` or `request/subrequest` reference to a claim's spec. */
+/** Checks that `name`, of the form `request` or `request/subrequest`, names a device request in the claim's `spec`. */
 function validateReference(name: string, spec: Json, field: string, errors: FieldErrors): void {
   const parts = name.split('/');
   if (parts.length <= 2) for (const part of parts) validateDnsLabel(part, field, errors);

@@ -43,7 +43,10 @@ function stampTaints({ spec }: Draft, { clock }: StrategyContext): void {
     for (const taint of taints) taint.timeAdded ??= rfc3339(clock.now());
 }
 
-/** A request without an allocation mode defaults to exactly one device (KEP-4381). */
+/**
+ * Applies the defaults to a claim's device requests. A request without an allocation mode or count asks for exactly one
+ * device (KEP-4381).
+ */
 function defaultClaimRequests(spec: Json): void {
   for (const request of spec?.devices?.requests ?? []) {
     for (const wanted of [request.exactly, ...(request.firstAvailable ?? [])]) {

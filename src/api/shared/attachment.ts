@@ -3,12 +3,13 @@ import type { KubeObject } from '../../schema/object.ts';
 
 /** The CSI driver for Perdure's zonal and cluster-wide volumes, which must be attached to a node before use. */
 export const DRIVER = 'csi.perdure.dev';
-/** Nodes with this annotation have their volumes attached and detached by the controller. */
+/** A Node annotation that tells the attach/detach controller to attach and detach the node's volumes. */
 export const MANAGED_ATTACH = 'volumes.kubernetes.io/controller-managed-attach-detach';
 
 /**
- * A volume's name in a Node's `status.volumesAttached` and `status.volumesInUse`, or null if it needs no attachment. Volumes of other
- * drivers are never attached, because those drivers do not run here.
+ * Returns the name under which a PersistentVolume appears in a Node's `status.volumesAttached` and
+ * `status.volumesInUse`. Returns null unless the volume uses Perdure's CSI driver: Perdure runs no other driver, so it
+ * attaches no other volumes.
  */
 export function deviceNameOf(volume: KubeObject): string | null {
   const csi = volume.spec?.csi;

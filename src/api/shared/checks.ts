@@ -12,14 +12,15 @@ export function invalidEach(messages: readonly string[], field: string, value: u
   for (const message of messages) errors.invalid(field, value, message);
 }
 
-/** An absent number counts as zero, as in Go. */
+/** Rejects a negative number. An absent number is accepted, because it counts as zero, as in Go. */
 export function nonNegative(value: number | undefined, field: string, errors: FieldErrors): void {
   if (value !== undefined && value < 0) errors.invalid(field, value, NON_NEGATIVE);
 }
 
 /**
- * Adds an `Unsupported value` error that lists the supported values in the given order. Upstream sorts such a list only
- * where its code keeps the values in a set; use `errors.notSupported` for those cases.
+ * Adds an `Unsupported value` error that lists the supported values in the given order, whereas `errors.notSupported`
+ * sorts them. Use whichever matches upstream's message for the field: upstream sorts the values only where its code
+ * keeps them in a set.
  */
 export function notOneOf(field: string, value: unknown, supported: readonly string[], errors: FieldErrors): void {
   errors.add('notSupported', field, value, `supported values: ${supported.map(quote).join(', ')}`);

@@ -12,7 +12,7 @@ export function formatNetwork({ ip, bits }: Cidr): string {
   return `${formatIp({ ...ip, value: (ip.value >> host) << host })}/${bits}`;
 }
 
-/** Validates a CIDR strictly, so that all parsers interpret it the same way (KEP-4858). */
+/** Validates a CIDR. Forms that parsers interpret differently, such as leading zeros, are rejected (KEP-4858). */
 export function validateCidr(text: string, field: string, errors: FieldErrors): void {
   const cidr = parseCidr(text);
   const refuse = (why: string): void => errors.invalid(field, text, why);
@@ -38,8 +38,8 @@ const SPECIAL_TEXTS: readonly (readonly [readonly string[], string])[] = [
 ];
 
 /**
- * The upper half of the loopback range. Nodes that cannot create a real pod network take pod IPs from this range. All
- * pods are then on one host.
+ * The upper half of the loopback range. Nodes that cannot create a real pod network take pod IPs from this range. The
+ * pods can still reach each other, because they all run on the same host.
  */
 export const LOOPBACK_PODS = '127.128.0.0/9';
 

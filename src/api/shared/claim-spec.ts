@@ -61,8 +61,8 @@ export function validateClaimSpec(spec: Json, field: string, errors: FieldErrors
   const { namespace, ...local } = ref ?? {};
   if (namespace) validateDnsLabel(namespace, `${field}.dataSourceRef.namespace`, errors);
   if (spec?.dataSource !== undefined && ref !== undefined) {
-    // These errors report `{}` as the invalid value, as upstream's do. Upstream passes a field path object as the
-    // value, and that object prints as `{}`.
+    // These errors deliberately report `{}` as the invalid value. Upstream passes a field path object in place of the
+    // value here, and that object prints as `{}`.
     if (namespace) errors.invalid(field, {}, 'may not be specified when dataSourceRef.namespace is specified');
     else if (!deepEqual(spec.dataSource, local)) errors.invalid(field, {}, 'must match dataSourceRef');
   }

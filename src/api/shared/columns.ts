@@ -29,7 +29,7 @@ export const AGE: Column = {
   cell: (object, now) => age(object.metadata.creationTimestamp, now),
 };
 
-/** The creation time column for kinds without a dedicated printer. */
+/** A column with the creation timestamp, for kinds that have no table columns of their own upstream. */
 export const CREATED_AT: Column = {
   name: 'Created At',
   type: 'date',

@@ -111,7 +111,7 @@ function validateCommon(container: Json, pod: PodFacts, field: string, errors: F
   }
 }
 
-/** Each combination of protocol, host IP and host port must be unique. */
+/** Checks that no two ports of these containers have the same protocol, host IP and host port. */
 function validateHostPorts(containers: readonly Json[], field: string, errors: FieldErrors): void {
   let taken: Set<string> | null = null;
   for (let c = 0; c < containers.length; c++) {

@@ -11,7 +11,10 @@ const SEARCH_LABEL = new RegExp(`^${LABEL}$`);
 const SEARCH_RULE = `a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '_', '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '${LABEL}(\\.${LABEL})*')`;
 const MAX_SEARCH_CHARACTERS = 2048;
 
-/** Search domains may end in a dot, and their labels may start with or contain underscores. */
+/**
+ * Returns the error messages for a DNS search domain, or an empty list if it is valid. Unlike an ordinary DNS
+ * subdomain, it may end in a dot, and its labels may start with or contain underscores.
+ */
 function searchMessages(search: string): readonly string[] {
   if (search === '.') return [];
   const plain = search.endsWith('.') ? search.slice(0, -1) : search;

@@ -1,2 +1,5 @@
-/** The mount error on a node without `--allow-host-path`. Events carry only the message, so `perdure why` matches on this constant. */
+/**
+ * The error for mounting a hostPath volume on a node that runs without `--allow-host-path`. The resulting Event has no
+ * error code, so `perdure why` recognizes the problem by looking for this text in the Event's message.
+ */
 export const HOST_PATH_NOT_ALLOWED = 'hostPath volumes are not allowed on this node';

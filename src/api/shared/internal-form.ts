@@ -5,7 +5,10 @@ import type { Json } from './json.ts';
 
 const CORE = 'io.k8s.api.core.v1.';
 
-/** Fields whose position in upstream's internal types differs from v1, as [field, the field it follows]. */
+/**
+ * Some upstream error messages print an internal (unversioned) Go type, whose field order can differ from v1. This
+ * table lists the fields that must be moved to get that order, as [field, the field it follows].
+ */
 const AFTER: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   PodSpec: [
     ['setHostnameAsFQDN', 'subdomain'],
@@ -67,7 +70,10 @@ const ZERO: Readonly<Record<string, string>> = {
   intOrString: '0',
 };
 
-/** Formats fields as `"name": value`. Core types use Go field names and print every field; other types follow their JSON tags. */
+/**
+ * Formats each field of a struct as `"name": value`. For a core/v1 type, every field is printed, under its Go name. For
+ * other types, the JSON names are used and unset `omitempty` fields are left out.
+ */
 function members(struct: StructInfo, value: Json, indent: string): string[] {
   const plain = struct.name.startsWith(CORE);
   const source = struct.name === `${CORE}PodSpec` ? withHostFields(value) : value;
@@ -122,7 +128,7 @@ export function internalForm(definitionName: string, value: Json, only?: string)
   return block('{', '}', items, '');
 }
 
-/** Like `internalForm`, but parsed, for errors that print a whole struct as the invalid value. */
+/** Returns the output of `internalForm` as an object, for errors that print a whole struct as the invalid value. */
 export function internalValue(definitionName: string, value: Json): unknown {
   return JSON.parse(internalForm(definitionName, value));
 }

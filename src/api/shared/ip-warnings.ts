@@ -4,7 +4,10 @@ import { formatIp } from './ip.ts';
 
 const PLAIN_V4 = /^(0|[1-9]\d*)(\.(0|[1-9]\d*)){3}$/;
 
-/** Whether Go's strict parser rejects the text or parses it as an IPv4-mapped IPv6 address. */
+/**
+ * Whether `text` is a non-standard spelling of an IPv4 address: either one that Go's strict parser rejects
+ * (`010.0.0.1`) or an IPv4-mapped IPv6 address (`::ffff:10.0.0.1`).
+ */
 const isOdd = (text: string, ip: IpAddress): boolean => ip.family === 'IPv4' && !PLAIN_V4.test(text);
 
 /** Warnings for a valid IP address that is not in canonical form. */

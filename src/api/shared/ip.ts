@@ -14,7 +14,9 @@ export function ipFamily(text: string): 0 | 4 | 6 {
 
 export const formatIp = (ip: IpAddress): string => (ip.family === 'IPv4' ? formatV4(ip.value) : formatV6(ip.value));
 
-/** Validates an IP address strictly, so that all parsers interpret it the same way (KEP-4858). */
+/**
+ * Validates an IP address. Forms that parsers interpret differently, such as leading zeros, are rejected (KEP-4858).
+ */
 export function validateIp(text: string, field: string, errors: FieldErrors): void {
   if (PLAIN_V4.test(text)) return;
   const ip = parseIp(text);

@@ -3,7 +3,10 @@ function quoteChar(character: string): string {
   return `'${JSON.stringify(character).slice(1, -1).replace('\\"', '"')}'`;
 }
 
-/** Returns why `text` is not a JSON object, or null. Uses the messages of Go's decoder, which clients see in Secret validation. */
+/**
+ * Returns why `text` is not a JSON object, or null if it is one. The messages imitate Go's JSON decoder, because
+ * upstream passes that decoder's errors on to clients when it validates a Secret.
+ */
 export function jsonObjectError(text: string): string | null {
   const trimmed = text.trimStart();
   if (trimmed === '') return 'unexpected end of JSON input';

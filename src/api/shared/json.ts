@@ -1,3 +1,3 @@
-/** Any part of an object's body. Decoding has already checked its structure. */
+/** Any part of an API object. The request decoder has already checked it against the kind's field types. */
 // biome-ignore lint/suspicious/noExplicitAny: bodies of arbitrary kinds
 export type Json = any;

@@ -4,8 +4,9 @@ import type { KubeObject } from '../../schema/object.ts';
 export const NODE_FAILURE = 'perdure.dev/failure';
 
 /**
- * `power-off`: the node's containers are killed and its agent stops reporting, as after a power loss. `cut-off`: its agent is partitioned
- * from the API server, while its containers keep running and stay reachable.
+ * The failures that a node can simulate. With `power-off`, the node's containers are killed and its agent (Perdure's
+ * kubelet) stops reporting, as after a power loss. With `cut-off`, the agent is partitioned from the API server, while
+ * the containers keep running and stay reachable.
  */
 export type NodeFailure = 'power-off' | 'cut-off';
 

@@ -8,7 +8,7 @@ export function validateNoBacksteps(path: string, field: string, errors: FieldEr
   if (hasBacksteps(path)) errors.invalid(field, path, "must not contain '..'");
 }
 
-/** The path must be relative and must not contain `..`. */
+/** Checks that the path is relative and has no `..` segment. */
 export function validateDescendingPath(path: string, field: string, errors: FieldErrors): void {
   if (path.startsWith('/')) errors.invalid(field, path, 'must be a relative path');
   validateNoBacksteps(path, field, errors);

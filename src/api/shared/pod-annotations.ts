@@ -100,7 +100,7 @@ export function validateProfilesAgree(annotations: Json, spec: Json, field: stri
   });
 }
 
-/** The AppArmor and mirror annotations of a pod are immutable. */
+/** Validates changed pod annotations. The AppArmor and mirror pod annotations cannot be added, changed or removed. */
 export function validatePodAnnotationChange(pod: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const [now, before] = [pod.metadata.annotations, old.metadata.annotations];
   if (now === before) return;

@@ -7,7 +7,10 @@ const REFERENCE =
 /** Matches image repository names that are invalid because they are too long or look like an image ID. */
 const NO_REPOSITORY = /^[^:@]{248}|^[a-f0-9]{64}$/;
 
-/** `Always` if the image tag is `latest` or omitted; otherwise `IfNotPresent`, including for invalid references. */
+/**
+ * Returns the default pull policy: `Always` if the image has the tag `latest`, or has neither a tag nor a digest. Any
+ * other image reference, including an invalid one, gets `IfNotPresent`.
+ */
 function pullPolicyOf(image: string): string {
   let policy = policyByImage.get(image);
   if (policy !== undefined) return policy;

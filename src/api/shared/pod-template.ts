@@ -34,7 +34,10 @@ export function validateTemplateLabels(
   }
 }
 
-/** The pods of a long-running workload must have restartPolicy Always and no deadline. `owner` is the kind, for the error message. */
+/**
+ * Checks that the pod template of a long-running workload has restartPolicy Always and no activeDeadlineSeconds.
+ * `owner` is the workload's kind, such as `StatefulSet`, for the error message.
+ */
 export function validateServingTemplate(template: Json, owner: string, field: string, errors: FieldErrors): void {
   const spec = template?.spec ?? {};
   if (spec.restartPolicy !== 'Always') {

@@ -19,7 +19,10 @@ export interface TrafficRule {
   readonly ports: readonly TrafficPort[] | null;
 }
 
-/** The ingress and egress that NetworkPolicies allow for a pod. Null means that no policy covers the direction, so all is allowed. */
+/**
+ * The ingress and egress that NetworkPolicies allow for a pod. A direction is null if no policy covers it, in which
+ * case all traffic in that direction is allowed.
+ */
 export interface PodTraffic {
   readonly ingress: readonly TrafficRule[] | null;
   readonly egress: readonly TrafficRule[] | null;

@@ -134,7 +134,10 @@ function containerWarnings(spec: Json, field: string, out: string[]): void {
   }
 }
 
-/** Warns about legacy seccomp and AppArmor annotations without the matching field. AppArmor warnings apply only to templates. */
+/**
+ * Warns about each legacy seccomp or AppArmor annotation whose replacement, a `securityContext` field, is not set. Only
+ * pod templates get the AppArmor warning. `prefix` is the template's path, and is empty for a pod.
+ */
 function annotationWarnings(spec: Json, annotations: Json, prefix: string, out: string[]): void {
   if (annotations === undefined) return;
   const field = `${prefix}metadata.annotations`;

@@ -24,7 +24,10 @@ function validateSleep(sleep: Json, grace: number, field: string, errors: FieldE
   }
 }
 
-/** Validates that there is exactly one handler. `grace` is the pod's termination grace period in seconds. */
+/**
+ * Checks that a probe or lifecycle hook has exactly one valid handler, such as `exec`. `grace` is the pod's termination
+ * grace period in seconds, which a `sleep` handler must not exceed.
+ */
 function validateHandler(handler: Json, grace: number, field: string, errors: FieldErrors): void {
   let found = false;
   for (const type of HANDLERS) {

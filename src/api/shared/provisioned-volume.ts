@@ -8,8 +8,8 @@ export const statedPath = ({ spec }: KubeObject): string | undefined =>
   spec.local?.path ?? spec.hostPath?.path ?? spec.csi?.volumeAttributes?.path;
 
 /**
- * Whether Perdure provisioned the volume's directory. Such a directory is found by the volume's name rather than by the
- * recorded path, because the data directory may have moved since the path was recorded.
+ * Whether Perdure provisioned the PersistentVolume's directory. If so, callers should locate the directory by the
+ * volume's name rather than by the path in its spec, which is out of date if the cluster's data directory has moved.
  */
 export function isProvisionedHere(volume: KubeObject): boolean {
   const { name, annotations } = volume.metadata;

@@ -34,7 +34,7 @@ const FINISHED: ReadonlySet<string> = new Set(['Succeeded', 'Failed']);
 const CLASS_INFIX = '.storageclass.storage.k8s.io/';
 const CLASS_ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** Adds to one amount, in place. */
+/** Adds `amount` to `usage[name]`, in place. */
 export function addUsage(usage: Usage, name: string, amount: string): void {
   const before = usage[name];
   usage[name] =
@@ -110,7 +110,10 @@ function isCounted(pod: KubeObject, nowMs: number): boolean {
   return deletionTimestamp === undefined || nowMs <= parseTime(deletionTimestamp) + deletionGracePeriodSeconds * 1000;
 }
 
-/** The greater of a PVC's requested and allocated size. Lowering the request does not free quota that is already allocated. */
+/**
+ * Returns the size that a PVC counts toward quota: the greater of its requested and allocated sizes. Lowering the
+ * request therefore does not free quota for storage that is already allocated.
+ */
 function claimSize(claim: KubeObject): string {
   const requested: string = claim.spec?.resources?.requests?.storage ?? '0';
   const allocated: string = claim.status?.allocatedResources?.storage ?? '0';

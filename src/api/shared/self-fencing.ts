@@ -1,10 +1,10 @@
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
- * The annotation for self-fencing. On a Node, the value `true` makes the node agent stop its fenced pods (see
- * `isFencedPod`) when the agent cannot renew the node's Lease. On the Lease, the agent sets the annotation to a
- * deadline: the pods will have stopped this many seconds after the last renewal. The control plane acts only on the
- * Lease annotation.
+ * The annotation for self-fencing, in which a node that cannot renew its Lease stops its own stateful pods (the "fenced
+ * pods", see `isFencedPod`) so that they can be replaced safely. On a Node, the value `true` turns this on. On the
+ * Lease, the node's agent sets the annotation to a deadline: the pods will have stopped this many seconds after the
+ * last renewal. The control plane acts only on the Lease annotation.
  */
 export const SELF_FENCING = 'perdure.dev/self-fencing';
 /**

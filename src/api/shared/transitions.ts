@@ -21,7 +21,7 @@ export function carryGeneration(draft: Draft, old: KubeObject, changed = !deepEq
   else draft.metadata.generation = before;
 }
 
-/** Prepares a `/status` update for a kind with a generation: keeps the stored spec and generation. */
+/** Prepares a `/status` update by replacing the request's spec and `metadata.generation` with the stored values. */
 export function takeStatusOnly(draft: Draft, old: KubeObject): void {
   keepOld(draft, old, 'spec');
   carryGeneration(draft, old, false);
@@ -44,7 +44,10 @@ export function takeStatusWithoutMetadata(draft: Draft, old: KubeObject): void {
   draft.metadata = { ...old.metadata, ...(managedFields === undefined ? {} : { managedFields }) };
 }
 
-/** Prepares an update of the main resource for most kinds: keeps the stored status, and increments the generation if the spec changed. */
+/**
+ * Prepares an ordinary update, as opposed to an update of a subresource. Keeps the stored status, and increments the
+ * generation if the spec changed.
+ */
 export function takeAllButStatus(draft: Draft, old: KubeObject): void {
   keepOld(draft, old, 'status');
   carryGeneration(draft, old);

@@ -12,7 +12,10 @@ export function validateSubdomain(value: string, field: string, errors: FieldErr
 
 const STANDARD_FINALIZERS: ReadonlySet<string> = new Set(['kubernetes', 'orphan', 'foregroundDeletion']);
 
-/** A finalizer must be a qualified name, with a domain unless it is a standard finalizer. */
+/**
+ * Checks that a finalizer is a qualified name. Unless it is in STANDARD_FINALIZERS, it also needs a domain prefix, as
+ * in `example.com/cleanup`.
+ */
 export function validateFinalizerName(name: string, field: string, errors: FieldErrors): void {
   invalidEach(qualifiedName(name), field, name, errors);
   if (!name.includes('/') && !STANDARD_FINALIZERS.has(name)) {

@@ -59,7 +59,7 @@ function projectedWarnings(volume: Json, out: string[]): void {
   }
 }
 
-/** Warns about keys of one volume that would be written to the same path, or to nested paths. */
+/** Warns if two files of one volume, such as two ConfigMap items, have the same path or nested paths (`a`, `a/b`). */
 export function overlapWarnings(volumes: readonly Json[], out: string[]): void {
   for (const volume of volumes) {
     if (volume.projected !== undefined) projectedWarnings(volume, out);

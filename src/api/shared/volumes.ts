@@ -147,7 +147,7 @@ function validateProjected(source: Json, field: string, errors: FieldErrors): vo
 
 const CLAIM_METADATA: ReadonlySet<string> = new Set(['annotations', 'labels']);
 
-/** The metadata of a claim template may have only labels and annotations. */
+/** Validates the metadata in a template for PVCs or ResourceClaims. Only labels and annotations may be set. */
 export function validateTemplateMetadata(metadata: Json, field: string, errors: FieldErrors): void {
   validateAnnotations(metadata?.annotations, `${field}.annotations`, errors);
   validateLabels(metadata?.labels, `${field}.labels`, errors);
@@ -278,7 +278,10 @@ function validateVolume(volume: Json, pod: string, field: string, errors: FieldE
 
 const NONE: VolumesByName = new Map();
 
-/** Validates spec.volumes. `pod` is the pod's name, or empty for a template. Returns the valid volumes, for checking references. */
+/**
+ * Validates spec.volumes. `pod` is the pod's name, or empty for a pod template. Returns the valid volumes by name, so
+ * that the caller can check the containers' volume mounts and devices against them.
+ */
 export function validateVolumes(
   volumes: readonly Json[] | undefined,
   pod: string,

@@ -8,8 +8,8 @@ import { podTemplateWarnings } from './pod-warnings.ts';
 import { matcherOrNull } from './selector-use.ts';
 
 /**
- * Validates the selector and template of a Deployment or ReplicaSet. As upstream, selector errors always say "deployment" and template
- * errors always say "ReplicaSet".
+ * Validates the selector and pod template of a Deployment or ReplicaSet. To match upstream, the messages are the same
+ * for both kinds: selector errors say "deployment", and template errors say "ReplicaSet".
  */
 export function validateSelectedTemplate(spec: Json, errors: FieldErrors): void {
   const selector = spec.selector ?? undefined;
@@ -56,7 +56,7 @@ export function validateReplicaCounts(
   }
 }
 
-/** collisionCount may never decrease. */
+/** Rejects an update that lowers or removes `status.collisionCount`. */
 export function validateCollisions(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const before = old.status?.collisionCount;
   const count: number | undefined = object.status?.collisionCount;

@@ -74,7 +74,10 @@ function validate(object: KubeObject, errors: FieldErrors): void {
 const warnings = ({ spec }: KubeObject): readonly string[] =>
   spec.tokenRequests?.length > 0 && spec.serviceAccountTokenInSecrets === undefined ? [TOKENS_IN_ATTRIBUTES] : [];
 
-/** A new CSIDriver has no metadata.generation. The field is first set when the object changes. */
+/**
+ * Increments `metadata.generation` if the spec changed. A CSIDriver is created without a generation, so the first
+ * change sets it to 1.
+ */
 function countChange(draft: Draft, old: KubeObject): void {
   carryGeneration(draft, old);
 }

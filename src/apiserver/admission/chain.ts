@@ -6,7 +6,10 @@ const NOTHING: readonly Booking[] = [];
 export class AdmissionChain {
   readonly #plugins: readonly AdmissionPlugin[];
   readonly #relevant = new Map<string, readonly AdmissionPlugin[]>();
-  /** The most recent lookup, which the successive phases of one request reuse. */
+  /**
+   * The plugins found by the most recent lookup. One request calls `admit`, `validate` and `charge` in turn, so the
+   * later calls can reuse the result.
+   */
   #last:
     | (Pick<Attributes, 'kind' | 'subresource' | 'operation'> & { readonly plugins: readonly AdmissionPlugin[] })
     | null = null;

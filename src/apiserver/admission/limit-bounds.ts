@@ -67,7 +67,11 @@ const sum = (left: Amounts, right: Amounts = {}): Amounts =>
 const greater = (left: Amounts, right: Amounts): Amounts =>
   combined(left, right, (a, b) => (compareQuantity(a, b) < 0 ? b : a));
 
-/** Like `podRequests`, but excludes overhead and leaves a resource unset if no container sets it. */
+/**
+ * Returns a pod's total requests or limits: the peak over its init and running phases, or the pod-level value if set.
+ * Unlike `podRequests` in src/api/shared, it excludes the pod overhead, and omits an unspecified resource instead of
+ * reporting zero.
+ */
 function podTotal(spec: Json, list: 'requests' | 'limits'): Amounts {
   let sidecars: Amounts = {};
   let peak: Amounts = {};

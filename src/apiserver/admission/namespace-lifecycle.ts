@@ -4,7 +4,7 @@ import { refuseSystemNamespace } from '../resources/delete.ts';
 import type { AdmissionPlugin, Attributes } from './plugin.ts';
 
 const NAMESPACES = { group: '', resource: 'namespaces' };
-/** Access reviews are allowed in namespaces that do not exist. */
+/** The kinds that may be created even if their namespace is missing or terminating. */
 const EXEMPT: ReadonlySet<string> = new Set(['LocalSubjectAccessReview']);
 
 function refuseTerminating(attributes: Attributes): StatusError {

@@ -46,7 +46,7 @@ export interface Judge {
   validate(attributes: Attributes): Promise<void> | null;
 }
 
-/** Records a stored object's usage in a quota. */
+/** A callback that adds an admitted object's usage to a ResourceQuota's status. See `AdmissionPlugin.charge`. */
 export type Booking = () => void;
 
 /** An admission plugin. `resources` holds plural names, optionally with `/subresource`; `*` matches every resource. */

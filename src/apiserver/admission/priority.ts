@@ -45,7 +45,7 @@ function resolve(attributes: Attributes): void {
   spec.preemptionPolicy = policy;
 }
 
-/** Resolves `priorityClassName` to a number, once, at creation. */
+/** Sets a new pod's `priority` and `preemptionPolicy` from its PriorityClass. Updates do not recompute them. */
 export const priority: AdmissionPlugin = {
   name: 'Priority',
   resources: ['pods'],

@@ -10,8 +10,8 @@ const GROUP = 'rbac.authorization.k8s.io';
 const RESOURCES = ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'];
 
 /**
- * Whether the user is allowed to bypass the escalation check. A role needs the verb `escalate`, and a binding needs the
- * verb `bind`.
+ * Whether the user may grant permissions that they do not hold. To put such permissions in a role, the user needs the
+ * verb `escalate` on the role. To bind a role that has them, the user needs the verb `bind` on the role.
  */
 function mayDo({ core, user, namespace }: Attributes, verb: string, resource: string, name: string): boolean {
   return core.rbac.authorize({

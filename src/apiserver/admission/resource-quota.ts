@@ -67,8 +67,9 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // A new limit is not enforced until the quota controller copies it from the spec to the status. Record usage against
-  // it anyway. The controller may already have begun counting the existing objects, and would miss this one.
+  // A new limit is not enforced until the quota controller copies it from `spec.hard` to `status.hard`. Record usage
+  // against it anyway: if the controller has already begun counting the existing objects, its total will not include
+  // the object that is being admitted.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -18,7 +18,10 @@ export function withScale(attributes: Attributes): Attributes {
   return { ...attributes, as: SCALE, object: shown(object) as unknown as Draft | null, old: shown(old) };
 }
 
-/** Copies the replicas of a mutated Scale back to the parent object. */
+/**
+ * Copies `spec.replicas` from a Scale, which a policy or webhook may have mutated, back to the scaled object, such as a
+ * StatefulSet. `seen` is the result of `withScale(attributes)`, and holds the Scale.
+ */
 export function takeScale(attributes: Attributes, seen: Attributes): void {
   if (seen === attributes || attributes.object === null) return;
   attributes.kind.definition.scale?.setReplicas(attributes.object, seen.object?.spec?.replicas ?? 0);

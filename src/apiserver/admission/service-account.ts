@@ -63,7 +63,10 @@ function mountToken(pod: Draft, random: Random): void {
 }
 
 const SECRET_FIELDS = /^(secret|secretName|secretRef|secretKeyRef|nodePublishSecretRef|imagePullSecrets)$/;
-/** Maps with user-defined keys, which are not searched for secret references. */
+/**
+ * Matches the fields that `namesSecret` does not search. Users choose the keys of these maps, so a key such as `secret`
+ * in a nodeSelector is not a reference to a Secret.
+ */
 const FREE_MAPS = /^(metadata|nodeSelector|matchLabels|volumeAttributes|options|limits|requests|overhead)$/;
 
 const namesSecret = (value: unknown): boolean =>
@@ -72,8 +75,8 @@ const namesSecret = (value: unknown): boolean =>
   Object.entries(value).some(([key, inner]) => SECRET_FIELDS.test(key) || (!FREE_MAPS.test(key) && namesSecret(inner)));
 
 /**
- * Returns what is forbidden in a mirror pod, or null. Nodes create mirror pods, and must not gain access to secrets or
- * tokens through them.
+ * Returns why a mirror pod is rejected, as text that completes "a mirror pod may not …", or null if it is allowed.
+ * Nodes create mirror pods, and must not be able to gain access to Secrets or tokens by referring to them there.
  */
 function mirrorProblem({ spec }: Draft): string | null {
   if (spec.serviceAccountName) return 'reference service accounts';

@@ -40,8 +40,9 @@ const LOCAL: Availability = {
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
 /**
- * Simulated pods cannot answer requests for the APIService that they back. If this server implements the same API group
- * itself, such as metrics.k8s.io, it answers in their place and reports this availability.
+ * The availability of an APIService for which this server answers in place of the extension API server. That happens if
+ * the extension server's pods are simulated, and so cannot respond, and this server implements the same API group
+ * itself (for example, metrics.k8s.io).
  */
 const STAND_IN: Availability = {
   status: 'True',
@@ -61,7 +62,10 @@ function messageOf(body: string): string | null {
   }
 }
 
-/** Tracks the groups of extension API servers, probes their availability, and reports it in APIService status (kube-aggregator). */
+/**
+ * Tracks the API groups that extension API servers serve, like upstream's kube-aggregator. It probes each server
+ * periodically, and writes the result to the Available condition of the server's APIService.
+ */
 export class Aggregator implements RemoteGroups {
   readonly #core: Core;
   readonly #link: Link;
@@ -234,7 +238,8 @@ export class Aggregator implements RemoteGroups {
     try {
       await store.put<KubeObject>(key, { kind: 'revision', revision: entry.revision }, encoder(kind, next));
     } catch (error) {
-      // A conflict can be ignored: the other write triggers a watch event, and the next check reports the status again.
+      // A conflict means that the APIService was written concurrently, and can be ignored. That write triggers a watch
+      // event, and the next availability check writes the condition again.
       if (!(error instanceof StoreConflict)) throw error;
     }
   }

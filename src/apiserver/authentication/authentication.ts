@@ -27,7 +27,7 @@ export class Authentication {
     return this.#accounts;
   }
 
-  /** Looks up the user of a static token. This is the synchronous fast path. */
+  /** Returns the user of a static token, or null. It is the synchronous fast path of the `token()` method. */
   known(token: string): UserInfo | null {
     return this.#tokens.get(token) ?? null;
   }

@@ -96,8 +96,9 @@ export function impersonated(
 }
 
 /**
- * Builds the Forbidden error for a denied impersonation. The message names an `impersonate-on` verb, because Kubernetes
- * 1.36 tries constrained impersonation first and reports that denial.
+ * Builds the Forbidden error for a denied impersonation. Although Perdure checks the verb `impersonate`, the message
+ * names an `impersonate-on:…` verb. That matches Kubernetes 1.36, which tries the verbs of constrained impersonation
+ * first and reports their denial.
  */
 function refused(user: UserInfo, wanted: Wanted, request: Omit<AccessRequest, 'user'>): Error {
   const mode = wanted.user.startsWith(ACCOUNT)

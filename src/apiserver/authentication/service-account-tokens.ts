@@ -24,7 +24,7 @@ interface TokenClaims {
   readonly namespace: string;
   readonly account: { readonly name: string; readonly uid: string };
   readonly bound: BoundObject | null;
-  /** The node of a bound pod. */
+  /** If the token is bound to a pod, the node that the pod is assigned to. */
   readonly node: { readonly name: string; readonly uid: string } | null;
   readonly audiences: readonly string[];
   /** Seconds since the epoch. */
@@ -148,7 +148,10 @@ export class ServiceAccountTokens {
     return { user: userOf(claim, known.jti), audiences: matched };
   }
 
-  /** Deleting the Secret or replacing its token revokes the token. */
+  /**
+   * Whether the Secret still holds this legacy token. Deleting the Secret or replacing the token in it makes this
+   * false, which revokes the token.
+   */
   #secretHasToken(namespace: string, name: string, token: string): boolean {
     const secret = this.#store.get<KubeObject>(`core/secrets/${namespace}/${name}`)?.value;
     if (secret === undefined || secret.metadata.deletionTimestamp !== undefined) return false;

@@ -43,12 +43,14 @@ function mergeLabelKeys(draft: Draft): void {
   }
 }
 
-/** A negative grace period is treated as one second. */
+/** Replaces a negative `terminationGracePeriodSeconds` with 1. */
 export function repairGrace(spec: Json): void {
   if (spec.terminationGracePeriodSeconds < 0) spec.terminationGracePeriodSeconds = 1;
 }
 
-/** Copies AppArmor annotations to the fields that replace them. */
+/**
+ * Copies each container's deprecated AppArmor annotation to its `securityContext.appArmorProfile`, if that is unset.
+ */
 function migrateAppArmor({ metadata, spec }: Draft): void {
   if (spec.os?.name === 'windows') return;
   eachContainer(spec, 'spec', (container) => {

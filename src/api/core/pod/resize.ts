@@ -19,8 +19,8 @@ function resized(old: Json, { resources, resizePolicy }: Json): Json {
 }
 
 /**
- * Prepares a resize. A container list that does not match the stored pod's list is left unchanged, so that validation
- * rejects it.
+ * Reduces a resize request to the stored pod plus the requested `resources` and `resizePolicy` values. If the request
+ * adds, removes, renames or reorders containers, its container list is kept as sent, so that validation rejects it.
  */
 function prepare(draft: Draft, old: KubeObject): void {
   const { resources: _, ...spec } = old.spec;

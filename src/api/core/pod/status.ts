@@ -20,7 +20,10 @@ const OWN_CONDITIONS: ReadonlySet<string> = new Set([
 ]);
 const NOT_BACK = 'may not be transitioned to non-terminated state';
 
-/** A terminated container must stay terminated, unless its restart policy restarts it. */
+/**
+ * Rejects a status update that takes a container out of the terminated state, unless `restarts` returns true for the
+ * container's name and exit code.
+ */
 function validateTransitions(
   statuses: readonly Json[],
   old: readonly Json[],

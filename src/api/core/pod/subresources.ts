@@ -33,7 +33,7 @@ function validateEphemeralUpdate(object: KubeObject, old: KubeObject, errors: Fi
   }
 }
 
-/** pods/ephemeralcontainers: debug containers are added, never changed or removed. */
+/** The strategy for pods/ephemeralcontainers. An update may add ephemeral containers, but not change or remove them. */
 const ephemeralContainers: UpdateStrategy = {
   prepare(draft, old) {
     const { ephemeralContainers: _, ...rest } = old.spec;
@@ -44,15 +44,16 @@ const ephemeralContainers: UpdateStrategy = {
 };
 
 /**
- * Adds a lazy `struct` to a subresource whose body is a separate kind, so that the structure is not built at startup.
+ * Adds a `struct` (the description of the request body's fields) to a subresource whose body is not a Pod, such as an
+ * Eviction. It is a getter, so that the description is not built at startup.
  */
 function withStruct(info: SubresourceInfo, structName: string): SubresourceInfo {
   return Object.defineProperty({ ...info }, 'struct', { enumerable: true, get: () => structOf(structName) });
 }
 
 /**
- * All pod subresources except status. A plain update has a `strategy` here. The other subresources have their own
- * handlers in the API server.
+ * All pod subresources except status. Those that simply update the Pod object, such as resize, have a `strategy` that
+ * prepares and validates the update. The others, such as exec, have their own handlers in the API server.
  */
 export const podSubresources: Readonly<Record<string, SubresourceInfo>> = {
   attach: { kind: 'PodAttachOptions', verbs: CONNECT_VERBS },

@@ -19,14 +19,20 @@ const UPDATABLE = [
 const MAX_INT32 = 2147483647;
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
-/** Returns false if the container counts differ, in which case the lists cannot be compared further. */
+/**
+ * Rejects an update that changes the number of containers in `list`. Returns false in that case, because the caller can
+ * then no longer compare the old and new containers by position.
+ */
 function validateContainerCount(spec: Json, old: Json, list: string, errors: FieldErrors): boolean {
   if ((spec[list]?.length ?? 0) === (old[list]?.length ?? 0)) return true;
   errors.forbidden(`spec.${list}`, 'pod updates may not add or remove containers');
   return false;
 }
 
-/** activeDeadlineSeconds may be set or lowered, but not raised or removed. Returns false if validation should stop. */
+/**
+ * Validates a change of activeDeadlineSeconds, which may be set or lowered, but not raised or removed. Returns false if
+ * the caller should skip the rest of the pod's validation.
+ */
 function validateDeadline(deadline: number | undefined, old: number | undefined, errors: FieldErrors): boolean {
   const field = 'spec.activeDeadlineSeconds';
   if (deadline === undefined) {
@@ -64,7 +70,7 @@ function validateGates(gates: readonly Json[], old: readonly Json[], errors: Fie
   }
 }
 
-/** Whether a term only gains requirements, with none changed or removed. */
+/** Whether the node selector term `term` keeps all requirements of `old` and at most appends new ones. */
 function narrows(term: Json, old: Json): boolean {
   // An empty term matches no node, so adding any requirement would let the term match more nodes.
   if (Object.keys(old).length === 0) return Object.keys(term).length === 0;
@@ -76,7 +82,7 @@ function narrows(term: Json, old: Json): boolean {
   return true;
 }
 
-/** The node affinity of a pod with scheduling gates may only become stricter. */
+/** Checks that an update to a pod with scheduling gates does not loosen the pod's required node affinity. */
 function validateGatedAffinity(spec: Json, old: Json, errors: FieldErrors): void {
   const field = 'spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution';
   const before: readonly Json[] | undefined = old.affinity?.nodeAffinity?.[REQUIRED]?.nodeSelectorTerms;
@@ -107,7 +113,10 @@ function validateGatedPlacement(spec: Json, old: Json, errors: FieldErrors): voi
   validateGatedAffinity(spec, old, errors);
 }
 
-/** The new spec with all mutable fields reset to their old values, so that any remaining difference is forbidden. */
+/**
+ * Returns the new spec with all mutable fields reset to their old values. If the result still differs from the old
+ * spec, the update changed an immutable field.
+ */
 function withoutAllowedChanges(spec: Json, old: Json, gated: boolean): Json {
   const out = { ...spec };
   const putBack = (field: string): void => {

@@ -35,7 +35,10 @@ interface Reading {
   readonly hasVersion: boolean;
 }
 
-/** Parses the labels of one mode. An invalid level counts as `restricted` for `enforce`, and as `privileged` otherwise. */
+/**
+ * Parses a namespace's level and version labels for one mode (`enforce`, `audit` or `warn`). An invalid level counts as
+ * `restricted` for `enforce`, and as `privileged` for the other modes.
+ */
 function read(labels: Labels, mode: string, errors: FieldErrors): Reading {
   const field = (label: string): string => `metadata.labels[${label}]`;
   const level = labels[PREFIX + mode];
@@ -76,7 +79,10 @@ export function policyOf(labels: Labels | undefined): Policy {
   return { enforce: enforce.standard, warn: { level: enforce.standard.level, version }, errors };
 }
 
-/** A pod's violations of a level. Only the latest version of the standards is implemented. */
+/**
+ * Returns a pod's violations of a Pod Security level. `standard.version` is ignored, because only the latest version of
+ * the standards is implemented.
+ */
 export function findings(standard: Standard, spec: Spec, annotations: Labels): readonly Finding[] {
   if (standard.level === 'privileged') return [];
   const checks: readonly Check[] = standard.level === 'baseline' ? BASELINE : RESTRICTED;
