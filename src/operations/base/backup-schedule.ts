@@ -59,7 +59,7 @@ export interface TaskStatus {
   readonly lastScheduleTime?: string;
   /** An extra run was requested outside the schedule. It starts as soon as possible. */
   readonly requested?: 'Run' | 'RunAndTest' | undefined;
-  /** Stored before the Job is created. */
+  /** The run that is in progress. It is stored in the status before its Job is created. */
   readonly active?: ActiveRun | undefined;
   readonly lastJob?: string;
   readonly lastSuccessTime?: string;
@@ -104,7 +104,7 @@ export interface BackupSchedule extends KubeObject {
 /** What `backup` and `restore` write to `--report-file`. It fits a container's termination message. */
 export interface RunReport {
   readonly error?: string;
-  /** The log cannot be continued without a new backup. */
+  /** True if the database's log cannot be archived any further until a new backup is taken. */
   readonly needsBackup?: boolean;
   readonly path?: string;
   readonly holdsUntil?: string;
@@ -115,7 +115,7 @@ export interface RunReport {
   readonly rtoSeconds?: number;
 }
 
-/** The kind and name that make up the first argument of `perdure backup`. */
+/** Returns what a schedule backs up, as the kind and name that make up the first argument of `perdure backup`. */
 export function subjectOf({ metadata, spec }: BackupSchedule): { readonly kind: string; readonly name: string } {
   const { statefulSet, deployment, helmRelease, selector } = spec.target ?? {};
   const own = metadata.name ?? '';
@@ -139,7 +139,7 @@ export function covers(schedule: BackupSchedule, { metadata }: Pick<KubeObject, 
 const UNITS_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 };
 export const DURATION_PATTERN = '^([0-9]{1,6}[smhdw])+$';
 
-/** Such as `90s`, `1h30m` or `30d`; NaN for anything else. */
+/** Parses a duration such as `90s`, `1h30m` or `30d` into milliseconds. Returns NaN if the text is malformed. */
 export function durationMs(text: string): number {
   if (!new RegExp(DURATION_PATTERN).test(text)) return Number.NaN;
   return [...text.matchAll(/(\d+)(\w)/g)].reduce((sum, [, count, unit]) => sum + Number(count) * UNITS_MS[unit!]!, 0);

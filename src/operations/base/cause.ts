@@ -16,7 +16,7 @@ export interface Found {
    */
   readonly severity: Severity | 'follows';
   readonly says: Reason;
-  /** The command that overrides a hold once. */
+  /** If a DataPolicy is holding an operation back, the command that lets the operation proceed once. */
   readonly override?: string;
   readonly rule?: Rule;
   readonly ways?: readonly Fix[];
@@ -33,7 +33,10 @@ export interface Found {
   readonly withWarnings?: boolean;
 }
 
-/** One explanation for the state of an object. Pure: the result depends only on the world and its time. */
+/**
+ * One possible explanation for the state of an object. `applies` is a pure function: its result depends only on the
+ * observed objects and the time, which are both in `world`.
+ */
 export interface Cause {
   readonly id: string;
   readonly kind: SubjectKind;

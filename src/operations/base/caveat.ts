@@ -1,7 +1,7 @@
 /** Something outside the observed objects that may make a conclusion wrong. */
 export type Caveat = {
   readonly kind: keyof typeof TEXT;
-  /** The object, variable, file, container or image. */
+  /** The name of the object, variable, file, container or image that the caveat is about. */
   readonly name: string;
 };
 

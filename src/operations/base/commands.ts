@@ -1,12 +1,15 @@
 import { shellQuote } from './text.ts';
 
-/** `kubectl -n NS …`; cluster-scoped objects have no namespace. Placeholders for the user to fill in are in capitals. */
+/**
+ * Builds a kubectl command line to suggest to the user. `-n` is left out if there is no namespace, as for
+ * cluster-scoped objects. Arguments in capitals are placeholders for the user to fill in.
+ */
 export function kubectl(namespace: string | undefined, ...args: readonly string[]): string {
   const where = namespace === undefined || namespace === '' ? [] : ['-n', namespace];
   return ['kubectl', ...where, ...args.map(shellQuote)].join(' ');
 }
 
-/** A strategic merge patch of a set's pod template. */
+/** Builds the kubectl command that applies a strategic merge patch to a StatefulSet's pod template. */
 export function patchTemplate(namespace: string, set: string, podSpec: object): string {
   const patch = JSON.stringify({ spec: { template: { spec: podSpec } } });
   return kubectl(namespace, 'patch', 'sts', set, '-p', patch);
@@ -20,11 +23,11 @@ export const forceDeletePod = (namespace: string, name: string): string =>
 export const logsOf = (namespace: string, pod: string, container: string, previous = false): string =>
   kubectl(namespace, 'logs', pod, '-c', container, ...(previous ? ['--previous'] : []), '--tail=50');
 
-/** A perdure command that works on any cluster. */
+/** Builds a perdure command line with `-n`. Use it for the subcommands that work on any Kubernetes cluster. */
 export const perdure = (namespace: string, ...args: readonly string[]): string =>
   ['perdure', ...[...args, '-n', namespace].map(shellQuote)].join(' ');
 
-/** A JSON merge patch. */
+/** Builds the kubectl command that applies a JSON merge patch to an object. */
 export const mergePatch = (namespace: string | undefined, kind: string, name: string, patch: object): string =>
   kubectl(namespace, 'patch', kind, name, '--type=merge', '-p', JSON.stringify(patch));
 

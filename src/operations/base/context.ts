@@ -86,7 +86,8 @@ export const failedTo =
   };
 
 /**
- * Rejects as soon as the operation is cancelled. `work` is left running until it times out, so it must be read-only.
+ * Waits for `work`, but rejects as soon as the operation is cancelled. Cancellation does not stop `work`, which runs on
+ * until it finishes or times out. Callers must therefore pass only read-only work.
  */
 export function unlessCancelled<T>(signal: AbortSignal, work: Promise<T>): Promise<T> {
   return new Promise((resolve, reject) => {

@@ -6,7 +6,7 @@ import { type Params, type Reason, reason } from './reason.ts';
 export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alpha1', resource: 'datapolicies' };
 
 /**
- * A one-time override on a DataPolicy. Its value names one of these:
+ * A DataPolicy annotation that overrides the policy's safety checks (its gates) once. Its value names one of these:
  * - a pod, which may then bypass the gates
  * - a StatefulSet, whose next change may then bypass the gates
  * - an action, which is then abandoned
@@ -19,7 +19,7 @@ export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
  */
 export const ACCEPT_DATA = 'acceptData';
 
-/** The override that stops waiting for the member that holds the permit. */
+/** The override value that makes the policy stop waiting for the disrupted member, which holds the `Permit`. */
 export const END_PERMIT = 'endPermit';
 
 /** A StatefulSet annotation that records the partition that its DataPolicy last wrote. */
@@ -56,12 +56,12 @@ export interface Connection {
 }
 
 /**
+ * The actions that a database profile can define:
  * - `beforeStop` prepares a running member for a restart, for example by moving its leadership.
- * - `afterStart` undoes that, once the member runs again or the restart was cancelled.
- * - `drain` moves the data off a member that is being scaled away, and takes it out of the membership.
- * - `cancelDrain` makes the member a full member again, if the scale-down was taken back at any point before
- * `afterLeave` was done.
- * - `afterLeave` cleans up once its pod is gone.
+ * - `afterStart` undoes `beforeStop`, once the member runs again or the restart was cancelled.
+ * - `drain` moves the data off a member that is being scaled away, and takes the member out of the membership.
+ * - `cancelDrain` makes it a full member again, if the scale-down is reverted at any point before `afterLeave` is done.
+ * - `afterLeave` cleans up once the pod of the removed member is gone.
  * - `afterRollout` runs once all members are updated and healthy.
  */
 export const ACTION_NAMES = ['beforeStop', 'afterStart', 'drain', 'cancelDrain', 'afterLeave', 'afterRollout'] as const;
@@ -213,7 +213,7 @@ export interface Approval {
   readonly notChecked?: readonly string[];
 }
 
-/** Waiting: every pod is up to date, but a disrupted member is not back yet. */
+/** The phase of a DataPolicy. `Waiting` means that every pod is up to date, but a disrupted member is not back yet. */
 export type Phase = 'Settled' | 'Updating' | 'Waiting' | 'Held' | 'Paused';
 
 export interface StatusCondition {
@@ -249,7 +249,7 @@ export interface PolicyStatus extends StoredReason {
   readonly handOvers?: number;
   readonly members?: readonly MemberStatus[];
   readonly formats?: readonly ObservedFormat[];
-  /** Set while roles are labelled. */
+  /** The last known leader. Present only while the policy labels pods with their role (`labelRoles`). */
   readonly leader?: KnownLeader;
   readonly timeline?: readonly TimelineEntry[];
   readonly conditions?: readonly StatusCondition[];
@@ -272,7 +272,7 @@ export const withOverrideHint = (message: string, override: string | undefined):
 export const overrideOf = ({ override, message = '' }: PolicyStatus): string | undefined =>
   override ?? /kubectl -n \S+ annotate --overwrite datapolicy \S+ perdure\.dev\/let-go=\S+$/.exec(message)?.[0];
 
-/** The message of a status, for readers who show `override` separately. */
+/** Returns a status's message without the appended override command, for callers that show the command separately. */
 export function withoutOverrideHint({ message = '', override }: PolicyStatus): string {
   const hint = withOverrideHint('', override);
   return message.endsWith(hint) ? message.slice(0, message.length - hint.length) : message;
@@ -283,7 +283,10 @@ export function setsOf({ metadata, spec }: KubeObject): readonly string[] {
   return Array.isArray(spec?.sets) && spec.sets.length > 0 ? spec.sets : [metadata.name ?? ''];
 }
 
-/** The policy of a StatefulSet. If several list it, the one with its name applies, else the oldest. */
+/**
+ * Finds the DataPolicy that manages a StatefulSet. If several policies list the StatefulSet, the policy with the same
+ * name as the StatefulSet wins, and otherwise the oldest policy.
+ */
 export function policyFor<T extends KubeObject>(namespace: string, set: string, policies: readonly T[]): T | undefined {
   const rank = ({ metadata }: T): string =>
     metadata.name === set ? '' : `${metadata.creationTimestamp} ${metadata.name}`;

@@ -13,7 +13,10 @@ export interface Known<T> {
   readonly at: number;
 }
 
-/** Code must test `known` before it can read the value, so a failed query cannot be mistaken for 0, false or an empty list. */
+/**
+ * A value that was read from a database, or the reason why it could not be read. Code must test `known` before it can
+ * use the value, so a failed query cannot be mistaken for 0, false or an empty list.
+ */
 export type Fact<T> = Known<T> | Unknown;
 
 export const unknown = (why: string): Unknown => ({ known: false, why });

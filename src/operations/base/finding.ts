@@ -16,7 +16,7 @@ export type DataEffect =
   | { readonly kind: 'loses'; readonly what: string }
   | { readonly kind: 'risk'; readonly what: string };
 
-/** The commands are complete shell lines. Words in capitals (IMAGE) are placeholders. */
+/** A suggested fix. Its commands are complete shell lines, in which words in capitals (IMAGE) are placeholders. */
 export interface Fix {
   readonly does: string;
   readonly commands: readonly string[];
@@ -45,20 +45,20 @@ export interface Finding {
   readonly cause: string;
   readonly severity: Severity;
   readonly subject: Subject;
-  /** CamelCase, and stable across releases. One cause may have several. */
+  /** A CamelCase code that is stable across releases. One cause may produce several different codes. */
   readonly reason: string;
   /** The names and numbers that appear in the message `says`. */
   readonly params: Params;
   /** One sentence without a full stop. Its wording may change. */
   readonly says: string;
-  /** The command that overrides a hold once. */
+  /** If a DataPolicy is holding an operation back, the command that lets the operation proceed once. */
   readonly override?: string;
   readonly rule?: Rule;
   readonly ways: readonly Fix[];
   readonly because: readonly Finding[];
 }
 
-/** The worst severity found. `fine`: at most risks and notes. */
+/** Summarizes findings by their worst severity. `fine` means that nothing worse than a risk or a note was found. */
 export type State = 'blocked' | 'waiting' | 'warned' | 'fine';
 
 /** The result of `why`. */
@@ -73,7 +73,7 @@ export interface Chain {
   readonly evidence: readonly Evidence[];
   /** The roles and positions that the members report, if they were queried. */
   readonly data?: SetDataFacts;
-  /** The latest steps of the StatefulSet's DataPolicy, unless it has settled. */
+  /** The latest steps that the StatefulSet's DataPolicy took. Absent if the policy has settled. */
   readonly timeline?: readonly TimelineEntry[];
   /** A StatefulSet's worst production risks, and how many more `perdure check` reports. */
   readonly production?: { readonly worst: readonly Finding[]; readonly more: number };
@@ -104,7 +104,7 @@ export const fix = (does: string, commands: readonly string[] | string, data: Da
 
 const ORDER: readonly Severity[] = ['blocks', 'waits', 'warning', 'risk', 'note'];
 
-/** Worst first; stable. */
+/** A comparator that sorts the worst severity first. Findings of equal severity keep their order. */
 export function bySeverity(a: { readonly severity: Severity }, b: { readonly severity: Severity }): number {
   return ORDER.indexOf(a.severity) - ORDER.indexOf(b.severity);
 }

@@ -6,7 +6,10 @@ export interface DatabaseVerdict {
   readonly value: boolean;
   /** The reason, if the verdict blocks an operation. In its message, "it" refers to the member. */
   readonly why?: Reason;
-  /** For `mayStop`: a restart would only interrupt service, so `rollout.allowDowntime` permits it. */
+  /**
+   * Used only in a `mayStop` verdict. True if the only harm of a restart is an interruption of service, which the user
+   * can accept with the DataPolicy's `rollout.allowDowntime`.
+   */
   readonly downtimeOnly?: boolean;
 }
 
@@ -14,7 +17,7 @@ export const YES: DatabaseVerdict = { value: true };
 /** A verdict that is true if `why` is absent, and otherwise false with that reason. */
 export const unless = (why: Reason | null | undefined): DatabaseVerdict => (why == null ? YES : { value: false, why });
 
-/** Which data a member holds. Positions are comparable only within one identity. */
+/** Identifies the data that a member holds. Two log positions can be compared only if their identities match. */
 export interface Identity {
   readonly id: string;
   /**
@@ -98,7 +101,10 @@ export interface SafetyValues {
 export type SafetyFact = keyof SafetyValues;
 export const SAFETY_FACTS: readonly SafetyFact[] = ['identity', 'link', 'writes', 'commit', 'soleCopies'];
 
-/** A fact is absent only if the profile never reports it, or it does not apply to the member's role. */
+/**
+ * The safety facts of one member. A fact that could not be read is present, but unknown. A fact is absent only if the
+ * profile never reports it, or if it does not apply to the member's role.
+ */
 type SafetyFacts = { readonly [Name in SafetyFact]?: Fact<SafetyValues[Name]> };
 
 /** The data that a DataPolicy last saw on a leader. */
@@ -124,7 +130,7 @@ export interface KnownData {
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
 
-/** What a member reports about itself. Null: unknown, which never counts as healthy. */
+/** What a member reports about itself. A null field means that the value is unknown, which never counts as healthy. */
 export interface MemberFacts extends SafetyFacts {
   readonly name: string;
   readonly role: 'leader' | 'follower' | null;
@@ -149,7 +155,10 @@ export interface MemberFacts extends SafetyFacts {
   readonly persistent?: boolean | null;
   /** For Redis: whether the member keeps an append-only file. */
   readonly appends?: boolean;
-  /** For Redis, in bytes. A limit of 0 means no limit. `configured` is the limit in its configuration file, as written there. */
+  /**
+   * For Redis: the memory use and limit in bytes, where a limit of 0 means no limit. `configured` is the limit as it is
+   * written in the member's configuration file.
+   */
   readonly memory?: { readonly used: number; readonly limit: number; readonly configured?: string };
   /** Where the member writes its data, as a path in its container. */
   readonly directory?: string;

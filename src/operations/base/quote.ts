@@ -2,7 +2,10 @@ import type { Observed } from './observed.ts';
 
 const MASK = '***';
 
-/** The kubelet's limit for a termination message. Events are shorter, so only log lines can exceed it. */
+/**
+ * The longest line that is quoted in full. It equals the kubelet's limit for a termination message. Events are shorter
+ * than that, so only log lines are ever shortened.
+ */
 const MAX_QUOTE_LENGTH = 4096;
 
 /** Secrets shorter than this are not masked. Masking a value such as `1` or `on` would also hide ordinary text. */
@@ -39,7 +42,7 @@ const PATTERNS: readonly RegExp[] = [
 // biome-ignore lint/suspicious/noControlCharactersInRegex: matches colour codes in order to remove them
 const COLOUR = /\u001b\[[0-9;]*m/g;
 
-/** Replaces control characters, other than newline and tab, and the characters that reorder text on screen. */
+/** Replaces control characters and the characters that reorder text on screen with U+FFFD. Keeps newlines and tabs. */
 export const neutralised = (text: string): string =>
   text.replace(/[^\P{Cc}\n\t]|[\u202a-\u202e\u2066-\u2069\u2028\u2029]/gu, '\ufffd');
 
@@ -50,7 +53,10 @@ export function bounded(text: string, limit = MAX_QUOTE_LENGTH): string {
   return `${text.slice(0, half)}[… ${text.length - 2 * half} characters omitted …]${text.slice(-half)}`;
 }
 
-/** The values of Secrets, and of variables that are named like secrets, in the forms in which programs print them. */
+/**
+ * Lists the strings to mask: the values of Secrets, and of environment variables with names such as `DB_PASSWORD`. The
+ * list includes URL-encoded, JSON-escaped and base64 forms, because a program may print a value in any of them.
+ */
 function secretsOf({ secretValues = [], pods }: Observed): readonly string[] {
   const containers = pods.flatMap(({ spec }) => [...(spec.initContainers ?? []), ...spec.containers]);
   const literals = containers.flatMap(({ env = [] }) =>

@@ -16,7 +16,10 @@ export interface Readiness {
 export const isReadiness = ({ type }: Pick<StatusCondition, 'type'>): boolean =>
   type === 'Ready' || type === 'Reconciling' || type === 'Stalled';
 
-/** `Ready` is always present. `Reconciling` and `Stalled` are present only while true, and never together. */
+/**
+ * Builds the conditions for a state. `Ready` is always present. `Reconciling` and `Stalled` are present only while
+ * true, and never together.
+ */
 export function readinessConditions(
   { state, reason, message }: Readiness,
   before: readonly StatusCondition[] | undefined,

@@ -38,7 +38,10 @@ type Catalog<Templates> = {
     : never;
 };
 
-/** Builds a table of reasons that several files share: one constructor for each template, whose name is the code. */
+/**
+ * Turns a table of message templates into a table of functions that each build a `Reason`. A template's key becomes the
+ * reason's code. Use this for reasons that several files share.
+ */
 export function reasons<Templates extends Readonly<Record<string, (params: never) => string>>>(
   templates: Templates,
 ): Catalog<Templates> {

@@ -13,10 +13,13 @@ export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
 /** Records the former UIDs of a claim that was recreated to swap its volume. */
 export const FORMER_UIDS_ANNOTATION = 'perdure.dev/former-uids';
 
-/** Keeps a stopped pod from being replaced while its volumes are exchanged. */
+/** A pod finalizer that keeps a stopped pod from being replaced while its volumes are swapped. */
 export const HOLD_FINALIZER = 'perdure.dev/change';
 
-/** The UID by which backups, archived logs and a DataPolicy's history refer to a workload. */
+/**
+ * Returns a workload's original UID if Perdure has recreated the workload, and otherwise its current UID. Backups,
+ * archived logs and a DataPolicy's history refer to the workload by this UID.
+ */
 export function lastingUid({ metadata: { uid, annotations } }: Pick<KubeObject, 'metadata'>): string | undefined {
   const [first, own] = annotations?.[ORIGINAL_UID_ANNOTATION]?.split('/') ?? [];
   return /^[\da-f-]{36}$/.test(first ?? '') && (own === '' || own === uid) ? first : uid;

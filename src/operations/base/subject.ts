@@ -14,7 +14,7 @@ interface KindInfo {
   readonly list: ObjectList;
   /** The name used in the commands we print. */
   readonly short: string;
-  /** Accepted besides `short` and the kind's singular and plural. */
+  /** Other names that the user may type for the kind, besides `short` and the kind's singular and plural. */
   readonly aliases?: readonly string[];
   readonly clusterScoped?: boolean;
 }
@@ -44,7 +44,7 @@ export const shortKind = (kind: SubjectKind): string => KINDS[kind].short;
 /** The short names of all kinds, for messages. */
 export const KIND_NAMES: readonly string[] = Object.values(KINDS).map(({ short }) => short);
 
-/** `sts/web`, as kubectl accepts it. */
+/** Formats a subject the way kubectl accepts it, as in `sts/web`. */
 export function shortName({ kind, name }: Subject): string {
   return `${shortKind(kind)}/${name}`;
 }

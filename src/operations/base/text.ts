@@ -1,13 +1,13 @@
 import { humanDuration } from '../../base/time.ts';
 
-/** `a`, `a and b`, `a, b and c`; beyond `limit` the rest is counted: `a, b and 7 more`. */
+/** Joins names, as in `a, b and c`. A list of more than `limit` names is shortened, as in `a, b, c and 7 more`. */
 export function listed(names: readonly string[], limit = 4): string {
   if (names.length <= 1) return names[0] ?? '';
   if (names.length > limit) return `${names.slice(0, limit - 1).join(', ')} and ${names.length - limit + 1} more`;
   return `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
-/** `1 pod`, `3 pods`. */
+/** Formats a count with its noun, as in `1 pod` or `3 pods`. */
 export const counted = (count: number, what: string, many = `${what}s`): string =>
   `${count} ${count === 1 ? what : many}`;
 
@@ -15,16 +15,16 @@ export const counted = (count: number, what: string, many = `${what}s`): string 
 export const plural = (items: number | readonly unknown[], one: string, many = `${one}s`): string =>
   (typeof items === 'number' ? items : items.length) === 1 ? one : many;
 
-/** `web-0 is`, `web-0 and web-1 are`. */
+/** Lists names, followed by the matching verb, as in `web-0 is` or `web-0 and web-1 are`. */
 export const listedAre = (names: readonly string[]): string => `${listed(names)} ${plural(names, 'is', 'are')}`;
 
-/** `: detail`, or nothing if there is no detail. */
+/** Formats an optional detail as the suffix `: text`. Returns an empty string if there is no detail. */
 export const detail = (text: string | undefined): string => (text ? `: ${text}` : '');
 
 export const namesOf = (objects: readonly { readonly metadata: { readonly name?: string } }[]): string[] =>
   objects.map(({ metadata }) => metadata.name ?? '');
 
-/** A duration in a sentence. NaN is an unknown duration. */
+/** Formats a duration for use in a sentence. NaN stands for an unknown duration. */
 export const ageText = (ms: number): string => (Number.isNaN(ms) ? 'an unknown time' : humanDuration(Math.max(0, ms)));
 
 /**

@@ -19,7 +19,7 @@ export interface TimedEvent {
   readonly event: Event;
   readonly reason: string;
   readonly message: string;
-  /** Last seen, milliseconds. */
+  /** When the event last occurred, in milliseconds since the epoch. */
   readonly at: number;
   readonly count: number;
 }

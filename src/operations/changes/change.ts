@@ -17,7 +17,10 @@ export interface ChangeOptions {
   readonly dryRun?: boolean | undefined;
   /** Called before the plan is carried out. If the callback returns false, the change is cancelled. */
   readonly confirm?: ((plan: ChangePlan) => Promise<boolean>) | undefined;
-  /** The timeout of each wait for a gate, a volume or a member. Copying has no limit. Default: 15 minutes. */
+  /**
+   * How long to wait, each time, for a safety check to pass or for a volume or member to become ready. Copying data has
+   * no time limit. Default: 15 minutes.
+   */
   readonly timeoutMs?: number | undefined;
   /**
    * If true, a member may be stopped even if that makes the database unavailable. This option never permits data loss.
@@ -44,8 +47,11 @@ export interface ChangePlan {
   /** Empty if there is nothing to do. */
   readonly steps: readonly PlannedStep[];
   /**
-   * `member`: one member at a time is down. `switchover`: writes pause while the leader changes. `writes`: writes stop
-   * while a member is down. `all`: reads and writes stop.
+   * The interruption that clients should expect:
+   * - `member`: one member at a time is down.
+   * - `switchover`: writes pause while the leader changes.
+   * - `writes`: writes stop while a member is down.
+   * - `all`: reads and writes stop.
    */
   readonly downtime: 'none' | 'member' | 'switchover' | 'writes' | 'all';
   /** The profile that decides whether a member may stop. If null, only readiness and disruption budgets decide. */
@@ -65,7 +71,10 @@ export interface ChangeResult extends ChangePlan {
   readonly warnings: readonly string[];
 }
 
-/** A member that may have been prepared for a restart, held by a finalizer, or stopped. */
+/**
+ * The member that a change is taking down. Depending on how far the change got, the member may have been prepared for a
+ * restart, its pod may have our finalizer, and it may have stopped.
+ */
 export interface Disruption {
   readonly member: string;
   readonly uid: string;
@@ -77,8 +86,8 @@ export interface Disruption {
 }
 
 /**
- * This state is stored in users' clusters, so later releases must be able to read it. Each field is written before the
- * step that it describes begins.
+ * The progress of a change, as saved in its journal (a ConfigMap). Each field is written before the step that it
+ * describes begins. The journal is stored in users' clusters, so later Perdure releases must be able to read it.
  */
 export interface ChangeState extends JournalState {
   readonly command: string;
@@ -158,7 +167,7 @@ export const memberOf = ({ name, members }: SetFacts, wanted: string): Member =>
   members.find((each) => each.name === wanted || `${each.ordinal}` === wanted) ??
   refuse(`sts/${name} has no member ${wanted}; it has ${listed(members.map((each) => each.name)) || 'none'}`);
 
-/** The command that a user would type. */
+/** Builds the `perdure` command line that a user would type. Flags that are false, empty or undefined are left out. */
 export function commandLine(
   words: string,
   { namespace }: Pick<ChangeOptions, 'namespace'>,

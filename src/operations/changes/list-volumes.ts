@@ -48,9 +48,12 @@ export interface ListedVolume {
     | 'Pending'
     | 'Lost'
     | 'Terminating';
-  /** Such as `sts/db`; for a kept claim, the name to give to `releaseVolumes`. */
+  /** What the claim belongs to, such as `sts/db`. For a `Kept` claim, this is the name to pass to `releaseVolumes`. */
   readonly owner: string | null;
-  /** `shared`: the figures are those of a larger file system, as with hostPath and NFS. */
+  /**
+   * The usage that the kubelet reports. `shared` is true if the figures describe a file system that is much larger than
+   * the claim, as with hostPath and NFS.
+   */
   readonly usage: (Omit<VolumeUsage, 'namespace' | 'claim'> & { readonly shared: boolean }) | null;
   /** Extrapolated from the average growth since the claim was created. */
   readonly daysUntilFull: number | null;
@@ -78,8 +81,8 @@ async function usageOf(
 }
 
 /**
- * Estimates when a claim will be full. Its average growth is meaningful only if the claim started empty and is at least
- * a day old.
+ * Estimates the days until a claim is full, from its average growth since its creation. Returns null if that average
+ * would be misleading: the claim is less than a day old, may not have started empty, or shares its file system.
  */
 function daysUntilFull({ metadata, spec }: KubeObject, usage: ListedVolume['usage'], now: number): number | null {
   const days = (now - parseTime(metadata.creationTimestamp)) / DAY_MS;

@@ -41,9 +41,9 @@ import { claimInService, templatesOf } from './volumes/swap.ts';
 
 export interface MoveOptions extends ChangeOptions, CopyOptions, Destination {
   readonly storageClass?: string | undefined;
-  /** A pod name or an ordinal. Default: all members. */
+  /** The member to move, as a pod name or an ordinal. Default: all members. */
   readonly member?: string | undefined;
-  /** A volumeClaimTemplate. Default: all. */
+  /** The name of the volumeClaimTemplate whose claims are moved. Default: all templates. */
   readonly claim?: string | undefined;
 }
 

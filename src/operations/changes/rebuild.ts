@@ -26,9 +26,9 @@ import { restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap, claimInService, KEEPS_VOLUMES, templatesOf } from './volumes/swap.ts';
 
 export interface RebuildOptions extends ChangeOptions {
-  /** A pod name or an ordinal. */
+  /** The member to rebuild, as a pod name or an ordinal. */
   readonly member: string;
-  /** The volumeClaimTemplates that start empty. Required if there are several. */
+  /** The volumeClaimTemplates whose claims are replaced by empty ones. Required if there are several templates. */
   readonly claims?: readonly string[] | undefined;
   /** If true, the member is rebuilt even if it may have data that the leader lacks. */
   readonly discard?: boolean | undefined;

@@ -87,7 +87,10 @@ async function serviceRisks(
   ];
 }
 
-/** Plans expanding claims to match a larger template. Any other change to a claim would require copying its data. */
+/**
+ * Plans the expansion of claims that are smaller than their new template. A smaller size or another class is only
+ * reported as a risk, because applying either would require copying the claim's data.
+ */
 async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const all = (await claimsIn(run.context, run.options.namespace)).filter(({ status }) => status?.phase === 'Bound');
   const parts: Work[] = [];

@@ -24,17 +24,18 @@ import type { CopyOptions, Relocation } from './volumes/relocate.ts';
 import { claimInService, templatesOf } from './volumes/swap.ts';
 
 export interface ResizeOptions extends ChangeOptions, CopyOptions {
-  /** Such as `50Gi`. */
+  /** The new size, such as `50Gi`. */
   readonly to: string;
-  /** The volumeClaimTemplate. Required if there are several. */
+  /** The name of the volumeClaimTemplate to resize. Required if the StatefulSet has several. */
   readonly claim?: string | undefined;
-  /** Grows by copying to new volumes, for a class that cannot expand them. */
+  /** Copies the data to larger volumes instead of expanding the claims. Use it if the StorageClass cannot expand. */
   readonly move?: boolean | undefined;
 }
 
 /**
- * Whether a claim must grow or shrink. Its request and capacity can differ: a driver may round a size up, and a failed
- * expansion leaves a request above the capacity.
+ * Whether a claim must grow or shrink to reach `size`. Growing is judged by the capacity, because a failed expansion
+ * leaves the request above the capacity. Shrinking is judged by the request, because a driver may round the capacity
+ * up.
  */
 function directionOf(claim: KubeObject, size: string): 'grow' | 'shrink' | null {
   const [capacity, request] = [capacityOf(claim), requestOf(claim)].map((each) => compareQuantity(each, size));

@@ -61,7 +61,10 @@ const generate = (random: Random): string => `${nameSuffix(random, 28)}_Pw1`;
 const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
   commandLine(`rotate sts/${sets[0]}`, options, { user });
 
-/** The rotation that the options ask for, with a generated password. */
+/**
+ * Finds the account that the options ask for. Returns the account's Secret and a new rotation (`fresh`) with a
+ * generated password.
+ */
 async function identify(run: Run, { snapshot }: View, { name, user }: RotateOptions) {
   const { profile, facts, partners = [] } = snapshot;
   if (profile === undefined || !ENGINES.has(profile.name))
@@ -85,7 +88,11 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
   return { fresh: { ...fresh, urls: Object.keys(rewrittenUrls(secret, fresh)) }, secret };
 }
 
-/** Whether an unfinished rotation may have changed anything. @throws OperationError if this run cannot continue it */
+/**
+ * Checks that this run can continue the unfinished rotation in `record`. Returns whether that rotation may already have
+ * changed the database or the user's Secret.
+ * @throws OperationError if this run cannot continue the rotation
+ */
 async function resume(
   run: Run,
   record: Rotation,

@@ -25,7 +25,7 @@ import { settle } from './settle.ts';
 
 export interface Change {
   readonly operation: string;
-  /** Quoted in messages about an unfinished change. */
+  /** The command line that runs this change. Messages about an unfinished change quote it. */
   readonly command: string;
   /** The change repairs a broken member, so it does not wait for a member that an interrupted change left down. */
   readonly isRepair?: boolean;

@@ -8,7 +8,10 @@ import { settleCutOver } from './upgrade/postgresql/cut-over.ts';
 import { settleManagers } from './upgrade/rolling.ts';
 import { settleSwap } from './volumes/swap.ts';
 
-/** Finishes or undoes whatever the journal shows as begun, so that every member can run. It may be interrupted and called again. */
+/**
+ * Finishes or undoes every step that the change's journal shows as begun, so that all members can run again. This
+ * function is safe to call again after an interruption.
+ */
 export async function settle(run: Run): Promise<void> {
   const { context, journal } = run;
   await settleSet(run);

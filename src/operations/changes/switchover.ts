@@ -27,7 +27,7 @@ import { runChange } from './run.ts';
 import { waitUntil } from './wait.ts';
 
 export interface SwitchoverOptions extends ChangeOptions {
-  /** A pod name or an ordinal. Default: a follower that has caught up. */
+  /** The new leader, as a pod name or an ordinal. Default: a follower that has caught up. */
   readonly to?: string | undefined;
 }
 
@@ -39,7 +39,10 @@ const MANAGERS: Readonly<Record<string, string>> = {
   mysql: 'Group Replication',
 };
 
-/** `request` is absent where the leader steps down, and the database elects its successor. */
+/**
+ * The current leader, and the switchover to request. `request` is absent if the leader only steps down and the database
+ * then elects a successor.
+ */
 type Choice = { readonly leader: Member; readonly request?: Switchover };
 
 type Outcome = { leader?: string };
@@ -51,7 +54,10 @@ function whyUnsupported({ profile, data }: PolicySnapshot): string {
   return `this ${name} set takes its roles from its own configuration, so clients would not follow a new leader, and the old one would lead again after a restart${remedy}`;
 }
 
-/** Returns null if the requested member is already the leader. @throws OperationError */
+/**
+ * Decides how to switch over, and to which member. Returns null if the requested member is already the leader.
+ * @throws OperationError if a switchover is not supported, or is not safe now
+ */
 function choose(snapshot: PolicySnapshot, to: string | undefined): Choice | null {
   const { profile, data, status } = snapshot;
   if (profile === undefined) refuse(withoutProfile(snapshot).message);

@@ -51,7 +51,10 @@ const reportsOf = (snapshot: PolicySnapshot) =>
 const releaseRules = ({ profile }: PolicySnapshot): ReleaseRules | undefined =>
   profile && PROFILES.some(({ name }) => name === profile.name) ? rulesOf(profile.name) : undefined;
 
-/** @throws OperationError unless an upgrade may begin */
+/**
+ * Builds the record of a new upgrade: the old and new image and version, and the update strategy to restore later.
+ * @throws OperationError if an upgrade may not begin
+ */
 function newRollout({ set, snapshot }: View, { image, toVersion }: UpgradeOptions): Rollout {
   const { members, name, namespace } = snapshot.facts;
   const present = dataImage(snapshot.facts.set, snapshot);
@@ -88,8 +91,8 @@ function checkPath(snapshot: PolicySnapshot, { image, version }: Rollout['to'], 
     seriesOf(version, rules) ??
     refuse(`the release series of ${image} is not known. Use a more exact tag, or pass --to-version`);
   const reports = reportsOf(snapshot);
-  // An arbiter reports no data format, so use another member's format for it. All members have the same format in a
-  // database that changes it only when an upgrade is finalized.
+  // An arbiter reports no data format, so use another member's format for it. Any member will do: in a database that
+  // changes its format only when an upgrade is finalized, all members have the same format.
   const shared = reports.find(({ format }) => format !== null)?.format ?? null;
   const [why] = reports.flatMap(
     (report) => whyNoPath({ ...report, format: report.format ?? shared }, version, rules) ?? [],

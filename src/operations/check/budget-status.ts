@@ -1,7 +1,10 @@
 import { selects } from '../base/facts/selects.ts';
 import type { Pod, PodDisruptionBudget } from '../base/observed.ts';
 
-/** A number, or a percentage of `total` rounded up (pkg/controller/disruption, getExpectedScale). */
+/**
+ * Converts `minAvailable` or `maxUnavailable` to a number of pods. A percentage of `total` is rounded up, as upstream
+ * does (pkg/controller/disruption, getExpectedScale).
+ */
 function amount(value: number | string | undefined, total: number): number {
   if (typeof value === 'string') return Math.ceil((Number.parseInt(value, 10) * total) / 100);
   return value ?? 0;

@@ -8,7 +8,7 @@ interface CatalogEntry {
   readonly severity: CheckSeverity;
   /** One line, without a full stop. */
   readonly summary: string;
-  /** Absent for the causes of `perdure why`, which choose a rule for each finding. */
+  /** Absent if the entry is a cause of `perdure why`, because a cause may cite a different rule in each finding. */
   readonly rule?: Rule;
   readonly from: 'check' | 'why';
 }

@@ -26,7 +26,7 @@ import { survey } from './survey.ts';
 export interface CheckOptions {
   /** StatefulSets, as `NAME` or `sts/NAME`. Default: all. */
   readonly names?: readonly string[] | undefined;
-  /** In a cluster, check only this namespace. For manifests, also the namespace of objects that have none. */
+  /** In a cluster, the only namespace to check. For manifests, this is also the default namespace of the objects. */
   readonly namespace?: string | undefined;
 }
 

@@ -10,7 +10,7 @@ import { analyse, applyCauses, explain, findingsOf, findingsOfRoot } from '../wh
 import { type CheckSeverity, operatorCaveat, withCaveat } from './rule.ts';
 import { CHECKS } from './rules/index.ts';
 
-/** Lists the IDs of checks to skip for a StatefulSet, such as `no-budget,class-unnamed`. */
+/** A StatefulSet annotation that lists the IDs of checks to skip, such as `no-budget,class-unnamed`. */
 const IGNORE = 'perdure.dev/ignore-checks';
 
 /** The causes that depend only on the pod template, so that checking one pod is enough. */
@@ -38,7 +38,10 @@ const AS_CHECK_SEVERITY: Readonly<Record<Severity, CheckSeverity | null>> = {
   note: 'note',
 };
 
-/** Causes that only lead to findings about claims and budgets. `check` lists those findings directly. */
+/**
+ * Causes whose only purpose is to point to findings about claims and budgets. `check` leaves them out, because it lists
+ * those findings directly.
+ */
 export const POINTER_CAUSES: ReadonlySet<string> = new Set(['claims-unhealthy', 'budget-broken']);
 
 type Rated = Finding & { readonly severity: CheckSeverity };

@@ -30,7 +30,7 @@ const MAX_PODS = 100;
 interface Decoded {
   readonly source: string;
   readonly object: KubeObject;
-  /** The paths of the fields that were dropped. */
+  /** The paths of the manifest's fields that the API does not have, and that decoding therefore dropped. */
   readonly unknown: readonly string[];
 }
 
@@ -61,7 +61,7 @@ export function decodeManifests(manifests: readonly Manifest[], namespace: strin
   });
 }
 
-/** Keeps only the keys, so that no finding can contain a secret value. */
+/** Returns a Secret with its keys but empty values, so that no finding can contain a secret value. */
 function withoutValues({ apiVersion, kind, metadata, data, stringData }: KubeObject): KubeObject {
   const keys = Object.keys({ ...data, ...(stringData as object | undefined) });
   return { apiVersion, kind, metadata, data: Object.fromEntries(keys.map((key) => [key, ''])) };

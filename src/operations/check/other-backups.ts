@@ -27,7 +27,10 @@ const matchesGlob = (text: string, glob: string): boolean =>
       .replace(/\*+/g, '.*')}$`,
   ).test(text);
 
-/** Velero's filters: an empty list includes everything, and an exclusion wins. */
+/**
+ * Applies one of Velero's include/exclude filters. An empty `included` list includes everything, and an exclusion
+ * overrides an inclusion.
+ */
 const passes = (names: readonly string[], included?: readonly string[], excluded?: readonly string[]): boolean => {
   const isIn = (globs: readonly string[]): boolean =>
     globs.some((glob) => names.some((name) => matchesGlob(name, glob)));

@@ -18,7 +18,7 @@ export interface Report {
   readonly accepted: number;
   /** What could not be checked, each with the reason. */
   readonly unseen: readonly string[];
-  /** Undefined for objects in a cluster. */
+  /** Returns where an object is defined in the manifests, or undefined if it was read from a cluster. */
   readonly placeOf: (subject: Subject) => Place | undefined;
 }
 

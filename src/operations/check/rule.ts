@@ -51,8 +51,8 @@ function currentPods({ set, world }: Target): readonly Pod[] {
 }
 
 /**
- * Annotations and labels that request injection. Service meshes are excluded, because they add a proxy and leave the
- * other containers alone.
+ * Matches the keys of pod annotations and labels that ask an admission webhook to modify the pod. Service meshes are
+ * excluded, because they add a proxy and leave the other containers alone.
  */
 const INJECTOR = /^(?!.*(istio|linkerd|kuma|consul)).*(inject|vault\.security\.banzaicloud\.io)/;
 

@@ -18,7 +18,7 @@ export interface CheckFinding {
   readonly set: Subject;
   /** The object to fix: the StatefulSet, its PodDisruptionBudget, one of its claims, and so on. */
   readonly subject: Subject;
-  /** CamelCase, and stable across releases. One check may have several. */
+  /** A CamelCase code that is stable across releases. One check may produce several different codes. */
   readonly reason: string;
   /**
    * The values that appear in the message. An unconfirmed finding also has the key `caveat`, and its severity has been

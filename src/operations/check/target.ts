@@ -14,7 +14,7 @@ export interface Target {
   readonly spec: StatefulSet['spec']['template']['spec'];
   /** Null if no image is a known database. */
   readonly database: DatabaseRole | null;
-  /** The database's container, or else the first one. */
+  /** The database's container, or the pod's first container if no database is recognized. */
   readonly main: Container;
   /** What is known about the main container's image. */
   readonly image: ImageMatch | undefined;
@@ -23,7 +23,7 @@ export interface Target {
 
 const cache = new WeakMap<StatefulSet, Target>();
 
-/** Null for a StatefulSet without containers. */
+/** Collects the facts that checks need about a StatefulSet. Returns null if the pod template has no containers. */
 export function targetOf(set: StatefulSet, world: World): Target | null {
   const cached = cache.get(set);
   if (cached?.world === world) return cached;
@@ -38,7 +38,7 @@ export function targetOf(set: StatefulSet, world: World): Target | null {
   return target;
 }
 
-/** Init containers first. */
+/** All containers of the pod template, init containers first. */
 export const allContainers = ({ spec }: Target): readonly Container[] => [
   ...(spec.initContainers ?? []),
   ...spec.containers,

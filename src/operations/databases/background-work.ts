@@ -6,7 +6,7 @@ import { ROWS, shell } from './shell/script.ts';
 interface Quiet {
   /** Replacements to apply to the restored set's commands, variables and configuration. */
   readonly rewrite: NonNullable<BackupProfile['rewrite']>;
-  /** Edits an option whose values are separate arguments. */
+  /** Edits a command's argument list, for an option whose values are separate arguments: `--replicaof HOST PORT`. */
   readonly editArguments?: (words: readonly string[]) => readonly string[];
   /** Runs on the restored files, before the server starts. */
   readonly command?: readonly string[];
@@ -33,7 +33,10 @@ const postgresql: Quiet = {
   ),
 };
 
-/** A loaded dump has no replication source, so replication need not be turned off. */
+/**
+ * Turns off MariaDB's event scheduler. There is no rule to turn off replication, because the copy is loaded from a dump
+ * and so has no replication source configured.
+ */
 const mariadb: Quiet = {
   rewrite: [
     { match: String.raw`((?:^[ \t]*|--)(?:loose[_-])?event[_-]scheduler)(?: *= *(["']?)${VALUE}\2)?`, to: '$1=OFF' },

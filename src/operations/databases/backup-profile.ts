@@ -14,7 +14,7 @@ export interface FileBackup {
    * STATE`. Exits when stdin closes.
    */
   readonly hold: Command;
-  /** Prints what `load` needs besides the files. `{state}` is the STATE that `hold` printed. */
+  /** Prints the rest of the backup: what `load` needs besides the files. `{state}` is the STATE from `hold`. */
   readonly rest: Command;
   /** The roles of the data locations that the `rest` command saves, and that restic therefore skips. */
   readonly exceptRoles: readonly string[];
@@ -46,7 +46,7 @@ export interface BackupProfile {
   readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
   /** Prints the data. */
   readonly save: Command;
-  /** Replaces `save` if a data mover can reach the backup store. */
+  /** Used instead of `save` if a mover (a helper pod that mounts the volumes) can reach the backup store. */
   readonly files?: FileBackup;
   /**
    * True if `save` prints the values exactly as the database stores them, and `load` does not convert them. Matching
@@ -66,7 +66,7 @@ export interface BackupProfile {
    * together. `load` also gets `{members}`, their pod names, and `{token}`, which identifies the restore.
    */
   readonly loadsEveryMember?: boolean;
-  /** True if `load` looks up the member's DNS name, which does not exist yet. */
+  /** True if `load` looks up the member's own DNS name, although cluster DNS has no such record during the load. */
   readonly resolvesOwnName?: boolean;
   /**
    * Replays the loaded log before any member runs. It follows the term `{term}`, stops at the time `{at}`, and prints
@@ -77,7 +77,10 @@ export interface BackupProfile {
   readonly finish?: Command;
   /** Reads and prints all data of a running database. */
   readonly read: Command;
-  /** The database's own verifiers: on the files right after `load`, or on the restored server. */
+  /**
+   * The database's own integrity checks. `stage` says whether a check runs on the files right after `load`, or on the
+   * restored server.
+   */
   readonly checks?: readonly { readonly name: string; readonly stage: 'files' | 'server'; readonly command: Command }[];
   /** Prints the result of a user's `{query}` in `{database}`. */
   readonly query?: Command;

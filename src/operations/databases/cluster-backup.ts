@@ -63,7 +63,10 @@ export interface Saved<Index> {
   readonly isConsistent: boolean;
   /** The row or key counts of the source. Omit them only if counts are not wanted. */
   readonly counts?: readonly CountRow[] | undefined;
-  /** What the backup leaves out. With `altered`, a restore changes or drops that data, and the backup is never verified. */
+  /**
+   * The data that the backup leaves out. `altered` marks data that a restore would change or drop. A backup with such
+   * an entry never counts as verified.
+   */
   readonly missing?: readonly { readonly name: string; readonly reason: string; readonly altered?: true }[];
 }
 
@@ -105,7 +108,10 @@ export interface BackupDriver<Index = unknown> {
   load?(access: LoadAccess<Index>): Promise<void>;
   /** True if members may become Ready only after `restore`. `restore` then starts as soon as their containers run. */
   readonly restoresUnready?: boolean;
-  /** Whether this member may be unable to start until `restore` has set up the others. `restore` must wait for it. */
+  /**
+   * Whether this member may be unable to start until `restore` has set up the other members. If so, the driver's
+   * `restore` is responsible for waiting until the member has started.
+   */
   startsLate?(index: Index, member: string): boolean;
   /**
    * Runs once all members have started, and returns when the database serves the data. Before it writes, it must prove
@@ -117,7 +123,10 @@ export interface BackupDriver<Index = unknown> {
   count(access: RestoreAccess<Index>, checksums: boolean): Promise<readonly CountRow[]>;
 }
 
-/** Another server in which the members may keep their metadata. A restore gives them an empty copy of that server. */
+/**
+ * A separate server in which the database may keep its metadata, such as ZooKeeper for Kafka. A restored database gets
+ * its own empty instance of that server.
+ */
 interface MetadataStore {
   /** The server's name in messages. */
   readonly title: string;
@@ -135,8 +144,8 @@ export interface PartialScope {
 }
 
 /**
- * Describes backups that use a driver, for built-in profiles only. Such backups have format 4, and every member starts
- * in a restore or restore test.
+ * Describes how a database is backed up by a `BackupDriver`. Only built-in profiles can have a driver. These backups
+ * are stored in version 4 of the backup format. A restore or restore test of such a backup starts every member.
  */
 export interface ClusterBackup
   extends Omit<BackupProfile, 'save' | 'load' | 'read' | 'count' | 'files' | 'loadsEveryMember'> {
@@ -171,6 +180,9 @@ export type OwnBackup = BackupProfile | ClusterBackup;
 export const isClusterBackup = (backup: OwnBackup | undefined): backup is ClusterBackup =>
   backup !== undefined && 'driver' in backup;
 
-/** False if the data is restored only through the running servers. */
+/**
+ * Whether a restore writes files to the volumes before the servers start. False if the data is restored only through
+ * the running servers.
+ */
 export const loadsFiles = (backup: OwnBackup | undefined): boolean =>
   !isClusterBackup(backup) || backup.driver.load !== undefined;

@@ -13,8 +13,10 @@ import { roleCaveat, roleOf } from './roles.ts';
 /** Data that does not survive the replacement of its pod. The loss is certain unless it has a caveat. */
 export interface DataLoss extends Directory {
   /**
-   * Where the directory is. `image-volume`: on the anonymous volume that the runtime mounts for a VOLUME instruction.
-   * `per-pod-path`: on a persistent volume, under a subPathExpr that changes with every pod. `unknown`: it may be safe.
+   * Where the directory is stored. The less obvious values are:
+   * - `image-volume`: on the anonymous volume that the runtime mounts for the image's VOLUME instruction.
+   * - `per-pod-path`: on a persistent volume, under a subPathExpr that changes with every pod.
+   * - `unknown`: the location could not be determined, so the data may be safe.
    */
   readonly storage: 'container' | 'ephemeral-volume' | 'image-volume' | 'per-pod-path' | 'unknown';
   /** The mount that contains the directory. */
@@ -27,7 +29,10 @@ export interface DataLoss extends Directory {
 /** The directory under which all of Bitnami's database images keep their data. */
 const BITNAMI = '/bitnami';
 
-/** If the members were queried, the directory that they report overrides the directory that the manifest implies. */
+/**
+ * Returns the database's directories, as derived from the manifest. If the members were queried, the data directory
+ * that they report replaces the derived one.
+ */
 function directoriesIn(database: Database, container: Container, set: StatefulSet, world: World): readonly Directory[] {
   const derived = directoriesOf(database, container, set, world);
   const path = reportsOf(set, world)?.members.find(({ directory }) => directory?.startsWith('/'))?.directory;

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Caveat } from '../caveat.ts';
 import type { StatefulSet } from '../observed.ts';
 
-/** The kinds that set `spec.replicas`, with the fields that bound it. */
+/** The kinds of autoscaler that set `spec.replicas`, each with its fields for the minimum and maximum count. */
 const BOUNDS: Readonly<Record<string, readonly [min: string, max: string]>> = {
   HorizontalPodAutoscaler: ['minReplicas', 'maxReplicas'],
   ScaledObject: ['minReplicaCount', 'maxReplicaCount'],
@@ -34,8 +34,8 @@ export function autoscalerCaveat(
 }
 
 /**
- * The StatefulSet with `spec.replicas` within the bounds of its autoscaler. Charts omit the field when they include an
- * autoscaler.
+ * Returns the StatefulSet with `spec.replicas` clamped to the bounds of its autoscaler, if it has one. Helm charts omit
+ * the field when they include an autoscaler, so the StatefulSet would otherwise seem to have a single replica.
  */
 export function autoscaled(set: StatefulSet, objects: readonly KubeObject[]): StatefulSet {
   const autoscaler = autoscalerOf(set, objects, HORIZONTAL);

@@ -3,7 +3,10 @@ import type { World } from '../world.ts';
 import { isDone, isReady, isTerminating } from './pod-facts.ts';
 import { selects } from './selects.ts';
 
-/** policy/v1: a budget without a selector matches no pod; an empty selector matches the whole namespace. */
+/**
+ * Whether a PodDisruptionBudget covers a pod. As in policy/v1, a budget without a selector matches no pod, and an empty
+ * selector matches every pod in the namespace.
+ */
 export function isForPod(budget: PodDisruptionBudget, pod: Pod): boolean {
   return budget.metadata.namespace === pod.metadata.namespace && selects(budget.spec.selector, pod.metadata.labels);
 }

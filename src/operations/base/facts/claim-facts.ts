@@ -184,7 +184,9 @@ export function recreatedClaims(facts: SetFacts, world: World): readonly Recreat
       const claim = claimOf(member);
       if (claim === undefined || isRestored(claim, world)) continue;
       const earlier = earlierVolume(claim, world);
-      // If the start ordinal was lowered, the lower ordinals legitimately have newer claims.
+      // Claims are normally created in ordinal order, so an older claim at a higher ordinal suggests that this claim
+      // was recreated. Skip the test if `spec.ordinals` is set, because lowering the start ordinal also gives lower
+      // ordinals newer claims.
       const olderAbove =
         facts.set.spec.ordinals === undefined &&
         facts.members.some((other) => {

@@ -11,7 +11,10 @@ export function outlivesPod(name: string, { spec }: StatefulSet): boolean {
   return (emptyDir ?? ephemeral ?? configMap ?? secret ?? projected ?? downwardAPI) === undefined;
 }
 
-/** Absolute and without a trailing slash. In Linux images, /var/run is a link to /run. */
+/**
+ * Normalizes a path for comparison: makes it absolute and drops a trailing slash. It also replaces /var/run with /run,
+ * because /var/run is a link to /run in Linux images.
+ */
 const canonical = (path: string): string => posix.resolve('/', path).replace(/^\/var(?=\/run(\/|$))/, '');
 
 /** Whether `path` is `directory` itself or lies below it. */

@@ -2,8 +2,8 @@ import { isFinished, isReady } from '../../../api/shared/pod-state.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 
 /**
- * The state of a StatefulSet member at one moment. `lost`: its node is unreachable, whatever the pod's status still
- * says.
+ * The state of a StatefulSet member at one moment. A member is `lost` if its node is unreachable, regardless of the
+ * pod's last reported status.
  */
 export type MemberState = 'absent' | 'pending' | 'starting' | 'not-ready' | 'crashing' | 'ready' | 'leaving' | 'lost';
 

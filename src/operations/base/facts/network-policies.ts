@@ -9,7 +9,7 @@ export interface Endpoint {
   readonly labels: Labels | undefined;
   /** The pod's containers, which are needed to resolve named ports. */
   readonly containers: readonly Pick<Container, 'ports'>[];
-  /** If the IP is unknown, any ipBlock may match. */
+  /** The pod's IP address. If it is unknown, every ipBlock is assumed to match the pod. */
   readonly ip?: string | undefined;
 }
 
@@ -137,7 +137,7 @@ export function deniedConnection(
   );
 }
 
-/** Port 53, and the 5353 that OpenShift's resolver listens on behind its Service. */
+/** The standard DNS port, and port 5353, on which OpenShift's DNS pods listen behind their Service. */
 const DNS_PORTS: readonly number[] = [53, 5353];
 
 /**

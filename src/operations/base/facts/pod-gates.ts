@@ -74,7 +74,7 @@ export function nodesText({ count, nodes }: Pick<Refused, 'count' | 'nodes'>): s
   return count === nodes ? `all ${nodes} nodes` : `${count} of ${nodes} nodes`;
 }
 
-/** The Job controller removes this finalizer by itself, as soon as it has counted the pod. */
+/** The finalizer on a Job's pods. The Job controller removes it as soon as it has counted the pod as finished. */
 const JOB_TRACKING = 'batch.kubernetes.io/job-tracking';
 
 /** The pod was deleted, and is waiting for finalizers rather than for its node. */

@@ -65,7 +65,7 @@ export function timedOutProbes(pod: Pod, container: Container, world: World): re
   );
 }
 
-/** A pod spec patch that raises the timeout of these probes, and the new timeout. */
+/** Returns a pod spec patch that raises the timeout of these probes. `seconds` is the new timeout. */
 export function longerTimeouts(
   container: Container,
   fields: readonly ProbeField[],

@@ -25,7 +25,7 @@ function referencesIn(kind: Reference['kind'], source: Source | undefined): read
   return (items?.length ? items : [{ key }]).map((item) => ({ kind, name, key: item.key, optional }));
 }
 
-/** What a pod, or the pod template of a workload, needs in order to start. */
+/** Lists the ConfigMaps, Secrets and ServiceAccount that a pod, or a workload's pod template, refers to. */
 export function referencesOf({ spec }: KubeObject): readonly Reference[] {
   const podSpec: Partial<Pod['spec']> = spec?.template?.spec ?? spec ?? {};
   const containers = [...(podSpec.initContainers ?? []), ...(podSpec.containers ?? [])];

@@ -7,7 +7,7 @@ interface NodeReason {
 export interface SchedulingMessage {
   /** The number of nodes that the scheduler considered. */
   readonly nodes: number;
-  /** Most nodes first. Empty if the pod was rejected before any node was considered. */
+  /** Sorted by node count, highest first. Empty if the pod was rejected before any node was considered. */
   readonly reasons: readonly NodeReason[];
   /** Why the pod itself was rejected (`pod has unbound immediate PersistentVolumeClaims`); null if nodes were considered. */
   readonly refusal: string | null;

@@ -59,7 +59,10 @@ function ordinalsOf(set: StatefulSet, start: number, replicas: number): readonly
   return ordinals;
 }
 
-/** The replica count at which the StatefulSet has this ordinal; null if it is reserved or below the start. */
+/**
+ * Returns the smallest replica count at which the StatefulSet has a pod with this ordinal. Returns null if the ordinal
+ * is reserved, or is below `spec.ordinals.start`.
+ */
 export function replicasFor(set: StatefulSet, ordinal: number): number | null {
   const start = set.spec.ordinals?.start ?? 0;
   const index = ordinalsOf(set, start, ordinal - start + 1).indexOf(ordinal);

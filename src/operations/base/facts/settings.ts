@@ -48,7 +48,10 @@ export function variableNames(container: Container, set: StatefulSet, world: Wor
   return [...inherited, ...(container.env ?? []).map(({ name }) => name)];
 }
 
-/** The first `envFrom` source that was not read. It may set any variable that `env` does not. */
+/**
+ * Returns a caveat that names the container's first `envFrom` source that was not read, if there is one. Such a source
+ * could set any variable that `env` does not set.
+ */
 export function unreadEnvFrom(container: Container, set: StatefulSet, world: World): Caveat | undefined {
   for (const { configMapRef, secretRef } of container.envFrom ?? []) {
     const kind = configMapRef === undefined ? 'Secret' : 'ConfigMap';

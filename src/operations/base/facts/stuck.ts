@@ -38,10 +38,13 @@ export function isBrokenUpdate(facts: SetFacts, world: World): boolean {
   return unreadyFor(blocker.pod, world) >= STUCK_AFTER_MS || hasFailed(blocker.pod);
 }
 
-/** Timestamps have a resolution of one second. */
+/** Timestamps that are closer than this count as equal, because Kubernetes records them in whole seconds. */
 const SAME_SECOND_MS = 1000;
 
-/** The pod's status shows that it has never been Ready. `stuck-rollout: replace-never-ready` replaces only such pods. */
+/**
+ * Whether the pod has never been Ready, judged by its Ready condition not having changed since the pod started. The
+ * opt-in `stuck-rollout: replace-never-ready` replaces only such pods.
+ */
 export function neverReady(pod: Pod): boolean {
   const changed = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);
   return (

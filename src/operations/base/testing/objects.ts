@@ -112,7 +112,7 @@ const condition = (type: string, status: string, seconds: number, part: object =
   ...part,
 });
 
-/** Ready for a day on node `n<ordinal>`, with its claim. */
+/** A pod that has been Ready for a day on node `n<ordinal>`, and mounts the claim `data-web-<ordinal>`. */
 export const pod = (ordinal: number, part: object = {}): Pod =>
   over(
     {
@@ -155,7 +155,7 @@ export const status = (part: object = {}): object => ({
   ...part,
 });
 
-/** Not Ready for this long, with its container in the given state. */
+/** Overrides for `pod`: the pod has not been Ready for `seconds`, and its container has the given status. */
 export const unready = (
   seconds: number,
   container0: object = { state: { running: { startedAt: ago(seconds) } } },
@@ -166,7 +166,7 @@ export const unready = (
   },
 });
 
-/** Containers not created yet: no IDs, no runs. */
+/** Overrides for `pod`: the container has not been created yet, so it has no container ID, image ID or earlier run. */
 export const creating = (seconds: number, waiting: object = { reason: 'ContainerCreating' }): object => ({
   status: {
     phase: 'Pending',
@@ -333,7 +333,10 @@ export const event = (kind: string, name: string, reason: string, message: strin
     part,
   );
 
-/** Three healthy members on three nodes in three zones, claims, volumes, service and budget. */
+/**
+ * A StatefulSet with three healthy members, each on its own node and in its own zone. Its claims, volumes, Service and
+ * PodDisruptionBudget are included.
+ */
 export const healthy = (): Observed =>
   world({
     statefulSets: [set()],

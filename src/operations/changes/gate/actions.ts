@@ -37,7 +37,8 @@ export async function requestSwitchover(run: Run, view: View, switchover: Switch
 }
 
 /**
- * Runs one step of an action for the disrupted member that the journal records. Returns what is left to do, or null.
+ * Runs one step of a profile action, such as `beforeStop`, for the disrupted member that the journal records. Returns
+ * null once the action is done, and otherwise a message about its progress or its last error.
  */
 export async function advance(run: Run, view: View, action: ActionStatus): Promise<string | null> {
   const { journal } = run;

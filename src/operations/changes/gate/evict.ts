@@ -43,7 +43,10 @@ const usualJudge =
     return why === null ? judgeRestart(member, snapshot) : { kind: 'refused', why };
   };
 
-/** Requests an eviction, and returns the refusal or null. `reason` is the DataPolicy's reason code. */
+/**
+ * Requests a pod's eviction. Returns null if the eviction was accepted, and otherwise the refusal. If a DataPolicy
+ * refused, `reason` is its reason code.
+ */
 function evict(
   { context }: Run,
   { metadata }: Pod,
@@ -73,7 +76,11 @@ async function obstacleTo(run: Run, view: View, name: string, { judge = usualJud
   return why === null || isAnswered || PASSING.includes(why.reason) ? null : why.message;
 }
 
-/** Plans stopping these members in this order. @throws OperationError if one of them could not stop now */
+/**
+ * Checks that these members may be stopped, in this order. Returns the downtime, risks and permissions that this adds
+ * to the plan, but no steps.
+ * @throws OperationError if one of the members could not stop now
+ */
 export async function planStops(
   run: Run,
   planned: View,

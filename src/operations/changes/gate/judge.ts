@@ -26,8 +26,9 @@ const roles = reasons({
 });
 
 /**
- * Why a restart could revert the members' roles: startup scripts often make the first member the leader, even after a
- * failover.
+ * Returns a reason if a restart could undo a manual failover, and otherwise null. Where the database does not elect its
+ * leader, startup scripts often make the first member the leader. If another member leads now, a restart may therefore
+ * leave two leaders.
  */
 export function whyRolesMayRevert(snapshot: PolicySnapshot): Reason | null {
   const { data, facts } = snapshot;
@@ -44,7 +45,10 @@ export type Judge = (member: Member, snapshot: PolicySnapshot) => Verdict;
 export const verdictFrom = (why: Reason | null | undefined): Verdict =>
   why ? { kind: 'refused', why } : { kind: 'allowed' };
 
-/** Why the StatefulSet controller could delete a member's pod at any moment. */
+/**
+ * Returns a reason if the StatefulSet controller could delete a member's pod at any moment: a rollout or scale-down is
+ * unfinished, or the controller has not seen the latest spec yet. Otherwise returns null.
+ */
 export function whyBusy(snapshot: PolicySnapshot): Reason | null {
   for (const facts of governedSets(snapshot)) {
     const { name, condemned, onDelete } = facts;
@@ -55,7 +59,7 @@ export function whyBusy(snapshot: PolicySnapshot): Reason | null {
   return null;
 }
 
-/** Null if a member is available and, as far as its profile can tell, healthy. */
+/** Returns the reason why a member is unavailable, or unhealthy according to its profile. Null if it is fine. */
 export const whyNotBack = (member: Member, snapshot: PolicySnapshot): Reason | null =>
   snapshot.profile === undefined
     ? whyUnavailable(member, snapshot)

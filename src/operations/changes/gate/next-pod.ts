@@ -62,7 +62,8 @@ export async function podRejection(
 }
 
 /**
- * Checks that some node could run the new pod, by cordons, taints and affinity only. Skipped if nodes are unreadable.
+ * Returns a message if no node could run the member's next pod. Only cordons, taints, the node selector and node
+ * affinity are considered. The check is skipped if the user may not list nodes.
  */
 export async function lackOfNode(
   { context, options: { namespace } }: Run,

@@ -47,7 +47,10 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
   });
 }
 
-/** Waits until a member is healthy, then marks its former volumes as outdated. */
+/**
+ * Waits until a member is healthy. Any volumes that were kept from an earlier swap of this member are then marked as
+ * outdated, because they lack the writes that the member accepts from now on.
+ */
 export async function untilHealthy(run: Run, name: string): Promise<void> {
   const { clock } = run.context;
   let splitAt: number | undefined;
@@ -92,7 +95,10 @@ export async function endDisruption(run: Run): Promise<void> {
   await run.journal.save({ disruption: undefined });
 }
 
-/** After an interruption, gives the member time to return to its earlier state. */
+/**
+ * Waits for a member that an interrupted change may have stopped. If the member was healthy before, it must become
+ * healthy again. Otherwise it is enough that its pod exists.
+ */
 export async function awaitReturn(run: Run, { member, wasHealthy }: Disruption): Promise<void> {
   const exists = async (): Promise<string | null> => {
     const { pod } = memberIn(await look(run, { query: false }), member);
@@ -101,7 +107,10 @@ export async function awaitReturn(run: Run, { member, wasHealthy }: Disruption):
   await (wasHealthy ? untilHealthy(run, member) : waitUntil(run, `${member} exists`, exists));
 }
 
-/** `whileDown` runs after the member's containers have exited, and before its next pod is created. */
+/**
+ * Evicts a member once that is safe, and waits until it is healthy again (unless `gate.staysBroken` is set).
+ * `whileDown` runs after the member's containers have exited, and before its next pod is created.
+ */
 export async function restart(
   run: Run,
   member: string,

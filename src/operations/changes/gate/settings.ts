@@ -1,4 +1,5 @@
-// Finds settings that a restart would change, because a server's configuration can differ from its running settings.
+// Finds database settings that a restart would change. A restarted server reads its configuration again, which may
+// differ from the settings that the server is running with now.
 import { listed } from '../../base/text.ts';
 import { psql } from '../../databases/postgresql/login.ts';
 import { LOGIN as REDIS_LOGIN } from '../../databases/redis/login.ts';

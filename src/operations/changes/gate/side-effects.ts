@@ -51,7 +51,10 @@ async function bySettings(run: Run, view: View, { name }: Member): Promise<SideE
     );
 }
 
-/** Returns the notes for the plan. @throws OperationError if there is a danger that the user has not accepted */
+/**
+ * Checks what else would happen if these members restarted, and returns the findings as risks to show in the plan.
+ * @throws OperationError if a side effect is dangerous and the user has not passed --accept-risks
+ */
 export async function checkSideEffects(
   run: Run,
   view: View,

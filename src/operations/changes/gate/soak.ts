@@ -24,7 +24,7 @@ export function crashesOf(pod: Pod | null): number {
   return Math.max(0, ...counts);
 }
 
-/** Why a member that looks healthy cannot be relied on yet. */
+/** Returns a message if a member is in a crash loop, and so cannot be relied on even if it looks healthy now. */
 export function whyUnsteady({ name, pod }: Member, now: number): string | null {
   const isLooping = (pod === null ? [] : containersOf(pod)).some(
     ({ status }) =>
@@ -53,8 +53,9 @@ async function remainingMs(run: Run, soakMs: number): Promise<number> {
 }
 
 /**
- * Watches the restarted members for `soakMs`, which also lets peers and clients find their new addresses. Returns whether it waited.
- * @throws OperationError if one of them keeps crashing
+ * Waits until each restarted member has stayed up for `soakMs`. The wait also gives peers and clients time to find the
+ * members' new addresses. Returns false if no waiting was needed.
+ * @throws OperationError if a restarted member keeps crashing
  */
 export async function soak(run: Run, soakMs: number): Promise<boolean> {
   for (let hasWaited = false; ; hasWaited = true) {

@@ -14,7 +14,10 @@ import { dataImage, imageOf, isObserved, type PolicySnapshot } from '../../polic
 import { withAnswers } from '../../policy/status.ts';
 import type { ChangeState, Run } from '../change.ts';
 
-/** If the StatefulSet has no DataPolicy, `policy` is a placeholder without a UID. */
+/**
+ * The state of a database at one moment. If the StatefulSet has no DataPolicy, the `policy` field holds a placeholder
+ * without a UID.
+ */
 export type View = Observation;
 
 export const hasPolicy = ({ policy }: View): boolean => policy.metadata.uid !== undefined;
@@ -22,7 +25,7 @@ export const hasPolicy = ({ policy }: View): boolean => policy.metadata.uid !== 
 export const databaseOf = ({ context: { client, clock } }: Run): DatabaseClient =>
   new DatabaseClient({ client, clock, transport: memberTransport(client, clock) });
 
-/** @throws OperationError */
+/** Finds a member by its pod name. @throws OperationError if the member has been scaled away */
 export function memberIn({ snapshot }: View, name: string): Member {
   const member = snapshot.facts.members.find((each) => each.name === name);
   if (member === undefined) throw new OperationError(`${name} has been scaled away`);
@@ -84,8 +87,8 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
 }
 
 /**
- * The database image that a member was given. Its pod may name another image, if a webhook redirects images to a
- * mirror.
+ * Returns the database image that the StatefulSet gave a member. If the pod is up to date, the image is read from the
+ * template and not from the pod, because a webhook may have redirected the pod's image to a mirror.
  */
 export const givenImage = (member: Member, snapshot: PolicySnapshot): string | undefined =>
   member.pod !== null && isObserved(snapshot.facts) && revisionLabel(member.pod) === snapshot.facts.updateRevision

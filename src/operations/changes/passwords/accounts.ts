@@ -45,8 +45,9 @@ export function accountsOf(set: StatefulSet, profile: DataProfile, sources: Sour
 }
 
 /**
- * Picks the wanted account from those of all the database's StatefulSets; by default, the first.
- * @throws OperationError
+ * Picks the account to rotate: the account of user `wanted`, or by default the first. `all` holds the accounts that
+ * were found in all of the database's StatefulSets.
+ * @throws OperationError unless the account exists and its password is in one Secret key that no other account uses
  */
 export function chooseAccount(all: readonly Found[], wanted: string | undefined): Account {
   if (all.length === 0) refuse("the database's container has none of the password variables in docs/rotate.md");

@@ -1,4 +1,4 @@
-// The other workloads of the namespace that are given the password.
+// Finds the other workloads in the namespace that use the password, and restarts the Deployments among them on request.
 import { CRON_JOBS, DAEMON_SETS, DEPLOYMENTS, JOBS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';

@@ -11,7 +11,10 @@ import MYSQL_COMMON from './mysql-common.sh?raw' with { type: 'text' };
 import POSTGRESQL from './postgresql.sh?raw' with { type: 'text' };
 import REDIS from './redis.sh?raw' with { type: 'text' };
 
-/** The variables of one account. Each may also be given as NAME_FILE. */
+/**
+ * The environment variables that may hold one account's password and user name. For each variable NAME, a container may
+ * instead set NAME_FILE to the path of a file with the value.
+ */
 interface Convention {
   readonly passwords: readonly string[];
   readonly users?: readonly string[];
@@ -22,7 +25,7 @@ interface Convention {
 
 export interface Engine {
   readonly conventions: readonly Convention[];
-  /** Shell scripts that are appended to request.sh and carry out `$verb`. */
+  /** Shell scripts that are appended to request.sh. They run the operation named in `$verb`, such as `add`. */
   readonly scripts: readonly string[];
   /** How long the old password stays valid beside the new one. */
   readonly overlap: 'none' | 'until-restart' | 'until-revoked';

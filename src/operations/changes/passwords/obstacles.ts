@@ -20,7 +20,7 @@ import {
 } from './sources.ts';
 
 const MAX_BYTES = 256;
-/** The marks of controllers that write a Secret without an owner reference. */
+/** Matches the label and annotation keys of controllers that manage a Secret without setting an owner reference. */
 const SYNCED =
   /^(reconcile\.external-secrets\.io\/|sealedsecrets\.bitnami\.com\/(managed|patch)|secrets-store\.csi\.k8s\.io\/managed|secrets\.hashicorp\.com\/|reflector\..*\/reflects$|replicator\..*\/replicated-)/;
 

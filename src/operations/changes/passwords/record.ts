@@ -1,5 +1,5 @@
-// A rotation keeps both passwords in a separate Secret, from before its first change until it has been verified.
-// That Secret outlives a failed run, unlike the journal.
+// A password rotation records the old and the new password in a separate Secret, which exists from before the first
+// change until the rotation has been verified. Unlike the change's journal, that Secret is kept after a failed run.
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
@@ -7,12 +7,15 @@ import { type Run, refuse } from '../change.ts';
 import type { Account } from './accounts.ts';
 import { decoded, type SecretKey } from './sources.ts';
 
-/** This record is stored in users' clusters, so later releases must be able to read it. */
+/**
+ * The record of a password rotation. It is stored in users' clusters, so later Perdure releases must be able to read
+ * it.
+ */
 export interface Rotation extends Account {
   readonly profile: string;
   /** The names of the database's StatefulSets, starting with the StatefulSet that the user named in the command. */
   readonly sets: readonly string[];
-  /** The Secret's other keys that have the password in a URL. */
+  /** The other keys of the user's Secret whose values contain the password as part of a URL. */
   readonly urls: readonly string[];
   readonly old: string;
   readonly new: string;

@@ -1,4 +1,4 @@
-// What a member's `inspect` script found.
+// Parses the output of the `inspect` script, which tries the old and the new password on one member.
 
 export interface Report {
   /**
@@ -33,7 +33,7 @@ export const ACCEPTS: Readonly<Record<Report['accepts'], string>> = {
     "does not check this account's password on any connection from its own pod, or the login failed for another reason",
 };
 
-/** Null for a member that stores no accounts. */
+/** Parses one member's output. Returns null for an arbiter, which stores no accounts. */
 export function parseReport(text: string): Report | null {
   const lines = text.split('\n');
   if (lines.includes('arbiter')) return null;

@@ -24,8 +24,9 @@ import { expectInSecret } from './steps.ts';
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
 /**
- * The login for the safety checks. They need it once the database rejects the old password, which the containers still
- * have in their environment.
+ * Returns a login with the new password for the safety checks, or undefined if they need none. The checks normally log
+ * in with the administrator's password from the container's environment. That is the old password until the pod
+ * restarts, and some databases reject the old password as soon as it has been changed.
  */
 export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
   isAdmin && ENGINES.get(profile)?.overlap === 'none'

@@ -80,7 +80,7 @@ async function serversIn({ context }: Run, rotation: Rotation, { snapshot, pods 
   });
 }
 
-/** @throws ServerError unless all are running */
+/** Returns a `Server` for each member of the database. @throws ServerError unless all members are running */
 export async function serversOf(run: Run, rotation: Rotation): Promise<readonly Server[]> {
   const views = await viewsOf(run, rotation.sets);
   const servers = (await Promise.all(views.map((view) => serversIn(run, rotation, view)))).flat();

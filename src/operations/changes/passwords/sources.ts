@@ -78,13 +78,13 @@ export function valuesIn(container: Container, { volumes = [] }: Pod['spec'], so
   return values;
 }
 
-/** The value of NAME or of the file in NAME_FILE. */
+/** Returns the contents of the file that the variable `<name>_FILE` points to, or else the variable `name`. */
 export function settingOf(values: Values, name: string): Value | undefined {
   const path = values.get(`${name}_FILE`)?.text;
   const value = path ? (values.get(posix.normalize(path)) ?? {}) : values.get(name);
   return value?.text === '' ? undefined : value;
 }
 
-/** The variables and files that hold a key. */
+/** Lists the variable names and file paths whose value comes from this Secret key. */
 export const holdersOf = (values: Values, key: SecretKey): readonly string[] =>
   [...values].flatMap(([name, { secret }]) => (isSameKey(secret, key) ? name : []));

@@ -85,8 +85,8 @@ async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<voi
         await client
           .patch({ ...resource, namespace }, nameOf(object), 'merge', { metadata: { labels } })
           .catch((error: unknown) =>
-            // Tolerate Forbidden, because namespace administrators may only read ControllerRevisions. The StatefulSet
-            // then starts a new revision history.
+            // Tolerate Forbidden, because namespace administrators can read ControllerRevisions but not patch them. The
+            // new StatefulSet then does not adopt the old revisions, and starts a new revision history.
             resource === CONTROLLER_REVISIONS && isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
           );
   await waitUntil(run, `sts/${name} has adopted its pods`, async () => {
@@ -97,8 +97,8 @@ async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<voi
 }
 
 /**
- * Ensures that a StatefulSet owns the pods. If the new StatefulSet does not exist, the old StatefulSet is created
- * again.
+ * Finishes a recreation that the journal records, so that a StatefulSet owns the pods again. If the old StatefulSet was
+ * deleted and the new one was never created, the old one is restored.
  */
 export async function settleSet(run: Run): Promise<void> {
   const {

@@ -15,7 +15,7 @@ interface Finalizer {
   readonly description: string;
   /** The next release series refuses to start unless this step has run on the current series. */
   readonly isPrerequisite?: boolean;
-  /** Idempotent. */
+  /** Finalizes the upgrade to `series`. It is safe to run more than once. */
   run(session: Session, series: string): Promise<unknown>;
 }
 
@@ -67,7 +67,7 @@ export const FINALIZERS: Readonly<Record<string, Finalizer>> = {
   'mariadb-galera': mariadb,
 };
 
-/** Does nothing for a database without such a step. @throws OperationError */
+/** Runs the database's finalization step, if it has one. @throws OperationError if the step fails */
 export async function finalize(
   context: Context,
   [first, ...rest]: readonly [StatefulSet, ...StatefulSet[]],

@@ -7,13 +7,14 @@ import { whyBusy, whyNotBack } from '../gate/judge.ts';
 import { look, type View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
 
-/** An upgrade begins only on an idle StatefulSet whose members are all healthy. */
+/** Returns the reason why an upgrade cannot begin, or null if the StatefulSet is idle and all members are healthy. */
 export const whyUnfit = (snapshot: PolicySnapshot): string | null =>
   (whyBusy(snapshot) ?? allMembers(snapshot).flatMap((member) => whyNotBack(member, snapshot) ?? [])[0])?.message ??
   null;
 
 /**
- * Rechecks the plan, because the backup and rehearsal can take hours.
+ * Waits until all members are healthy, and checks that the StatefulSet has not changed since the upgrade was planned.
+ * The plan may be hours old by now, because the backup and the rehearsal run first.
  * @throws OperationError if the plan no longer holds
  */
 export async function stillFit(run: Run, planned: View): Promise<View> {

@@ -14,7 +14,7 @@ export interface UpgradeOptions extends ChangeOptions, CopyOptions {
   readonly store: string | BackupStore | false;
   /** Encrypts the backup for the age keys in this file. The rehearsal needs a private key. */
   readonly keyFile?: string | undefined;
-  /** False: does not try the upgrade on a restored copy first. */
+  /** If false, skips the rehearsal, which tries the upgrade on a restored copy of the database first. */
   readonly rehearsal?: boolean | undefined;
   /**
    * If false, the finalization step is left for a later call. Finalizing makes the data unreadable for the former

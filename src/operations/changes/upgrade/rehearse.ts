@@ -92,7 +92,7 @@ async function rehearse(run: Run, options: UpgradeOptions, { series, upgraded, c
   if (evidence === 'none') context.warn('the upgraded copy started, but its contents could not be checked');
 }
 
-/** The steps that come before any member is touched. */
+/** Plans the backup and the rehearsal, which both run before any member is changed. */
 export function planSafeguards(
   { set, snapshot: { profile } }: View,
   options: UpgradeOptions,

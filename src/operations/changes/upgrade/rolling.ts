@@ -26,11 +26,14 @@ import { compare, isFormatOf, type ReleaseRules, seriesOf } from './versions.ts'
 
 export interface Target {
   readonly image: string;
-  /** Undefined if the database's versions are not known. */
+  /** The release series that upgraded members must report. Undefined if it is not known, which skips that check. */
   readonly series: string | undefined;
 }
 
-/** Restores the original field managers, so that the next server-side apply does not conflict. */
+/**
+ * Restores the managedFields that the StatefulSet had before the upgrade patched it. Otherwise the user's next
+ * server-side apply would conflict with our patch.
+ */
 export async function settleManagers({ context, options, journal }: Run): Promise<void> {
   const { managedFields } = journal.state;
   if (managedFields === undefined) return;
@@ -78,7 +81,11 @@ async function upgradeMember(run: Run, name: string, target: Target): Promise<vo
   await confirmUpgraded(run, name, target);
 }
 
-/** Checks up front for problems that the gate would find only after the template has changed. @throws OperationError */
+/**
+ * Checks that the members would keep their data with the new image, and that the image can read it. The safety checks
+ * before each restart cover this too, but they run only after the pod template has been changed.
+ * @throws OperationError
+ */
 function checkTemplate(run: Run, view: View, { image, series }: Target): void {
   const { snapshot } = view;
   const { set, members } = snapshot.facts;

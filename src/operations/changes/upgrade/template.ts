@@ -7,7 +7,10 @@ import type { Container, StatefulSet } from '../../base/observed.ts';
 /** Marks a StatefulSet whose members are being upgraded. The value is a `Rollout`. */
 export const UPGRADE_ANNOTATION = 'perdure.dev/upgrade';
 
-/** This record is stored in users' clusters, so later releases must be able to read it. */
+/**
+ * The record of an unfinished upgrade. It is stored in users' clusters, so later Perdure releases must be able to read
+ * it.
+ */
 export interface Rollout {
   readonly from: { readonly image: string; readonly version: string };
   readonly to: { readonly image: string; readonly version: string };
@@ -16,7 +19,10 @@ export interface Rollout {
   readonly backup?: string | undefined;
 }
 
-/** The unfinished upgrade of a StatefulSet whose template has this image. */
+/**
+ * Reads the record of an unfinished upgrade from a StatefulSet's annotation. `image` is the image in the pod template.
+ * The record is ignored unless it describes an upgrade from or to that image.
+ */
 export function rolloutOf({ metadata, spec }: KubeObject, image: string): Rollout | undefined {
   // If the strategy is no longer OnDelete, another client has taken over the rollout.
   if (spec.updateStrategy?.type !== 'OnDelete') return undefined;

@@ -54,7 +54,7 @@ const RULES: Readonly<Record<string, ReleaseRules>> = {
 
 export const rulesOf = (profile: string): ReleaseRules | undefined => RULES[profile.split('-')[0]!];
 
-/** Patroni reports PostgreSQL's `server_version_num`, such as 150018 for 15.18. */
+/** Converts PostgreSQL's `server_version_num`, which Patroni reports, to a dotted version: 150018 becomes 15.18. */
 const dotted = (version: string): string => version.replace(/^([1-9]\d)00(\d\d)$/, '$1.$2');
 
 const numbersIn = (version: string): readonly number[] =>
@@ -73,8 +73,8 @@ export function seriesOf(version: string | null | undefined, { parts }: ReleaseR
 }
 
 /**
- * The database version in an image's tag. Empty for `latest` and the like. Images of PostgreSQL extensions have tags
- * such as `2.17.2-pg16`.
+ * Reads the database version from an image's tag. Returns an empty string for a tag such as `latest`. Images of
+ * PostgreSQL extensions have tags such as `2.17.2-pg16`, where the database version is the part after `pg`.
  */
 export function versionIn(image: string): string {
   const { tag } = imageName(image);

@@ -1,4 +1,5 @@
-// Copies one volume to another in passes, each of which sends only the files that changed since the last.
+// Copies one volume to another in passes. Each pass sends only the files that changed since the previous pass. The
+// copying is done by movers, which are helper pods that mount the volumes.
 
 import { PassThrough } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
@@ -59,7 +60,10 @@ async function measure(side: Side, action: string, ...rest: readonly string[]): 
   return bytes;
 }
 
-/** Between two pods, the data passes through this process. Both ends check its length and checksum. */
+/**
+ * Pipes the output of a command in the source mover, through this process, into a command in the target mover. Both
+ * ends check the stream's length and checksum.
+ */
 async function relay(
   context: Context,
   { from, to }: Copy,
@@ -103,7 +107,8 @@ async function pass(context: Context, copy: Copy, mode: Mode): Promise<number> {
 }
 
 /**
- * Checks that the data fits. `capacity` is the size of the new claim, which not every file system enforces.
+ * Checks that the data fits on the new volume. The limit is the file system's space or `capacity`, the size of the new
+ * claim, whichever is smaller. Both are needed because not every file system enforces the claim's size.
  * @throws OperationError
  */
 export async function checkRoom({ claim, from, to }: Copy, capacity: number): Promise<void> {
@@ -112,7 +117,7 @@ export async function checkRoom({ claim, from, to }: Copy, capacity: number): Pr
   if (why !== undefined) throw new OperationError(why);
 }
 
-/** Copies while the member writes, for as long as each pass halves the amount left to copy. */
+/** Copies while the member is still running. Repeats the copy as long as each pass halves the amount left to copy. */
 export async function copyLive(context: Context, copy: Copy): Promise<void> {
   for (let passes = 0, before = Number.POSITIVE_INFINITY; passes < MAX_LIVE_PASSES; passes++) {
     const bytes = await pass(context, copy, 'live');

@@ -15,7 +15,10 @@ import { waitUntil } from '../wait.ts';
 import { checkQuota } from './quota.ts';
 import { claimInService } from './swap.ts';
 
-/** A kubelet expands a mounted file system at the pod's next sync, which comes every 60 to 90 s. */
+/**
+ * How long to wait for a mounted file system to grow before the member is restarted instead. A kubelet expands the file
+ * system at the pod's next sync, which comes every 60 to 90 s.
+ */
 const ONLINE_MS = 3 * 60_000;
 
 export const requestOf = ({ spec }: KubeObject): string => spec.resources.requests.storage;

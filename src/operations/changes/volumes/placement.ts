@@ -51,8 +51,8 @@ export function confines(
 }
 
 /**
- * Restricts a mover pod to the nodes where the member could run. Such a node is not cordoned, and satisfies the
- * member's affinity rules. The mover prefers `node`, the member's own node.
+ * Restricts a mover (the helper pod that copies the data) to the nodes where the member could run. Such a node is not
+ * cordoned, and satisfies the member's affinity rules. The mover prefers `node`, the member's own node.
  */
 export function placedLike(
   mover: KubeObject,

@@ -35,7 +35,10 @@ export interface Relocation {
   readonly to: Destination;
 }
 
-/** Whether a claim is ReadWriteOncePod, so that no mover can mount it while the member runs. */
+/**
+ * Whether any claim is ReadWriteOncePod. The helper pods that copy the data (movers) cannot mount such a claim while
+ * the member runs.
+ */
 export const isExclusive = ({ claims }: Pick<Relocation, 'claims'>): boolean =>
   claims.some(({ spec }) => spec.accessModes.includes('ReadWriteOncePod'));
 

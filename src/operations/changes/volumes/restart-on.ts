@@ -13,15 +13,15 @@ interface Exchange {
   readonly set: KubeObject;
   readonly member: string;
   readonly incoming: Pick<VolumeSet, 'id' | 'bindings'>;
-  /** Recorded with the volumes that are kept. */
+  /** Why the volumes are replaced. This text is recorded with the old volumes, which are kept. */
   readonly reason: string;
   readonly mayHaveMore?: boolean;
   readonly gate?: Gate;
 }
 
 /**
- * The gate for putting a member back on its old volumes, if it was never healthy on the new ones. The new volumes are
- * kept, so none of their data is lost. Doubts about that data therefore do not block the restart.
+ * The safety checks for putting a member back on its old volumes, if it was never healthy on the new ones. The new
+ * volumes are kept, so none of their data is lost. Doubts about that data therefore do not block the restart.
  */
 export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>

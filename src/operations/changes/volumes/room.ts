@@ -21,7 +21,7 @@ export const whyTooFull = (claim: string, used: number, room: number): string | 
 
 /**
  * Checks that the member's data fits the new claim. The data is measured in the member's pod, so that planning can
- * refuse early. If that measurement fails, the mover checks later.
+ * refuse early. If that measurement fails, the check passes, because the pod that copies the data measures it again.
  * @throws OperationError
  */
 export async function checkFits({ context: { client, clock } }: Run, pod: Pod, claim: KubeObject): Promise<void> {

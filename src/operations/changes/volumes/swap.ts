@@ -1,4 +1,5 @@
-// Exchanges the volumes of one member, whose pod is stopped and held. The old volumes are kept.
+// Swaps the volumes of one stopped member, while a finalizer keeps its pod from being replaced. The old volumes are
+// kept.
 import { rfc3339Micro } from '../../../base/time.ts';
 import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -44,7 +45,7 @@ export async function claimInService({ context, options: { namespace } }: Run, n
 const checkClaims = ({ context, options }: Run, member: string, claims: readonly string[]): Promise<void> =>
   checkSwappable(context, options.namespace, null, claims, (pod) => nameOf(pod) === member);
 
-/** @throws OperationError if the swap would get stuck */
+/** Checks in advance that a member's claims can be swapped. @throws OperationError if the swap would get stuck */
 export async function checkSwap(run: Run, { name, pod }: Member, claims: readonly string[]): Promise<void> {
   if (pod === null) refuse(`${name} has no pod. See: perdure why sts/${run.options.name} -n ${run.options.namespace}`);
   const { nodeName } = pod.spec;

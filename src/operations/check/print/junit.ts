@@ -11,7 +11,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   '\n': '&#10;',
 };
 
-/** XML 1.0 forbids most control characters and unpaired surrogates. */
+/** Whether XML 1.0 allows this character. It forbids unpaired surrogates and most control characters. */
 const isAllowed = (char: string): boolean =>
   /[\t\n\r]/.test(char) || (char >= ' ' && !/[\ud800-\udfff\ufffe\uffff]/u.test(char));
 

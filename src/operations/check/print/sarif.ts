@@ -10,8 +10,10 @@ import { messageOf } from './message.ts';
 const LEVEL: Readonly<Record<CheckSeverity, string>> = { warning: 'error', risk: 'warning', note: 'note' };
 
 /**
- * SARIF 2.1.0, with every property that GitHub code scanning requires. `placeOf` must return real files only. GitHub
- * rejects a result without a physical location, so a finding that has no file gets the path `NAMESPACE/KIND/NAME`.
+ * Formats the report as SARIF 2.1.0, with every property that GitHub code scanning requires. GitHub rejects a result
+ * without a physical location, so a finding that has no file gets the path `NAMESPACE/KIND/NAME`.
+ *
+ * The caller must ensure that `report.placeOf` returns only real files.
  */
 export function sarifReport(report: Report, version: string): string {
   const rules = [...new Map(report.findings.map((finding) => [finding.check, finding])).values()];
@@ -29,7 +31,8 @@ export function sarifReport(report: Report, version: string): string {
           locations: [locationOf(finding, report)],
           partialFingerprints: {
             'perdure/v1': keyOf(finding),
-            // This is the only fingerprint that GitHub reads. GitHub cannot compute it for a file that does not exist.
+            // This is the only fingerprint that GitHub reads. We supply it because the location may not be a real file,
+            // in which case GitHub cannot compute the fingerprint itself.
             primaryLocationLineHash: `${createHash('sha256').update(keyOf(finding)).digest('hex').slice(0, 16)}:1`,
           },
         })),

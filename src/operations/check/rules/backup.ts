@@ -212,7 +212,10 @@ export const restoreUntested = check({
 
 const DAY_MS = 24 * 3_600_000;
 
-/** One day more than the longest interval that a schedule of this form can have. */
+/**
+ * How long a CronJob may go without a success before its backup is overdue. The limit is one day more than the longest
+ * gap for its kind of schedule: for example, 2 days for a daily schedule and 32 days for a monthly one.
+ */
 function overdueAfterMs(schedule = ''): number {
   const [, , day, month, weekday] = schedule
     .trim()

@@ -19,8 +19,8 @@ const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 const actionOf = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ').trim();
 
 function needsQuorum({ database }: Target, probe: Probe): boolean {
-  // If the image is unknown, try the patterns of all databases, because a probe's command identifies its database. A
-  // generic HTTP path such as /health identifies nothing, and is skipped.
+  // If the image is not a known database, try the patterns of all databases, because a probe's command shows which
+  // database it is for. A generic HTTP path such as /health does not show that, so no pattern is tried on it.
   const candidates = database !== null ? [database] : /^\/\w+$/.test(actionOf(probe)) ? [] : DATABASES;
   return candidates.some(({ quorumProbes }) => quorumProbes?.test(actionOf(probe)));
 }

@@ -60,8 +60,8 @@ export const heapTooLarge = check({
     for (const container of target.spec.containers) {
       const limit = container.resources?.limits?.memory;
       const variables = [...variablesOf(container, target.set, target.world)].map((pair) => pair.join('='));
-      // Use the smallest heap setting. The start script decides which setting applies, so only the smallest is a
-      // certain lower bound.
+      // If the heap size is set in several places, use the smallest value. We cannot tell which setting the image's
+      // start script uses, but the heap is at least that large.
       const [heap] = [...[commandLine(container), ...variables].join(' ').matchAll(HEAP)]
         // A size without a unit means megabytes in a start script's setting, but bytes in a JVM option.
         .map(([, setting, size, unit = setting === '-Xmx' ? '' : 'm']) => ({
@@ -88,7 +88,7 @@ export const heapTooLarge = check({
 
 /** The least memory with which a runtime can start a container. */
 const MIN_BYTES = 4 * 2 ** 20;
-/** More CPUs than any node has. */
+/** A CPU quantity of this many cores or more is taken for a mistake, because no node has that many. */
 const MAX_CPUS = 1000;
 
 function isImplausible(resource: string, quantity: string): boolean {

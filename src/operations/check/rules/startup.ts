@@ -94,8 +94,8 @@ export const readOnlyRoot = check({
     const { database, main, image, set, world } = target;
     if (database === null || !main.securityContext?.readOnlyRootFilesystem) return null;
     const settings = settingsOf(main, set, world);
-    // The directory itself need not be mounted if a configuration file is mounted inside it. That file is the only one
-    // that the server would have written there.
+    // A directory also counts as mounted if one of the database's configuration files is mounted inside it. The server
+    // would write to that directory only to create that file.
     const isMounted = (path: string) =>
       mountHolding(path, main) !== undefined ||
       main.volumeMounts?.some(

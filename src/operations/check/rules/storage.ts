@@ -166,7 +166,7 @@ export const sharedClaim = check({
   find(target) {
     const { set, spec, world, replicas, database, main } = target;
     if (replicas < 2 || database === null) return null;
-    // A volumeClaimTemplate replaces a volume of the same name.
+    // Ignore a pod volume that has the name of a volumeClaimTemplate, because each pod's own claim replaces it.
     const templates = new Set((set.spec.volumeClaimTemplates ?? []).map(({ metadata }) => metadata.name));
     const written = dataMountsOf(set, world).filter(
       ({ name, readOnly, subPathExpr }) => !templates.has(name) && !readOnly && !subPathExpr,

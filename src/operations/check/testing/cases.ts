@@ -101,7 +101,7 @@ export interface CheckCase {
   readonly params?: object;
   readonly set?: object;
   readonly others?: readonly KubeObject[];
-  /** Kinds or names to remove. */
+  /** The kinds or names of the objects to remove from `PRODUCTION`. */
   readonly without?: readonly string[];
 }
 

@@ -28,7 +28,10 @@ const joinJob = object('batch/v1', 'Job', 'join', {
 });
 const caveat = (kind: string) => ({ caveat: { kind } });
 
-/** Findings that depend on a field that something else may set. None of them fails a build by default. */
+/**
+ * Cases in which something outside the manifest, such as an operator, may set the field that a check reads. The finding
+ * then gets a caveat and a lower severity, so that it does not fail a build by default.
+ */
 export const CAVEAT_CASES: readonly CheckCase[] = [
   {
     check: 'data-beside-mount',

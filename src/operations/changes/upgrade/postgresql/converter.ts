@@ -1,4 +1,5 @@
-// A pod with a container of each version, in which pg_upgrade converts a copy of the data.
+// The converter pod runs pg_upgrade on a copy of the data. It has one container with the old PostgreSQL version and one
+// with the new version.
 import { PODS } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { create, type Recorded } from '../../../backup/created.ts';

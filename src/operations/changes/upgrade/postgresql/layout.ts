@@ -15,7 +15,7 @@ export interface Layout {
   readonly after: { readonly mount: string; readonly data: string };
   /** The new data directory as the converter pod sees it, with the volume still mounted at `before.mount`. */
   readonly final: string;
-  /** The new image's own PGDATA may differ, so the template has to set PGDATA explicitly. */
+  /** True if the pod template must set PGDATA, because the new image's default may differ from `after.data`. */
   readonly isPinned: boolean;
 }
 
@@ -27,7 +27,10 @@ interface Choice {
   readonly isFromChart: boolean;
 }
 
-/** @throws OperationError */
+/**
+ * Chooses the data directory and mount path for the new version.
+ * @throws OperationError if --pgdata is required but missing, or names a path that cannot be used
+ */
 export function layoutOf(survey: Pick<Survey, 'data' | 'mounts'>, { from, to, pgdata, isFromChart }: Choice): Layout {
   const { path: data } = survey.data.find(({ name }) => name === 'data')!;
   const { name: volume, path: mount } = survey.mounts.find(({ path }) => isWithin(data, path))!;

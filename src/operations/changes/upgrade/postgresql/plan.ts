@@ -107,7 +107,10 @@ async function convertCopy(restore: Restore, conversion: Conversion): Promise<vo
   await convert();
 }
 
-/** @throws OperationError */
+/**
+ * Queries the primary for what the conversion needs: its version, its settings and the location of its files.
+ * @throws OperationError if the database cannot be converted
+ */
 async function inspect(
   { context }: Run,
   { snapshot }: View,
@@ -163,7 +166,7 @@ function risksOf(
   ];
 }
 
-/** `to`: the major version. @throws OperationError */
+/** Plans the upgrade to the major version `to`. @throws OperationError if the upgrade is not possible */
 export async function planMajor(run: Run, view: View, options: UpgradeOptions, to: string): Promise<Work> {
   const { namespace, image } = options;
   const { set, members } = view.snapshot.facts;
@@ -181,7 +184,8 @@ export async function planMajor(run: Run, view: View, options: UpgradeOptions, t
   await checkNewClaims(run, [...claims, ...emptyClaims]);
   await checkSwappable(run.context, namespace, view.set, [...claims, ...emptyClaims].map(nameOf));
   await new Movers(run, set, options, null).admit();
-  // Check the gates: a budget or policy that forbids stopping one member also forbids stopping all of them.
+  // Check that each member could be evicted, although the upgrade stops them all together. A disruption budget or
+  // DataPolicy that forbids stopping one member also forbids stopping all of them.
   const { risks = [] } = await planStops(
     { ...run, options: { ...options, allowDowntime: true } },
     view,
