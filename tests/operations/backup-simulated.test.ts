@@ -117,6 +117,29 @@ function killedAt(count: number, options: object): Promise<boolean> {
   );
 }
 
+const APART = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'db' } } };
+
+it.each([
+  ['anti-affinity', { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [APART] } }, []],
+  ['a spread constraint', {}, [{ ...APART, maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }]],
+])('puts the volumes of loaded members where %s lets them run', async (_, rules, topologySpreadConstraints) => {
+  const { backup: commands } = SIMULATED_PROFILE.spec;
+  commands.loadsEveryMember = true;
+  onTestFinished(() => void delete commands.loadsEveryMember);
+  // Every loader would go to this node if it ignored the other members.
+  const preference = { matchFields: [{ key: 'metadata.name', operator: 'In', values: ['node-1'] }] };
+  const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] };
+  await source({ pod: { affinity: { ...rules, nodeAffinity }, topologySpreadConstraints } });
+  await save();
+  for (const inPlace of [false, true]) {
+    await load({ namespace: 'copy', inPlace });
+    await ready('copy');
+    const { items } = await cluster.client.list({ ...resources.PODS, namespace: 'copy' });
+    expect(items.map(({ metadata }) => metadata.name)).toEqual(['db-0', 'db-1']);
+    expect(items[0].spec.nodeName).not.toBe(items[1].spec.nodeName);
+  }
+});
+
 it('backs up, tests and restores in virtual time', async () => {
   await source();
   expect((await save()).status).toMatchObject({

@@ -67,12 +67,24 @@ export async function provideOtherClaims(run: Run): Promise<void> {
   }
 }
 
+/**
+ * Whether the loader pods decide where the volumes of several members are provisioned. They do not if a restore in place
+ * reuses the volumes, or puts each new volume beside its running member.
+ */
+function placesMembers(run: DatabaseRun): boolean {
+  const { target, staging } = run;
+  if (membersOf(run).length < 2) return false;
+  if (staging === undefined) return !target.inPlace;
+  return staging.claims.some(({ metadata }) => !staging.surroundings.sites.get(metadata.name ?? '')?.isMembersOwn);
+}
+
 export async function startLoader(run: DatabaseRun): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace, storage } = target;
   for (const claim of storage.newClaims) await provideNamed(run, claim);
   await provideOtherClaims(run);
-  await create(run, { ...PODS, namespace }, await admitted(context, target.set, [loaderPod(target)]));
+  const pod = loaderPod(target, placesMembers(run) ? run.journal.state.token : undefined);
+  await create(run, { ...PODS, namespace }, await admitted(context, target.set, [pod]));
   await untilPod(context, {
     ...{ namespace, name: loaderPodName(target), withinMs: LOADER_MS, patienceMs },
     holds: ({ status }) =>
@@ -103,17 +115,23 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
   await loader.run(commands.load, values, input).catch(failed);
 }
 
-/** Loads every member except the first. Their loader pods share a name, so they are loaded one at a time. */
+/**
+ * Loads every member except the first, one at a time. If the loader pods place the volumes, each pod keeps running until
+ * the last member is loaded, so that the scheduler can spread them.
+ */
 export async function loadOthers(run: DatabaseRun): Promise<void> {
   const { target } = run;
   const members = membersOf(run);
+  const running = [run];
   for (let index = 1; index < members.length; index++) {
-    await stopLoader(run);
+    if (!placesMembers(run)) await stopLoader(running.pop()!);
     const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage) } };
     await startLoader(other);
+    running.push(other);
     if (loadsFiles(target.commands)) await loadData(other, members);
     if (run.pieces.length > 0 && isLogDriver(target.commands.log)) await replay(other, target.commands.log);
   }
+  await Promise.all(running.map(stopLoader));
 }
 
 async function replay(run: DatabaseRun, driver: LogDriver): Promise<Replayed> {

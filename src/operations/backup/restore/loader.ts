@@ -2,6 +2,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Container, StatefulSet } from '../../base/observed.ts';
 import { containerFor } from '../../members/index.ts';
 import { helperAnnotations, helperPod } from '../pods/helper-pod.ts';
+import { spreadLike } from '../pods/spread.ts';
 import { isWithin } from '../proof/survey.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { isDeployment, TEMPLATE_HASH } from '../workload.ts';
@@ -15,12 +16,13 @@ export const LOADER = 'perdure-restore';
  * The loader container waits for this file. Creating the file ends that container, so that the member's pod can start.
  */
 export const LOADED_FILE = `/${LOADER}/loaded`;
+const LOADER_LABEL = 'perdure.dev/loader';
 const WAIT = `trap "exit 1" TERM; until [ -e ${LOADED_FILE} ]; do sleep 1 & wait $!; done`;
 
 type Loading = Pick<DatabaseTarget, 'set' | 'profile' | 'storage'>;
 
 export const loaderPodName = ({ set, storage }: Pick<Target, 'set' | 'storage'>): string =>
-  storage.loadsInMember ? firstMember(set) : `${set.metadata.name}-restore`;
+  storage.loadsInMember ? firstMember(set) : `${storage.laterMember ?? set.metadata.name}-restore`;
 
 /** The `pod-template-hash` of a restored Deployment's first ReplicaSet. */
 export const RESTORED_HASH = 'restored';
@@ -80,8 +82,10 @@ function loaderContainer({ set, profile, storage }: Loading): object {
  * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no
  * database. With `loadsInMember`, this is the member's own pod: an extra init container keeps it waiting, and the
  * workload's controller adopts it later.
+ *
+ * Loader pods with the same `group` are spread across the nodes like the members.
  */
-export function loaderPod(target: Loading): KubeObject {
+export function loaderPod(target: Loading, group?: string): KubeObject {
   const { set, storage } = target;
   const { metadata, spec } = set.spec.template;
   const inits = (spec.initContainers ?? []).map((each) => asMember(set, each));
@@ -91,12 +95,14 @@ export function loaderPod(target: Loading): KubeObject {
     volumes: [...volumesOf(set, firstMember(set)), { name: LOADER, emptyDir: {} }],
   };
   const name = loaderPodName(target);
+  const labels = group === undefined ? undefined : { [LOADER_LABEL]: group };
   if (!storage.loadsInMember)
     return helperPod(
       set,
-      { name, annotations: helperAnnotations(set) },
+      { name, labels, annotations: helperAnnotations(set) },
       {
         ...common,
+        ...(labels && spreadLike(set, labels)),
         ...(target.profile?.backup?.resolvesOwnName && { hostAliases: [...(spec.hostAliases ?? []), ownAlias(set)] }),
         initContainers: neededInitContainers(inits),
         containers: [loaderContainer(target)],

@@ -30,6 +30,8 @@ export interface Storage {
    * pod, or if the workload is a Deployment.
    */
   readonly loadsInMember: boolean;
+  /** The member that is being loaded, if it is not the first member. */
+  readonly laterMember?: string;
   /** Claims that the backup does not describe. */
   readonly guessed: readonly string[];
   /** The minimum claim size, keyed by volumeClaimTemplate. */
@@ -90,7 +92,7 @@ export function startingAt(index: number, set: StatefulSet, storage: Storage) {
   const newClaims = memberClaims(set, start, storage.claimSizes, storage.claimMetadata);
   return {
     set: { ...set, spec: { ...set.spec, ordinals: { start } } },
-    storage: { ...storage, newClaims, otherClaims: [] },
+    storage: { ...storage, newClaims, otherClaims: [], laterMember: `${set.metadata.name}-${start}` },
   };
 }
 

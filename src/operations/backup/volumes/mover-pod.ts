@@ -1,9 +1,9 @@
 import { addQuantity, formatQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type LabelSelector, labelSelectorMatcher } from '../../../schema/selectors.ts';
-import type { NodeSelector, Pod, StatefulSet } from '../../base/observed.ts';
+import type { NodeSelector, StatefulSet } from '../../base/observed.ts';
 import { MOVER_LABEL } from '../pods/claims.ts';
 import { helperPod, memberResources, RESTRICTED, type Resources } from '../pods/helper-pod.ts';
+import { spreadLike } from '../pods/spread.ts';
 
 export const MOVER = 'mover';
 /** Each claim is mounted below this directory, under the name of its volume in the workload's pods. */
@@ -37,38 +37,6 @@ export interface MoverSpec {
   readonly within?: readonly NodeSelector[] | undefined;
   /** Schedules the mover like a member, because its new volumes will stay on the node where it runs. */
   readonly placesMember?: boolean | undefined;
-}
-
-type PodRules = NonNullable<Pod['spec']['affinity']>['podAffinity'];
-
-/** Spreads the mover pods of one operation by the same rules that keep the members apart. */
-function spreadLike({ spec: { template } }: StatefulSet, token: string): object {
-  const { affinity = {}, topologySpreadConstraints = [] } = template.spec;
-  const labelSelector = { matchLabels: { [MOVER_LABEL]: token } };
-  const moved = (term: { readonly labelSelector?: LabelSelector | undefined }): object =>
-    term.labelSelector !== undefined && labelSelectorMatcher(term.labelSelector).matches(template.metadata?.labels)
-      ? { ...term, labelSelector, matchLabelKeys: undefined, mismatchLabelKeys: undefined, namespaces: undefined }
-      : term;
-  const movedAll = (rules: PodRules = {}): object => ({
-    requiredDuringSchedulingIgnoredDuringExecution: rules.requiredDuringSchedulingIgnoredDuringExecution?.map(moved),
-    preferredDuringSchedulingIgnoredDuringExecution: rules.preferredDuringSchedulingIgnoredDuringExecution?.map(
-      (each) => ({ ...each, podAffinityTerm: moved(each.podAffinityTerm) }),
-    ),
-  });
-  // Imitate the scheduler's default behaviour, which spreads a StatefulSet's pods across nodes and zones.
-  const defaults = ['kubernetes.io/hostname', 'topology.kubernetes.io/zone'].map((topologyKey) => ({
-    weight: 100,
-    podAffinityTerm: { topologyKey, labelSelector },
-  }));
-  const isPlaced =
-    topologySpreadConstraints.length > 0 || (affinity.podAffinity ?? affinity.podAntiAffinity) !== undefined;
-  const podAntiAffinity = isPlaced
-    ? movedAll(affinity.podAntiAffinity)
-    : { preferredDuringSchedulingIgnoredDuringExecution: defaults };
-  return {
-    affinity: { ...affinity, podAffinity: movedAll(affinity.podAffinity), podAntiAffinity },
-    topologySpreadConstraints: topologySpreadConstraints.map(moved),
-  };
 }
 
 /** The member's requests, so that the mover lands on a node where the member also fits. */
@@ -119,7 +87,7 @@ const intersection = (a: NodeSelector, b: NodeSelector): NodeSelector => ({
 function placementOf({ set, token, node, within = [], placesMember }: MoverSpec): object {
   // Drop the member's node constraints. The node's labels may have changed since the member was scheduled.
   if (node !== undefined) return { nodeName: node, nodeSelector: undefined, affinity: undefined };
-  if (placesMember) return spreadLike(set, token);
+  if (placesMember) return spreadLike(set, { [MOVER_LABEL]: token });
   if (within.length === 0) return {};
   const { affinity, tolerations = [] } = set.spec.template.spec;
   const required = within.concat(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []);
