@@ -123,6 +123,8 @@ it.each([
   ['anti-affinity', { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [APART] } }, []],
   ['a spread constraint', {}, [{ ...APART, maxSkew: 1, whenUnsatisfiable: 'DoNotSchedule' }]],
 ])('puts the volumes of loaded members where %s lets them run', async (_, rules, topologySpreadConstraints) => {
+  await cluster.stop();
+  cluster = await startCluster({ nodes: 3 });
   const { backup: commands } = SIMULATED_PROFILE.spec;
   commands.loadsEveryMember = true;
   onTestFinished(() => void delete commands.loadsEveryMember);
