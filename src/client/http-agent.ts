@@ -23,7 +23,8 @@ interface AgentSettings {
   readonly insecure?: boolean | undefined;
   readonly proxyUrl?: string | undefined;
   /**
-   * True if the agent is used for upgrade requests. An HTTP proxy forwards such requests only through a CONNECT tunnel.
+   * True if the agent is used for upgrade requests, such as WebSockets. An HTTP proxy forwards such requests only
+   * through a CONNECT tunnel, so the agent then opens a tunnel even for plain HTTP.
    */
   readonly upgrades?: boolean;
   readonly maxSockets?: number;

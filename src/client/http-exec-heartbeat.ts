@@ -13,7 +13,10 @@ const SILENCE_MS = 45_000;
  * while the command does not read its stdin, the server stops reading the connection and so cannot answer pings.
  */
 const SILENCE_BEHIND_INPUT_MS = 600_000;
-/** This much input fits into the stdin pipe of any command. */
+/**
+ * This much input fits into the stdin pipe of any command. Only a larger amount of unread input can block the server,
+ * so SILENCE_BEHIND_INPUT_MS applies only above this size.
+ */
 const BUFFERED_INPUT_BYTES = 16 * 1024;
 
 /** Pings the server during an exec and reports when it stops responding, including during the handshake. */

@@ -7,7 +7,7 @@ import type { ExecStreams } from './exec.ts';
 import { Heartbeat } from './http-exec-heartbeat.ts';
 import { readText, toError } from './http-status.ts';
 
-/** Version 5 adds the message that closes stdin (KEP-4006). */
+/** Version 5 of the exec protocol, which adds the message that closes stdin (KEP-4006). */
 const V5 = 'v5.channel.k8s.io';
 export const EXEC_PROTOCOLS = [V5, 'v4.channel.k8s.io'];
 

@@ -8,7 +8,7 @@ const HANDSHAKE_MS = 30_000;
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443 };
 const SOCKS_PORT = 1080;
 
-/** `tls` holds the trust settings for an HTTPS proxy. */
+/** Opens a socket to the proxy itself. `tls` holds the trust settings, and is used only for an HTTPS proxy. */
 export function connectToProxy(proxy: URL, tls: ConnectionOptions): Socket {
   const address = { host: hostOf(proxy), port: Number(proxy.port) || (DEFAULT_PORTS[proxy.protocol] ?? SOCKS_PORT) };
   if (proxy.protocol !== 'https:') return connect(address);

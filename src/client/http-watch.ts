@@ -15,8 +15,8 @@ import type { Transport } from './http-transport.ts';
 const PERIOD_MS = 30_000;
 const GRACE_MS = 15_000;
 /**
- * The timeout for a watch that starts with the current state. It is longer because such a watch cannot be resumed
- * before its first bookmark.
+ * Replaces PERIOD_MS for a watch that has no resourceVersion to start from, and so first receives all existing objects.
+ * Such a watch cannot be resumed until the server sends a bookmark, so its request gets more time.
  */
 const FIRST_PERIOD_MS = 300_000;
 const MAX_LINE_LENGTH = 64 * 1024 * 1024;

@@ -21,8 +21,8 @@ import type { Connection } from './kubeconfig.ts';
 import { PODS } from './resources.ts';
 
 /**
- * How long to wait for a response. An API server always responds within a minute, if only with a timeout error. A pod
- * that is reached through the proxy subresource might hang forever.
+ * How long to wait for a response. An API server always responds within a minute, if only with a timeout error, so this
+ * limit is slightly longer. It also ends requests through the proxy subresource, where a pod might hang forever.
  */
 const SILENCE_MS = 70_000;
 const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;
@@ -197,7 +197,10 @@ export class HttpClient implements Client, PodExec, PodLogs {
     }
   }
 
-  /** The deadline covers the wait for a connection, the handshake, and each pause in the response. */
+  /**
+   * Sends one request and returns the response body. Fails after SILENCE_MS without progress, whether in the wait for a
+   * connection, in the handshake or in the middle of the response.
+   */
   #send(call: HttpRequest): Promise<string> {
     return this.#transport.authenticated(async (identity) => {
       const stop = new AbortController();

@@ -160,9 +160,9 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
   }
 
   /**
-   * Returns the resourceVersion option for a list. The first list is a consistent read. With a stale cache, a restarted
-   * agent would start pods that were deleted long ago (kubernetes #59848). Later lists may be served from a cache, but
-   * are never older than the last revision seen.
+   * Returns the resourceVersion option for a list. The first list omits the option, which makes it a consistent read.
+   * If the server answered from a stale cache, a restarted node agent would start pods that were deleted long ago
+   * (kubernetes #59848). Later lists may come from the server's cache, but are never older than the last revision seen.
    */
   #notOlder(): { readonly resourceVersion?: string } {
     return this.#revision === 0 ? {} : { resourceVersion: String(this.#revision) };

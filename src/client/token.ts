@@ -1,6 +1,6 @@
 import type { Clock } from '../base/clock.ts';
 
-/** Returns the token to send. `refused` is a token that the server has rejected. */
+/** Returns the token to send. If the server rejects a token, pass that token as `refused` to have it renewed. */
 export type TokenSource = (refused?: string) => Promise<string>;
 
 export interface Token {

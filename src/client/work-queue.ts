@@ -134,11 +134,12 @@ export class WorkQueue {
         this.#begin(next.value);
       }
     };
-    // Start the work later, so that all events of one commit are handled in one pass. With a real-time clock under
-    // load, the wait also batches several commits. After KEYS_PER_TURN keys, always yield to the event loop, or a queue
-    // that never empties would starve the process.
+    // Do not call `run` synchronously, so that all watch events of one store commit are queued first and handled in one
+    // pass. A microtask is late enough for that. With a real-time clock (one that has `isTurnOver`), yield to the event
+    // loop instead, which under load also batches several commits. With a simulated clock, still yield after
+    // KEYS_PER_TURN keys, or a queue that never empties would starve the process.
     //
-    // A resolved promise is cheaper here than `queueMicrotask`, which creates an async resource on every call.
+    // For the microtask, a resolved promise is cheaper than `queueMicrotask`, which creates an async resource per call.
     if (this.#begun < KEYS_PER_TURN && clock.isTurnOver === undefined) void SETTLED.then(run);
     else clock.defer(run);
   }

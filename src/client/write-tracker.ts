@@ -7,9 +7,9 @@ import { resourceName } from './resources.ts';
 type Deleted = Map<string, { readonly informer: AnyInformer; readonly object: KubeObject }>;
 
 /**
- * Provides read-your-writes consistency. For each controller key, it records the latest revision written to each
- * resource. It also records deleted objects. It then reports whether the informers have caught up. All resources must
- * share one revision counter.
+ * Keeps a controller from acting on caches that do not show its own writes yet (read-your-writes consistency). For each
+ * work queue key, the tracker records the deleted objects and the latest revision written to each resource.
+ * `staleReason` then reports whether the informers have caught up. All resources must share one revision counter.
  */
 export class WriteTracker {
   readonly #written = new Map<string, Map<AnyInformer, number>>();

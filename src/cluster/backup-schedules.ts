@@ -2,7 +2,7 @@ import type { ApiServer } from '../apiserver/server.ts';
 import { BACKUP_SCHEDULES } from '../operations/base/backup-schedule.ts';
 import type { BackupSchedules, BackupSchedulesOptions } from '../operations/schedules/controller.ts';
 
-/** The built-in image that runs this Perdure. */
+/** The image for the Jobs that a BackupSchedule starts. It is built in, and runs this installation of Perdure. */
 const JOB_IMAGE = 'example/perdure';
 
 /**

@@ -56,7 +56,7 @@ export interface Cluster {
 const DEFAULT_PORT = 6443;
 const CONTEXT = 'perdure';
 
-/** Returns null, without loading the network code, if there are no real pods. */
+/** Sets up the pod network. If the cluster runs no real pods, returns null without loading the network code. */
 async function openNetwork(directory: DataDirectory, options: ClusterOptions): Promise<ClusterNetwork | null> {
   if (options.runtime !== 'process' || options.nodes === 0) return null;
   const { openClusterNetwork } = await import('./pod-network.ts');

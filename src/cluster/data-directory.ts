@@ -91,7 +91,8 @@ export class DataDirectory {
     const state = this.last();
     if (state === null || !isThere(state.pid, state.startTicks)) return null;
     if (state.boot !== undefined && state.boot !== currentBoot()) return null;
-    // A copied directory still contains the original's state.
+    // A copy of a data directory still has the original's state.json. Make sure that the process runs on this
+    // directory, and not on the original.
     const place = state.place ?? placeOf(state.dataDir);
     return place === placeOf(this.path) ? state : null;
   }
@@ -150,10 +151,12 @@ export class DataDirectory {
   }
 
   /**
-   * Locks the directory and returns its database. To release the lock, close the database and call `unlock`. Throws if
-   * another process holds the lock. The database is opened before anything is changed. Opening it detects a holder in
-   * another container, which a PID check cannot do. If two processes race, only one ends up with both the lock file and
-   * the database.
+   * Locks the directory and returns its database, which stores the API objects. To release the lock, close the database
+   * and call `unlock`. Throws if another process holds the lock.
+   *
+   * The lock file names a PID, which says nothing about a process in another container. Opening the database does
+   * detect such a process, so it is done before anything is changed. If two processes race, only one ends up with both
+   * the lock file and the database.
    */
   async lock(): Promise<Backend> {
     this.admit();

@@ -4,8 +4,9 @@ import { amendSizes } from '../operations/growth/amend.ts';
 import type { Guard, GuardedWrite } from '../operations/policy/index.ts';
 
 /**
- * Passes pod deletions, evictions and StatefulSet updates to the DataPolicy guard. These requests wait while the guard
- * is loading, so that no controller bypasses the guard after a restart.
+ * Returns the API server admission hook (`Judge`) that passes pod deletions, evictions and StatefulSet updates to the
+ * DataPolicy guard. These requests wait while the guard is loading, so that no controller bypasses the guard after a
+ * restart.
  */
 export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   let ready = guard instanceof Promise ? null : guard;
@@ -25,7 +26,9 @@ export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
   };
 }
 
-/** Extends a judge so that it admits changes to a StatefulSet's claim sizes. This works without a DataPolicy. */
+/**
+ * Extends an admission hook so that it admits changes to a StatefulSet's claim sizes. This works without a DataPolicy.
+ */
 export const withResizing = (judge: Judge): Judge => ({
   ...judge,
   mutate(attributes) {

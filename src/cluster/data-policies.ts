@@ -17,7 +17,7 @@ export interface DataPoliciesOptions {
   readonly clock: Clock;
   readonly events: EventRecorders;
   readonly server: Pick<ApiServer, 'judgeBy' | 'alsoExpose'>;
-  /** Database members are reached through the API server, as on any other cluster. */
+  /** The API server connection through which the controller reaches database pods, as it does on any other cluster. */
   readonly connection: Connection;
   readonly onError?: ((controller: string, key: string, error: unknown) => void) | undefined;
 }
@@ -26,8 +26,8 @@ export interface DataPoliciesOptions {
  * Runs the DataPolicy controller and its admission guard. The guard slows every write, so neither is loaded until the
  * cluster has one of these:
  * - a DataPolicy;
- * - a StatefulSet that accepts new claim sizes;
- * - a StatefulSet whose partition was set by a policy.
+ * - a StatefulSet that has opted in to size changes in its volumeClaimTemplates;
+ * - a StatefulSet whose rolling update partition was set by a DataPolicy.
  *
  * Resolves once the guard covers the existing policies, with a function that stops the controller and the guard.
  */

@@ -68,15 +68,18 @@ export function markDirectory(path: string, dataDir: string | null): Place {
   return settled;
 }
 
-/** Records that the database holds objects. Throws if it held objects before and is now empty. */
+/**
+ * Detects a lost store: throws if the store is `empty` although the marker file says that it has held API objects. If
+ * the store has objects, records that in the marker file for later starts.
+ */
 export function checkObjects(path: string, empty: boolean): void {
   const mark = parsedObject<Mark>(readIfThere(join(path, MARK)));
   if (empty && mark?.objects === true)
     throw new Error(
       `the objects of the cluster in ${path} are gone: ${join(path, 'store', 'data.mdb')} is missing or empty. Check that its disk is mounted, restore it from a backup, or start over with "perdure reset".`,
     );
-  // Record `objects: true` only once the database holds objects. An interrupted first start leaves an empty database,
-  // which must not be mistaken for data loss.
+  // Record `objects: true` only once the store holds objects. An interrupted first start leaves an empty store, which
+  // must not be mistaken for data loss.
   if (!empty && mark?.objects !== true)
     writeDurably(join(path, MARK), `${JSON.stringify({ ...mark, objects: true }, null, 2)}\n`);
 }

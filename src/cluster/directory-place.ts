@@ -27,8 +27,9 @@ const folders = (path: string): string[] =>
   readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
 
 /**
- * Works out the cluster's identity after a possible move or copy. A moved directory keeps its pods. A copy gets a new
- * instance ID. It also drops its pod records, because those pods belong to the original cluster. `before` is null for
+ * Works out the cluster's identity, given that its data directory may have been moved or copied since the last start. A
+ * moved directory keeps its instance ID and its pods. A copy gets a new instance ID, and its pod records are deleted,
+ * because those pods belong to the original cluster. `before` is the identity at the last start. It is null for
  * directories from the first release, which recorded only their path (`dataDir`).
  */
 export function settle(path: string, before: Place | null, dataDir: string | null): Place {
@@ -78,8 +79,8 @@ function rewriteRecords(path: string, from: string): void {
 }
 
 /**
- * Whether a running container's shim has files open in this directory, even if the directory has moved since the
- * container started.
+ * Whether the shim (the parent process) of a running container has files open in this directory. Open files follow a
+ * move but not a copy, so this tells a moved directory from a copied one.
  */
 function hasPodsOfItsOwn(path: string): boolean {
   return recordsOf(path).some((file) => {

@@ -25,7 +25,8 @@ const DIRECTORY: Names = [
   [/^volumes$/, VOLUMES],
   [/^images$/, 'tree'],
   [/^nodes$/, [[/^[a-z0-9][a-z0-9.-]*$/, NODE]]],
-  // The marker is deleted last, so that the directory stays recognizable until everything else is gone.
+  // Entries are deleted in the order of this list. The marker file comes last, so that the directory is still
+  // recognized as Perdure's until everything else is gone.
   [/^perdure\.json(\.tmp)?$/, 'file'],
 ];
 
@@ -86,7 +87,8 @@ export function clearDirectory(path: string): string[] {
       const info = lstatSync(full);
       if (below === 'file' && !info.isDirectory()) rmSync(full);
       else if (below === 'tree' && !mounts.some((mount) => isInside(mount, full))) removeTreeSync(full);
-      // A symlink to another disk belongs to the user. Delete only Perdure's files behind it.
+      // `statSync` follows symlinks, because the user may have linked this directory to another disk. Keep such a link,
+      // and delete only Perdure's files behind it.
       else if (typeof below === 'object' && statSync(full).isDirectory()) {
         clear(inner, below);
         if (info.isSymbolicLink() || !removed(full)) left.push(inner);

@@ -6,8 +6,8 @@ const DAYS = 3650;
 
 /**
  * Creates the front-proxy CA and client certificate, by which extension API servers authenticate proxied requests. The
- * CA signs only this certificate and its key is discarded, so no other client can impersonate users. Both are
- * regenerated and republished on every start.
+ * CA signs only this certificate and its key is discarded, so no other client can impersonate users. The CA and the
+ * certificate are regenerated and republished on every start.
  */
 export function frontProxy(nowMs: number, random: Random): ProxyIdentity {
   const around = () => ({ nowMs, serial: random.bytes(16) });

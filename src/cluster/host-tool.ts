@@ -18,7 +18,7 @@ export class ToolFailed extends Error {
   }
 }
 
-/** Rejects with ToolFailed. */
+/** Runs a host binary with a fixed PATH and the C locale. Rejects with ToolFailed if the binary fails or times out. */
 export const hostTool: HostTool = (program, args) =>
   new Promise((resolve, reject) => {
     execFile(program, args, { env: ENVIRONMENT, timeout: LONGEST_MS }, (error, stdout, stderr) => {

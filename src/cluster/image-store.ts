@@ -43,7 +43,10 @@ export function imageStoreOf(directory: DataDirectory, clock: Clock = systemCloc
   });
 }
 
-/** Deletes all images. Uses the shim, because the current user may lack permission to delete some of their files. */
+/**
+ * Deletes all images. Uses the shim (Perdure's native helper program), because the current user may lack permission to
+ * delete some of their files.
+ */
 export async function deleteImages(directory: DataDirectory): Promise<void> {
   if (existsSync(directory.file('images'))) await deleteTree(directory.file('images'), helperFor(directory));
 }

@@ -29,7 +29,8 @@ export type Holder = { readonly pid: number } | { readonly machine: string } | n
  */
 export function holderOf(text: string, { place, boot, shared, isThere }: Viewpoint): Holder {
   const [pid, ticks, itsPlace, itsBoot = '', machine = ''] = text.split(' ');
-  // Compare only inodes on a shared file system, because device numbers differ between hosts.
+  // A place is `device:inode:birth time` of the directory. On a shared file system, compare only the inode, because
+  // device numbers differ between hosts.
   const inode = (of: string): string | undefined => of.split(':')[1];
   const copied = itsPlace !== undefined && (shared ? inode(itsPlace) !== inode(place) : itsPlace !== place);
   if (copied) return null;

@@ -15,12 +15,15 @@ const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';
 /** The exit status of e2fsck when it has corrected errors. */
 const CORRECTED = 1;
 /**
- * How many times to check whether a loop device has been released. The release can be late, because a pod that is being
- * set up briefly holds a copy of every mount.
+ * How many times an offline resize checks that the loop device has been released, before it treats the volume as in
+ * use. The release can be late, because a pod that is being set up briefly holds a copy of every mount.
  */
 const MAX_POLLS = 20;
 const PAUSE_MS = 50;
-/** The kernel usually releases a loop device within a second of the unmount. */
+/**
+ * How many times `#release` checks that the loop device is gone before it fails. The kernel usually releases the device
+ * within a second of the unmount.
+ */
 const MAX_RELEASE_POLLS = 400;
 
 /** The image file of the volume at `path`. */
@@ -33,7 +36,7 @@ async function isMounted(path: string): Promise<boolean> {
   const outside = await lstat(dirname(path));
   return lstat(path).then(
     (inside) => inside.dev !== outside.dev,
-    // A file system that was shut down may fail every call.
+    // EIO counts as mounted: a file system that a power-off fault has shut down may fail every call.
     (error: NodeJS.ErrnoException) => error.code === 'EIO',
   );
 }
@@ -53,7 +56,10 @@ export class LoopVolumes {
   /** The running operation of each volume directory. Operations on a volume are serialized. */
   readonly #busy = new Map<string, Promise<void>>();
 
-  /** Volumes whose file system was shut down. Mounting such a volume would reuse the dead file system. */
+  /**
+   * Volumes whose file system was shut down (see `remountAfter`). Their loop device must be released before the next
+   * mount, which would otherwise reuse the dead file system.
+   */
   readonly #dead = new Set<string>();
 
   constructor(tool: HostTool = hostTool) {

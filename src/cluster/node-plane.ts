@@ -38,7 +38,8 @@ interface NodePlane {
 /** Creates the data plane: node agents, volumes, DNS and the Service proxy. They are all clients and work with any API server. */
 export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, events }: Api): NodePlane {
   const { options, directory, clock, random, network, addresses } = parts;
-  // `ephemeral` applies only to API objects. Real pods always need real directories.
+  // Create the volume directories even with `options.ephemeral`. That option keeps only the API objects in memory, and
+  // real pods still need real directories.
   const directories =
     options.runtime === 'process'
       ? volumeDirectories(directory.ensure('volumes'), {

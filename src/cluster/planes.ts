@@ -80,7 +80,7 @@ export async function startPlanes(
     token: administratorToken,
     namespace: 'default',
   };
-  // The guard must be in place before any controller can delete a pod.
+  // Start the DataPolicy admission guard before the controllers, so that none of them can delete a pod unchecked.
   const endDataPolicies = await followDataPolicies({
     client: as('system:perdure-data-policy', 'perdure'),
     informers,

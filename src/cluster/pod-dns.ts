@@ -12,8 +12,9 @@ const PORT = 53;
 const readResolver = (path: string): ResolvConf => parseResolvConf(readText(path) ?? '');
 
 /**
- * With egress, cluster DNS forwards queries to the host's nameservers. If pods cannot reach one of those nameservers
- * directly, they are given the cluster DNS address instead.
+ * Sets up DNS for `--egress`. Returns `forward`, with which cluster DNS passes queries to the host's nameservers, and
+ * `host`, the host's resolver configuration as pods should see it. In `host`, a nameserver that pods cannot reach, such
+ * as 127.0.0.53, is replaced by the cluster DNS address (`gateway`).
  */
 async function forwarding(path: string, gateway: string) {
   const [{ forwarder }, { isRelayed }] = await Promise.all([

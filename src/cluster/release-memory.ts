@@ -1,4 +1,5 @@
-// A burst of work grows the V8 heap. If nothing more is allocated, V8 may not collect the garbage for minutes.
+// This module forces a garbage collection when the process becomes idle. A burst of work grows the V8 heap, and if
+// nothing more is allocated, V8 may not collect the garbage for minutes.
 import { performance } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import type { Clock } from '../base/clock.ts';

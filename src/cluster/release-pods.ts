@@ -27,7 +27,7 @@ export async function releaseNodes(directory: DataDirectory, nodes: readonly str
   const { port1: hold } = new MessageChannel();
   hold.ref();
   try {
-    // Thaw the volumes first, because a process that is blocked on a frozen volume cannot be killed.
+    // Thaw any volume that a disk fault left frozen, because a process that is blocked on one cannot be killed.
     await releaseDisks(directory);
     await removeNodes(directory, nodes);
   } finally {

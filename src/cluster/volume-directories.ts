@@ -31,8 +31,8 @@ export interface VolumeDirectories extends Required<VolumeBackend> {
 
 /**
  * A volume backend that stores volumes as directories under one root. All nodes on this host can reach them, so
- * attaching is only bookkeeping in the controller. The size is enforced by a project quota if the file system supports
- * it, and is otherwise only recorded. Volumes with `enforce: loop` get their own file system.
+ * `attach` and `detach` have nothing to do. The size is enforced by a project quota if the file system supports it, and
+ * is otherwise only recorded. Volumes with `enforce: loop` get their own file system.
  */
 export function volumeDirectories(root: string, options: VolumeDirectoriesOptions = {}): VolumeDirectories {
   return new Directories(root, options);

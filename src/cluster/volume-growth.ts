@@ -25,7 +25,8 @@ export async function followVolumeGrowth(
       import('../client/http.ts'),
     ]);
     if (stopped) return;
-    // Kubelets and database members are reached through the API server, as on any other cluster.
+    // Use an HTTP client rather than `local`, because the controller reaches kubelets and database pods through the API
+    // server, as it does on any other cluster.
     const client = new HttpClient(connection);
     const stop = startGrowth({ ...options, client, namespace });
     end = () => {

@@ -55,7 +55,7 @@ async function* pieces(text: string): AsyncGenerator<Piece> {
   else yield* found;
 }
 
-/** Returns null if the text only looks like JSON; it may be flow-style YAML. */
+/** Parses concatenated JSON values. Returns null on a syntax error, because the text may be flow-style YAML. */
 function jsonValues(text: string): Piece[] | null {
   try {
     return jsonPieces(text).map(({ text: one, line }) => ({

@@ -42,7 +42,10 @@ const blocked = (reason: string, message: string, fix: readonly string[]): Outco
   fix,
 });
 
-/** sudo resets PATH, which is often needed to find Node.js and Perdure. */
+/**
+ * The command that starts Perdure as root. It passes PATH on, because sudo resets PATH and may then not find Node.js or
+ * Perdure.
+ */
 const AS_ROOT = ['sudo env "PATH=$PATH" perdure up'];
 const IN_PRIVILEGED_CONTAINER = [
   'docker run --privileged --volume /var/lib/perdure --env PERDURE_DATA_DIR=/var/lib/perdure IMAGE',

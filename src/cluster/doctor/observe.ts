@@ -52,7 +52,10 @@ function holdsLayers(dataDir: string, root: boolean): boolean | null {
   }
 }
 
-/** Each test runs in a temporary network namespace. */
+/**
+ * Tests whether the host can create pod links, NetworkPolicy rules and egress rules. Each test runs in a temporary
+ * network namespace.
+ */
 async function networkTrials(): Promise<Pick<HostFacts, 'networkFailure' | 'policyFailure' | 'egressFailure'>> {
   const links = 'ip link add name pods type bridge && ip link add one type veth peer name other';
   const sample = { gateway: '10.100.0.1', serviceRange: '10.96.0.0/16', hostAddresses: [] };

@@ -18,8 +18,9 @@ export interface Egress {
 
 async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): Promise<void> {
   const network = { gateway: pods.gateway, serviceRange, hostAddresses: outerAddresses().filter((one) => isIPv4(one)) };
-  // Turn off br_netfilter in the hub namespace, because it would pass pod-to-pod traffic through the egress relay's
-  // rules. Since Linux 5.3, this sysctl affects only the namespace in which it is set.
+  // Turn off br_netfilter in the hub (the network namespace that holds the pod bridge), because it would pass
+  // pod-to-pod traffic through the egress relay's rules. Since Linux 5.3, this sysctl affects only the namespace in
+  // which it is set.
   if (existsSync(`/proc/sys/${BRIDGE_FILTER}`)) {
     const failure = tryOut([
       ['join', namespaceFile(hub)],

@@ -1,8 +1,8 @@
 import { cidrContains, parseCidr, parseIp } from '../../api/shared/cidr.ts';
 
 /**
- * The relay listens on this port, on the loopback interface of the hub (the network namespace that holds the pod
- * bridge).
+ * The port of the egress relay, the process that forwards the pods' outbound traffic. The relay listens on the loopback
+ * interface of the hub (the network namespace that holds the pod bridge).
  */
 export const RELAY_PORT = 15_001;
 const BRIDGE_MAC = '02:52:00:00:00:02';

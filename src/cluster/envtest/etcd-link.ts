@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 /** The URL path at which the etcd stub (etcd.ts) reports its `--data-dir`. The response stays open until the stub exits. */
 export const DATA_DIRECTORY_PATH = '/perdure/data-directory';
 
-/** Matches how long kube-apiserver waits for etcd. */
+/** How long to retry connecting to the etcd stub. The real kube-apiserver waits this long for etcd. */
 const TIMEOUT_MS = 20_000;
 const PAUSE_MS = 50;
 
@@ -14,7 +14,7 @@ interface Link {
   readonly ended: Promise<void>;
 }
 
-/** Resolves with null if the server is not the etcd stub. */
+/** Asks the etcd stub for its data directory. Resolves with null if the server at `url` is not the stub. */
 function connect(url: URL): Promise<Link | null> {
   return new Promise((resolve, reject) => {
     get(url, (response) => {

@@ -89,7 +89,8 @@ async function run(flags: ApiServerFlags): Promise<void> {
   });
 }
 
-// Exit immediately, since the test is waiting. No data is lost: each write reaches the kernel before it is acknowledged.
+// Exit without a graceful shutdown, because the test suite that sent the signal is waiting for the exit. No data is
+// lost: each write reaches the kernel before it is acknowledged.
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.on(signal, () => process.exit(0));
 exitWithBatchFile();
 const given = new Flags(process.argv.slice(2));

@@ -56,7 +56,7 @@ export class Planes {
 
   async start(server: ApiServer, { host, address, port, gates, rootCa, say }: Surroundings): Promise<void> {
     await ensureStorageClasses(new LocalClient(server.resources, { name: 'admin', groups: MASTERS }, 'perdure'));
-    // Simulated nodes have nothing on disk.
+    // The path is only a placeholder, because simulated nodes keep nothing on disk.
     const directory = new DataDirectory('/nonexistent');
     const options = { ...DEFAULT_OPTIONS, dataDir: directory.path, runtime: 'simulated', nodes: NODES, gates } as const;
     const { keys } = signingKeys({ authority: this.#authority }, systemRandom, () => server);

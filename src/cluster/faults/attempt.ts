@@ -46,7 +46,10 @@ export class Attempt {
     this.#undo.push(step);
   }
 
-  /** Runs every step, the newest first. Steps that fail are kept for the next call, and the first error is thrown. */
+  /**
+   * Runs the steps registered with `onHeal`, newest first. Steps that fail are kept for the next call, and the first
+   * error is thrown.
+   */
   async undo(): Promise<void> {
     const errors: unknown[] = [];
     for (const step of this.#undo.splice(0).reverse()) {

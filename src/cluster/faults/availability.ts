@@ -15,7 +15,10 @@ export interface HostFacts {
   readonly throttling: boolean;
 }
 
-/** A device node can exist without its driver. Opening it loads the kernel module, or fails. */
+/**
+ * Tests a device by opening it, because a device node can exist without its driver. The open either loads the kernel
+ * module or fails.
+ */
 function canOpen(device: string): boolean {
   try {
     closeSync(openSync(device, 'r+'));

@@ -45,7 +45,8 @@ export async function stallDisks(host: FaultHost, pods: readonly RunningPod[], a
     const freezer = await volume.hold('freeze');
     let blocked: Promise<unknown> | null = null;
     attempt.onHeal(async () => {
-      // If the helper was killed, the file system is still frozen, so thaw it directly.
+      // The `freezer` process thaws the file system when it ends. If that process was killed, the file system is still
+      // frozen, so thaw it directly.
       await freezer.end().catch(() => volume.thaw());
       await blocked;
     });

@@ -60,7 +60,10 @@ export class FaultNetwork {
     return { name: 'the host', ip: this.#host.network.gateway, namespace: '/proc/self/ns/net', device: this.hub };
   }
 
-  /** Includes pods that are still being set up, and those adopted from an earlier process. */
+  /**
+   * Lists the pods that have a network namespace, including those that are still being set up and those adopted from an
+   * earlier Perdure process.
+   */
   async pods(): Promise<Attached[]> {
     const { network } = this.#host;
     const adopted = (await runningPods(this.#host)).filter(({ pod }) => pod.spec.hostNetwork !== true);
@@ -87,7 +90,10 @@ export class FaultNetwork {
     return this.#update(follower);
   }
 
-  /** Installs a fault's rules and their first addresses in one transaction. */
+  /**
+   * Installs a fault's nftables rules until the fault is healed. `sides` returns the pod addresses that the rules
+   * match, and is called again for each new pod. The rules and the initial addresses are installed in one transaction.
+   */
   filter(
     attempt: Attempt,
     rules: readonly string[],

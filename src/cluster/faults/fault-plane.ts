@@ -22,7 +22,9 @@ export class FaultPlane implements Faults {
     this.#failures = failures;
   }
 
-  /** Heals all faults except node failures, which persist in their annotations. */
+  /**
+   * Heals all faults except `power-off` and `cut-off`, which are recorded in Node annotations and survive a restart.
+   */
   async close(): Promise<void> {
     const injector = this.#injector;
     this.#host = null;

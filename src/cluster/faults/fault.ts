@@ -20,8 +20,8 @@ export type Fault =
   | { readonly kind: 'cut-off'; readonly target: NodeTarget }
   /**
    * Drops the traffic between two sides, given by `target` and `from`. If `from` is omitted, the target is cut off from
-   * all other pods, DNS and the API server. The agent of a targeted node then loses the API server too. Probes keep
-   * working, and so do exec streams that are already open.
+   * all other pods, DNS and the API server. The agent of a targeted node then loses the API server too. The pods'
+   * health probes keep working, and so do exec streams that are already open.
    */
   | {
       readonly kind: 'partition';

@@ -1,7 +1,10 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 
-/** A running shim command: a fault (`native/faults.c`) or the egress relay. It exits when its stdin closes. */
+/**
+ * A child process that runs a command of the shim, Perdure's native helper program. The command is either a fault
+ * (`native/faults.c`) or the egress relay. The process exits when its stdin closes.
+ */
 export class Helper {
   readonly #child;
   readonly #lines: AsyncIterator<string>;

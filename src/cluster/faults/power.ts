@@ -32,7 +32,10 @@ export async function volumesOnNodes(host: RealHost, nodes: readonly string[]) {
   return { all, shared: all.filter(({ name }) => elsewhere.has(name)) };
 }
 
-/** Resolves with whether the canary was written; a full volume has no room for it. */
+/**
+ * Writes the canary file, then shuts down the volume's file system without a flush. Resolves with false if the canary
+ * could not be written, as on a full volume.
+ */
 async function crash(volume: Volume, attempt: Attempt): Promise<boolean> {
   // This call throws if the volume is not mounted, which keeps the canary file from being written to the host's disk.
   await volume.device();

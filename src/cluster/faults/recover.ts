@@ -17,7 +17,7 @@ const volumesIn = async (directory: DataDirectory): Promise<Volume[]> =>
 /** Thaws and unthrottles the volumes of a Perdure that was killed during a fault. The directory must be locked. */
 export async function releaseDisks(directory: DataDirectory): Promise<void> {
   if (!existsSync(directory.file(FAULT_MARKER))) return;
-  // Ignore failures. The shim refuses to thaw an unmounted volume, which is harmless because such a volume cannot be
+  // Ignore failures. Thawing fails for a volume that is not mounted, which is harmless because such a volume cannot be
   // frozen.
   await Promise.allSettled((await volumesIn(directory)).map((volume) => volume.thaw()));
   for (const group of throttledGroups(directory, nodesIn(directory))) unthrottle(group);
@@ -36,7 +36,10 @@ function killUsers(directory: DataDirectory, device: string): void {
   }
 }
 
-/** Removes every fault that a killed Perdure left behind. Paused containers continue when their runtime adopts them. */
+/**
+ * Removes the faults that a killed Perdure left behind. There is no step for `pause` faults, because the container
+ * runtime resumes paused containers when it adopts them.
+ */
 export async function recover(host: RealHost): Promise<void> {
   const { directory, network } = host;
   await releaseDisks(directory);

@@ -2,8 +2,8 @@ import type { Flow } from '../../proxy/adapters/relays.ts';
 import type { Direction } from './fault.ts';
 
 /**
- * The nftables rules of network faults. Each fault has its own table, which exists only in the hub (the network
- * namespace that holds the pod bridge).
+ * The name prefix of the nftables tables of network faults. Each fault has its own table, which exists only in the hub
+ * (the network namespace that holds the pod bridge).
  */
 export const TABLE_PREFIX = 'fault_';
 /** The name prefix of a delay's links and bridge. No other name in the hub starts with it. */
@@ -71,7 +71,7 @@ const addElements = (id: string, set: string, elements: readonly string[]): stri
 
 /**
  * Returns the nftables script that creates a fault's table. Tables with a higher `order` see packets first. A new fault
- * can therefore drop and count its probes before an older fault drops them.
+ * is verified by counting the test packets that its own table drops, so it must see them before an older fault does.
  */
 export function createTable(id: string, order: number, rules: readonly string[], flows: readonly Flow[] = []): string {
   const elements = flows.map(({ from, to }) => `${from.address} . ${from.port} . ${to.address} . ${to.port}`);
@@ -91,5 +91,8 @@ export const setSides = (id: string, sides: Sides): string =>
     .map((set) => `flush set ${tableOf(id)} ${set}\n${addElements(id, set, sides[set])}`)
     .join('');
 
-/** Succeeds even if the table does not exist. */
+/**
+ * Returns the nftables script that deletes a fault's table. The script declares the table first, so that it succeeds
+ * even if the table does not exist.
+ */
 export const deleteTable = (id: string): string => `table ${tableOf(id)} {}\ndelete table ${tableOf(id)}\n`;

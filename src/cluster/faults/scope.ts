@@ -46,7 +46,9 @@ export function scopeOf({ informers }: FaultHost, target: FaultTarget, isOwn: (n
   return nodeScope([...new Set(target.zones)].flatMap(inZone).sort());
 }
 
-/** A pod as seen by its node. After a forced deletion, two can share a name. */
+/**
+ * A pod as seen by its node. Two can share a name, because a force-deleted pod may still run next to its replacement.
+ */
 export interface RunningPod {
   readonly pod: KubeObject;
   readonly name: string;

@@ -7,8 +7,9 @@ import { Refusal } from './attempt.ts';
 import { Helper } from './helper.ts';
 
 /**
- * Fault operations on a loop volume. Each method runs the shim. The shim opens the directory, and uses that descriptor
- * to check that it is on this volume's loop device. If it is not, the shim refuses to act.
+ * Fault operations on a loop volume, which has its own file system on a loop device. Each method runs the shim,
+ * Perdure's native helper program. The shim opens the volume's directory, and refuses to act unless that descriptor is
+ * on the volume's loop device. This keeps a fault from hitting the host's file system.
  */
 export class Volume {
   readonly name: string;
@@ -25,7 +26,7 @@ export class Volume {
     return existsSync(imageOf(this.path));
   }
 
-  /** The resource name that faults use to hold the volume. */
+  /** The name under which a fault reserves this volume, so that no other fault uses it (see `Attempt.hold`). */
   get resource(): string {
     return `volume ${this.name}`;
   }

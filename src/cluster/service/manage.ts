@@ -63,8 +63,8 @@ async function start(unit: Unit, runningPid: RunningPid): Promise<void> {
 }
 
 /**
- * Writes the unit, starts it and enables it. If it does not start, the previous file is restored. A running service is
- * never restarted; `needsRestart` is true if it still runs with the previous unit.
+ * Writes the unit file, then starts and enables the service. If the service does not start, the previous file is
+ * restored. A running service is never restarted, so `needsRestart` is true if its unit file has changed.
  */
 export async function installService(
   unit: Unit,

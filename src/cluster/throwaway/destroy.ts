@@ -32,12 +32,15 @@ function isTool(pid: number, dataDir: string): boolean {
   }
 }
 
-/** Kills the server and waits for its tools. A running `mount` or `ip` would otherwise take effect after the cleanup. */
+/**
+ * Kills the cluster's server and waits for the commands that it started. A running `mount` or `ip` would otherwise take
+ * effect after the cleanup.
+ */
 async function killServer(dataDir: string): Promise<void> {
   const servers = processIds().filter((pid) => isServer(pid, dataDir));
   for (const pid of servers) send(pid, 'SIGKILL');
-  // Wait for all threads. The store's lock is held until the last thread exits, and a thread may be blocked on a volume
-  // that is about to thaw.
+  // Wait for all of the server's threads, because the store stays locked until the last one exits. A thread can outlive
+  // the SIGKILL if it is blocked on a volume that a disk fault froze, until that volume thaws.
   const hasThreads = (pid: number): boolean =>
     startTimeOf(pid) !== null || (entriesOf(`/proc/${pid}/task`)?.length ?? 0) > 1;
   await observe(foregroundClock, `the server of ${dataDir} is still running`, () => !servers.some(hasThreads));
@@ -76,11 +79,11 @@ async function releaseHost(directory: DataDirectory): Promise<void> {
 export async function destroy({ dataDir, marker }: Claim): Promise<void> {
   await killServer(dataDir);
   const directory = new DataDirectory(dataDir);
-  // If the marker file is missing, there are no host resources to release: the server writes that file before it
-  // creates any.
+  // If the data directory has no perdure.json (MARK), there are no host resources to release: that file is written
+  // before the server creates any.
   if (parsedObject(readText(directory.file(MARK))) !== null) {
-    // Delete the store before locking the directory. Its contents are not needed, and a half-created store might fail
-    // to open.
+    // Delete the store first, because `directory.lock()` opens it, and a half-created store might fail to open. Its
+    // contents are no longer needed.
     await removeTree(directory.file('store'));
     const store = await directory.lock();
     await releaseHost(directory).finally(() => store.close());

@@ -13,8 +13,9 @@ interface Owner {
 }
 
 /**
- * A throwaway cluster on disk: its data directory `ID`, and an empty file `ID.OWNER` beside it. The file is created first
- * and deleted last. Renaming it is atomic, so only one process takes over a dead cluster.
+ * A throwaway cluster on disk: its data directory `ID`, and beside it an empty marker file `ID.OWNER`, where OWNER
+ * identifies the owning process. The marker is created first and deleted last. A process takes over a dead owner's
+ * cluster by renaming the marker. The rename is atomic, so only one process can succeed.
  */
 export interface Claim {
   readonly dataDir: string;

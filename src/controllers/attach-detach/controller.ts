@@ -257,7 +257,9 @@ class AttachDetach {
     if (this.#leaving.has(key)) this.#leaving.set(key, 'deleted');
   }
 
-  /** Returns the time at which to reconcile again if the action has a deadline, otherwise null. */
+  /**
+   * Carries out one action. Returns the time at which to reconcile again if the action has a deadline, otherwise null.
+   */
   async #act(
     volume: PersistentVolume,
     wanted: ReadonlyMap<string, readonly Pod[]>,

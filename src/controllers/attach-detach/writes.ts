@@ -72,8 +72,8 @@ export class AttachmentWriter {
       const left = attached.filter(({ name }) => name !== device);
       try {
         if (left.length < attached.length) await this.#setAttached(node, left);
-        // The cached Node does not list the volume, but the cache may be stale: the previous leader may have added the
-        // volume just before this controller took over. Check the live Node.
+        // The cached Node does not list the volume, but the cache may be stale: the previous instance of this
+        // controller may have added the volume just before this one became leader. Check the live Node.
         else if (attempt === 1) {
           node = await this.#client.get<Node>(NODES, node.metadata.name ?? '');
           continue;

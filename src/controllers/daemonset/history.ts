@@ -39,7 +39,11 @@ export class History {
     this.#ownership = new Ownership({ client, tracker, informer, owner: { ...DAEMON_SET, resource: DAEMON_SETS } });
   }
 
-  /** Returns null if the new revision's name collides with another revision; the next pass tries a different name. */
+  /**
+   * Finds or creates the ControllerRevision of the current template, and returns it with the older revisions. If
+   * another template's revision already has the new revision's name, calls `collided` with the next collision count and
+   * returns null. That count is part of the hash, so the next pass tries a different name.
+   */
   async resolve(
     set: DaemonSet,
     checkLive: () => Promise<void>,

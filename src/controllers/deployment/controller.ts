@@ -147,7 +147,8 @@ class DeploymentController {
       this.#report(deployment, answer, replicasOf(before), replicasOf(set));
       return answer;
     } catch (error) {
-      // A conflict usually means that the ReplicaSet's status has changed. The plan was based on the old status.
+      // A conflict usually means that the ReplicaSet's status has changed. The plan was based on the old status, so
+      // throw StaleCache to have the Deployment requeued and planned again.
       if (isStatus(error, 'Conflict')) throw new StaleCache((error as Error).message);
       throw error;
     }
@@ -205,7 +206,10 @@ class DeploymentController {
     return { ...REPLICA_SETS, namespace: metadata.namespace! };
   }
 
-  /** Writes the status and, in the same request, the revision annotation of the new ReplicaSet. */
+  /**
+   * Writes the Deployment's status. The same request sets the Deployment's revision annotation to `revision`, which is
+   * the revision of its newest ReplicaSet.
+   */
   async #write(deployment: Deployment, status: DeploymentStatus, revision?: string): Promise<void> {
     const { metadata } = deployment;
     const before = metadata.annotations;

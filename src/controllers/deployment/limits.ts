@@ -7,7 +7,10 @@ export interface Limits {
   readonly maxUnavailable: number;
 }
 
-/** maxSurge rounds up and maxUnavailable rounds down. If both are 0, one pod may be unavailable. */
+/**
+ * Resolves maxSurge and maxUnavailable to pod counts. A percentage is rounded up for maxSurge and down for
+ * maxUnavailable. If both are 0, one pod may be unavailable, because the rollout could not advance otherwise.
+ */
 export function limitsOf(deployment: Deployment): Limits {
   if (!isRolling(deployment)) return { maxSurge: 0, maxUnavailable: 0 };
   const replicas = replicasOf(deployment);

@@ -99,7 +99,7 @@ function managedService(slice: EndpointSlice): readonly string[] {
   return labels?.[MANAGED_BY_LABEL] === MANAGER && service !== undefined ? [objectKey(namespace, service)] : [];
 }
 
-/** Requeues a node's pods when the node is added, is deleted or changes zone. */
+/** Calls `touch` for each pod on a node when the node is added, is deleted or changes zone. */
 function onNodeTopology(nodes: Informer<Node>, pods: Informer<Pod>, touch: (pod: Pod) => void): void {
   const BY_NODE = 'node';
   pods.addIndex(BY_NODE, (pod) => (pod.spec.nodeName === undefined ? [] : [pod.spec.nodeName]));

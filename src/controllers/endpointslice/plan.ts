@@ -61,7 +61,7 @@ function recycle({ create, update, remove }: SlicePlan): SlicePlan {
   return { create: fresh, update: [...update, ...reused], remove: left };
 }
 
-/** A Service without endpoints still has one empty slice per address family. */
+/** Adds an empty group for each address family without endpoints, so that the Service still gets a slice for it. */
 function withPlaceholders(service: Service, groups: readonly EndpointGroup[]): EndpointGroup[] {
   const missing = addressTypesOf(service).filter((type) => !groups.some((group) => group.addressType === type));
   return [...groups, ...missing.map((addressType) => ({ addressType, ports: [], endpoints: [] }))];

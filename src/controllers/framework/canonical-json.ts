@@ -1,6 +1,6 @@
 /**
- * Encodes JSON as Go encodes a map: sorted keys, no whitespace, and `<`, `>`, `&`, U+2028 and U+2029 escaped. Revision names are
- * hashes of exactly these bytes.
+ * Encodes JSON as Go encodes a map: sorted keys, no whitespace, and `<`, `>`, `&`, U+2028 and U+2029 escaped. The
+ * output must match Go's byte for byte, because ControllerRevision names contain a hash of it.
  */
 export function canonicalJson(value: unknown): string {
   if (value === null || typeof value !== 'object') {

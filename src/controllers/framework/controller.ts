@@ -79,7 +79,8 @@ export class Reconciler implements Controller {
       hooks?.reconciled?.(name, key, clock.monotonic() - began, 'done');
     } catch (error) {
       this.queue.addRateLimited(key);
-      // A conflict means that the write was based on a stale cache.
+      // A conflict or a replaced object also means that the pass read a stale cache, so neither is reported as an
+      // error.
       const stale = error instanceof StaleCache || isStatus(error, 'Conflict') || isReplaced(error);
       hooks?.reconciled?.(name, key, clock.monotonic() - began, stale ? 'stale' : 'error');
       if (!stale) hooks?.error?.(name, key, error);

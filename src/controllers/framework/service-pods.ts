@@ -14,8 +14,9 @@ const BY_LABEL = 'label';
 const BY_SELECTOR = 'service-selector';
 
 /**
- * Finds the pods of a Service and the Services of a pod without scanning the namespace. Lookups use the selector's longest label
- * pair, which is usually the most selective.
+ * Finds the pods of a Service and the Services of a pod without scanning the namespace. A lookup takes its candidates
+ * from an index, and then checks the whole selector. The index key is the selector's longest `key=value` pair, which is
+ * usually the most selective.
  */
 export class ServicePods<S extends Selecting> {
   readonly #pods: Informer<Pod>;

@@ -1,6 +1,7 @@
 /**
- * Runs `count` calls in batches of 1, 2, 4 …, and stops after a batch with a failure. An invalid template therefore costs one
- * call instead of `count` (upstream: pkg/controller/replicaset/replica_set.go, slowStartBatch).
+ * Calls `run` `count` times, in batches of 1, 2, 4 …, and stops after a batch with a failure. When creating pods, an
+ * invalid pod template therefore costs one request instead of `count` (upstream:
+ * pkg/controller/replicaset/replica_set.go, slowStartBatch).
  */
 export async function slowStart(
   count: number,
