@@ -8,6 +8,7 @@ import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
 import { MoverUnavailable } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
+import { explainKill } from './killed.ts';
 import { journalKey, type Plan } from './plan.ts';
 import { type RestoreResult, resultOf } from './result.ts';
 import { rollBack, watchAbandonedTests } from './roll-back.ts';
@@ -82,9 +83,11 @@ export class Execution {
       context.signal.throwIfAborted();
       this.#begun.add(step.name);
       this.#announce(step);
-      await step.run(this.#run).catch((error: unknown) => {
+      await step.run(this.#run).catch(async (error: unknown) => {
         this.hasJudged = step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
-        throw context.signal.aborted ? context.signal.reason : error;
+        context.signal.throwIfAborted();
+        await explainKill(context, this.#run.target.set.metadata, error);
+        throw error;
       });
       if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: found.checks });
     }

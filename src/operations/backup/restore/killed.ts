@@ -1,0 +1,35 @@
+// Explains why a command in a restored pod was killed. A failed restore deletes its pods, so the user cannot look later.
+import { EVENTS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import type { Pod } from '../../base/observed.ts';
+
+/** Matches the error of a command that received SIGKILL or SIGTERM. */
+const KILLED = /(exit code|exited with status) (137|143)\b/;
+
+function causesOf({ metadata, status }: Pod, events: readonly KubeObject[]): readonly string[] {
+  const ofProbes = events
+    .filter(({ involvedObject }) => (involvedObject as { uid?: string }).uid === metadata.uid)
+    .flatMap(({ reason, message }) => (reason === 'Killing' && /probe/.test(`${message}`) ? `${message}` : []));
+  const ofMemory = (status.containerStatuses ?? [])
+    .filter(({ state, lastState }) => (state?.terminated ?? lastState?.terminated)?.reason === 'OOMKilled')
+    .map(({ name }) => `Container ${name} ran out of memory`);
+  return [...ofProbes, ...ofMemory].map((cause) => `pod/${metadata.name}: ${cause}`);
+}
+
+/** If `error` says that a command was killed, adds what is known about the pods of `workload` to its message. */
+export async function explainKill(
+  { client }: Context,
+  workload: { readonly namespace?: string | undefined; readonly name?: string | undefined },
+  error: unknown,
+): Promise<void> {
+  if (!(error instanceof Error) || !KILLED.test(error.message)) return;
+  const { namespace = '', name } = workload;
+  const [pods, events] = await Promise.all(
+    [PODS, EVENTS].map((resource) => client.list<KubeObject>({ ...resource, namespace }).catch(() => undefined)),
+  );
+  const causes = (pods?.items ?? [])
+    .filter(({ metadata }) => metadata.name?.startsWith(`${name}-`))
+    .flatMap((pod) => causesOf(pod as unknown as Pod, events?.items ?? []));
+  error.message += `\nThe command was killed. ${causes.join('; ') || "Check the container's memory limit and liveness probe"}`;
+}
