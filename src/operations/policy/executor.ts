@@ -14,11 +14,11 @@ import { governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
 import { storeAction, storeDecision, storeEvent } from './store.ts';
 
-/** How long to wait for a new leader; less if the request returned an error. */
+/** How long to wait for a new leader after a switchover request. The shorter timeout applies if the request failed. */
 const SWITCHOVER_TIMEOUT_MS = 60_000;
 const REFUSED_SWITCHOVER_TIMEOUT_MS = 15_000;
 
-/** A target whose members have been queried, if that was due. */
+/** A policy with its StatefulSets and pods. If the members were queried, the snapshot also has their answers. */
 export interface Observation extends PolicyTarget {
   readonly snapshot: PolicySnapshot;
 }
@@ -96,7 +96,10 @@ export class Executor {
     }
   }
 
-  /** Raises the partitions of the other StatefulSets before lowering this set's partition. */
+  /**
+   * Writes `partition` to the StatefulSet that the policy is working on. The partitions of the policy's other
+   * StatefulSets are raised first, so that those sets are held back before this set may update a pod.
+   */
   async #writePartitions({ snapshot }: Observation, partition: number | undefined): Promise<void> {
     const [active, ...waiting] = governedSets(snapshot);
     const isManaged = (facts: SetFacts): boolean => !snapshot.spec.paused && !facts.onDelete && isObserved(facts);

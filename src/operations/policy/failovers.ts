@@ -17,7 +17,10 @@ function wasRequested(from: string, { action, timeline = [] }: PolicyStatus): bo
   return last?.reason === 'SwitchoverRequested';
 }
 
-/** The leader of each shard, and the changes since the last observation. A leader that came and went in between is not seen. */
+/**
+ * Returns the leader of each shard, and an event for each leader that differs from the one in `status`. A member that
+ * gained and lost the leadership between two observations goes unnoticed.
+ */
 export function leadersAfter(
   status: PolicyStatus,
   data: SetDataFacts,
@@ -32,7 +35,7 @@ export function leadersAfter(
   for (const shard of [...shards].sort()) {
     const last = before.find((each) => each.shard === shard);
     const own = { ...data, members: data.members.filter((each) => shardOf(each) === shard) };
-    // A leader has not been replaced while it still accepts writes.
+    // Keep the recorded leader during a split brain. A leader that still accepts writes has not been replaced.
     const leader = whySplit(own) === null ? leaderAfter(last, own) : last;
     if (leader === undefined) continue;
     const inShard = shard === undefined ? {} : { shard };

@@ -4,7 +4,10 @@ import { about, progress } from './reasons.ts';
 import { governedSets } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-/** How many voters each remaining member counts. Members that count none (Redis without Sentinel) have nothing to forget. */
+/**
+ * Returns the number of voters that each remaining member reports. A member that reports a role but no voter count
+ * (Redis without Sentinel) is left out, because it has no voters to forget.
+ */
 const countsOf = (snapshot: PolicySnapshot) =>
   snapshot.facts.members.flatMap(({ name }) => {
     const report = reportOf(name, snapshot);
@@ -12,16 +15,19 @@ const countsOf = (snapshot: PolicySnapshot) =>
   });
 
 /**
- * Returns the members that still count the deleted member as a voter. Any voter count below `before` shows that the
- * deleted member was forgotten. The count need not fall to the number of pods, because there may be voters outside the
- * StatefulSet.
+ * Returns the members that still count the deleted member as a voter. `before` is the voter count that included the
+ * deleted member, so any lower count shows that it was forgotten. The count need not fall to the number of pods,
+ * because there may be voters outside the StatefulSet.
  */
 function remembering(before: number, snapshot: PolicySnapshot) {
   const pods = snapshot.facts.members.length + snapshot.facts.condemned.length;
   return countsOf(snapshot).filter(({ voters }) => voters !== null && voters >= before && voters > pods);
 }
 
-/** The first member that is still rediscovering its peers, because forgetting a member resets the peer list. */
+/**
+ * Finds a member that counts fewer voters than the StatefulSet has members. A member that is told to forget a peer
+ * resets its whole peer list, so its count is too low until it has rediscovered the remaining peers.
+ */
 const rediscovering = (snapshot: PolicySnapshot) =>
   countsOf(snapshot).find(({ voters }) => (voters ?? 0) < snapshot.facts.members.length);
 

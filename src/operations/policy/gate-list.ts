@@ -18,9 +18,15 @@ import { lossByTemplate } from './template-loss.ts';
 import { stopGate } from './verdict-gates.ts';
 
 export interface Gate {
-  /** `turn`: only one member is disrupted at a time, and each must stay healthy for the soak time. */
+  /**
+   * What the gate checks. `turn` checks that no other member is being disrupted, and that the previous member has
+   * stayed healthy for the soak time.
+   */
   readonly kind: 'turn' | 'health' | 'lag' | 'quorum' | 'format' | 'backup' | 'leader';
-  /** `waiting` can open by itself, `failed` needs intervention. `unknown`: the members were not queried. */
+  /**
+   * A `waiting` gate can open by itself, whereas a `failed` gate needs intervention. A gate is `unknown` if the members
+   * were not queried.
+   */
   readonly state: 'passed' | 'waiting' | 'failed' | 'unknown';
   /** The measured value and its limit, if the gate has a number. */
   readonly value?: number | undefined;
@@ -31,7 +37,7 @@ export interface Gate {
   readonly message?: string | undefined;
 }
 
-/** The gate that a reason in a policy's status belongs to. */
+/** For each gate, the pattern of the reason codes that a policy's status shows when that gate is closed. */
 const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
   lag: /^MemberLagging$/,
   format: /^(Image|Template)/,
@@ -97,7 +103,10 @@ function memberGates(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
   return [health, { kind: 'lag', ...outcome(lagging, isKnown), value, limit: spec.maxLag, unit: data?.unit }];
 }
 
-/** Merges in the hold from the policy's status, because the controller may have reached members that we could not. */
+/**
+ * Fills in an `unknown` gate if the policy's status says that this gate holds back `next`. The policy controller, which
+ * wrote the status, may have reached members that the caller could not query.
+ */
 function withStatus(gates: readonly Gate[], next: Member, status: PolicyStatus): readonly Gate[] {
   const { phase, subject, reason = '', message = '', params: { lag, unit } = {} } = status;
   const kind = (Object.keys(KINDS) as Gate['kind'][]).find((each) => KINDS[each]?.test(reason));

@@ -24,8 +24,9 @@ import { stopGate } from './verdict-gates.ts';
 const MAX_SWITCHOVERS = 3;
 
 /**
- * A switchover needs a command in the profile and a leader with a term. A leader without a term was not elected, and
- * the others would not follow a new leader (Redis without Sentinel).
+ * Whether a switchover can be requested from this leader. The profile must have a switchover command, and the leader
+ * must report a term. A leader without a term was not elected (Redis without Sentinel), so the other members would not
+ * follow a new leader.
  */
 export const canSwitchOver = (leader: string, snapshot: PolicySnapshot): boolean =>
   snapshot.profile?.handOver !== undefined && (reportOf(leader, snapshot)?.term ?? null) !== null;
@@ -58,7 +59,10 @@ export function roleGate(next: Member, snapshot: PolicySnapshot): GateResult {
   return leadersOf(snapshot).includes(next.name) ? leaderGate(next, snapshot) : possibleLeaderGate(next, snapshot);
 }
 
-/** If no other member reports that it leads, a Ready member that does not respond may be the leader. */
+/**
+ * Checks a member that does not report its role. If no other member leads, this member may be the leader, so it is held
+ * back if a restart could lose its data. If it is Ready, `pauseBeforeLeader` holds it back too.
+ */
 function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Reason | null {
   if (pod === null || snapshot.data?.verdicts === true) return null;
   const mayLead = isReady(pod) && reportOf(name, snapshot)?.role == null && leadersOf(snapshot).length === 0;
@@ -76,7 +80,8 @@ export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
 }
 
 /**
- * Why the other members cannot do without this member. A Ready member may be voting even if it does not respond to us.
+ * Why the other members cannot do without this member, or null if they can. A Ready member that does not answer our
+ * query is assumed to be voting, because its peers may still reach it.
  */
 export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason | null {
   const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;
@@ -115,7 +120,10 @@ export function quorumGate(next: Member, snapshot: PolicySnapshot): Reason | nul
   return why === null ? null : unlessDowntimeAllowed(why);
 }
 
-/** The gate for the leader, once the others are healthy. We request switchovers from the database; we never promote a member. */
+/**
+ * Checks whether the leader may be updated, once the other members are healthy. The result can be a switchover that
+ * must happen first. Perdure only requests switchovers from the database, and never promotes a member itself.
+ */
 function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
   const { facts, partners = [], profile, spec, status, data } = snapshot;
   const others = allMembers(snapshot).filter((member) => member !== next);

@@ -36,8 +36,8 @@ export interface GuardedWrite {
 /** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
 /**
- * A member's `beforeStop` action is marked as still wanted at most once in this interval, so that not every client
- * retry causes a write.
+ * The minimum interval between writes of `wantedAt`, the timestamp on a `beforeStop` action that shows that a client
+ * still wants to stop the member. Without this limit, every retry of an eviction would write to the policy's status.
  */
 const RENEWAL_MS = 20_000;
 /** Kubelets' usernames. Their deletions are safe, because they come only after the pod's containers have exited. */
@@ -77,13 +77,16 @@ export class Guard {
 
   /** How mutating admission changes an update of a StatefulSet. */
   amend(update: Omit<SetUpdate, 'now'>): Amendment | null {
-    // Status updates are amended even without a policy, so that a condition that we added is removed after the policy
-    // is gone.
+    // Amend status updates even if the StatefulSet has no policy. An earlier amendment may have added a condition to
+    // the status, and that condition must be removed once the policy is deleted.
     if (update.subresource !== 'status' && !this.#mayHavePolicy(keyOf(update.old))) return null;
     return amendSetUpdate({ ...update, now: this.#options.clock.now() });
   }
 
-  /** Null if no policy applies. Otherwise the promise rejects with a `Refusal` unless the write is safe. */
+  /**
+   * Checks whether a write is safe, and returns a promise that rejects with a `Refusal` if it is not. Returns null
+   * instead if the write itself or the policy cache shows that no policy applies.
+   */
   judge(write: GuardedWrite): Promise<void> | null {
     const { object, kind, user } = write;
     if (kind === 'update') return this.#mayHavePolicy(keyOf(object)) ? this.#judgeChange(write) : null;
@@ -163,9 +166,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store the data history, so that the member can be checked against it when it comes back. But leave it to the
-      // controller to record a loss. The guard may have reused answers that are older than the stored history, and the
-      // leader would then only seem to have lost data.
+      // Store the history (what is known about the database's data), so that the member can be checked against it after
+      // its restart. Skip a history that shows data loss, and leave that finding to the policy controller. The guard
+      // may have reused answers that are older than the stored history, so the leader may only seem to have lost data.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };

@@ -55,7 +55,10 @@ export function healthAfter(snapshot: ObjectSnapshot, data: SetDataFacts): Healt
   );
 }
 
-/** Without a new query, "healthy" remains valid only while every member is available. */
+/**
+ * Computes the health to store when the members were not queried. The stored health is kept while every member is
+ * available. Otherwise it becomes "unknown", unless it already names a problem of the database.
+ */
 export function healthWithoutQuery(snapshot: ObjectSnapshot): HealthStatus | undefined {
   const { profile, status } = snapshot;
   const unknown = (why: Reason): HealthStatus =>

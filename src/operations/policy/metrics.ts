@@ -2,7 +2,7 @@ import type { MetricLabels, MetricsText } from '../../base/prometheus.ts';
 import { parseTime } from '../../base/time.ts';
 import { type DataPolicy, HEALTH_STATES, type MemberStatus, type PolicyStatus } from '../base/data-policy.ts';
 
-/** Labels and value. An unknown value has no sample, so it is never taken for 0. */
+/** The labels and value of a sample. An undefined value is not written, so that unknown is never taken for 0. */
 type Sample = readonly [MetricLabels, number | boolean | undefined];
 type Samples = (status: PolicyStatus) => readonly Sample[];
 

@@ -68,7 +68,8 @@ async function patchPartition(
     { op: 'remove', path },
   ];
   await client.patch(target, name, 'json', disown, '', options).catch((error: unknown) => {
-    // Invalid means that another write reordered the entries. That write also triggers the next attempt.
+    // Invalid means that the `test` operation failed, because another write has reordered `managedFields`. That write
+    // also triggers a new reconciliation, which tries the removal again.
     if (!isStatus(error, 'Invalid')) throw error;
   });
 }

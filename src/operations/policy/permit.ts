@@ -9,8 +9,8 @@ import { focusOn, governedSets } from './sets.ts';
 import { type ObjectSnapshot, type PolicySnapshot, whyUnhealthy } from './snapshot.ts';
 
 /**
- * If a pod still exists this long after its eviction or deletion was approved, another admission step refused the
- * request.
+ * How long the approval of an eviction or deletion stays valid. If the pod is still not terminating by then, another
+ * admission step must have refused the request.
  */
 const APPROVAL_EXPIRES_MS = 60_000;
 
@@ -22,8 +22,9 @@ export type PermitState = { readonly events: readonly Statement[] } & (
 const RELEASED: PermitState = { events: [] };
 
 /**
- * Releases a permit once all its members are settled, including those listed in `beside`. A member is settled when it
- * has been healthy for the soak time or has been removed for good.
+ * Decides whether the permit, which allows one member to be disrupted, can be released. That member must have been
+ * healthy for the soak time, or have been removed for good. The permit then passes in turn to each member in `beside`,
+ * the members that were already down when it was granted.
  */
 export function checkPermit(snapshot: PolicySnapshot): PermitState {
   const { status } = snapshot;
@@ -59,8 +60,8 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
       if (kept === undefined) return { events: [about(name, progress.MemberRemoved(params))] };
       return { permit: kept, waitingFor: progress.MemberStillCounted(params), events: [] };
     }
-    // A member can be scaled away while it holds the permit for a restart. That must not let it leave ahead of higher
-    // ordinals, so release the permit once the member is Ready again.
+    // The replica count may have been lowered while this member held the permit for a restart. Release the permit once
+    // the member is Ready again, so that it is not removed ahead of higher ordinals.
     const isNext =
       surplus === facts.condemned[0] && (surplus.metadata.uid === permit.uid || !stillDown(permit, snapshot));
     if (!isTerminating(surplus) && !isNext && isReady(surplus)) return RELEASED;
@@ -84,8 +85,9 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
 function isStillValid({ member: name, reason, since }: Permit, { facts, now }: PolicySnapshot): boolean {
   const isRecent = now - parseTime(since) <= APPROVAL_EXPIRES_MS;
   if (reason === 'Stop' || (reason === 'LetGo' && isRecent)) return isRecent;
-  // The gates are checked again if a scale-down was cancelled, an update was undone, the controller stopped before it lowered the
-  // partition, or other members now come first.
+  // Otherwise the permit stays valid only for an update that is about to happen. It expires if its scale-down was
+  // cancelled, its update was undone, the controller stopped before lowering the partition, or other members now come
+  // first. The member must then pass the gates again.
   if (facts.condemned.length > 0) return false;
   const next = facts.members.findLast(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
   return reason !== 'Leave' && next?.name === name && facts.members.indexOf(next) >= facts.partition;

@@ -40,7 +40,7 @@ export interface PolicyTarget {
   readonly set: KubeObject;
   /** The pods of all StatefulSets in the snapshot. */
   readonly pods: readonly Pod[];
-  /** The members are queried separately, and only when needed. */
+  /** Holds only what the API server knows. The database members are queried separately, and only when needed. */
   readonly snapshot: ObjectSnapshot;
 }
 
@@ -153,8 +153,8 @@ export class PolicyReader {
     const [first] = sets;
     const matchLabels = first && installationLabels(first);
     const roles = status?.members?.map(({ role }) => role) ?? [];
-    // Without labels that identify the installation, the whole namespace has to be searched. That is worthwhile only if
-    // there are followers but no leader.
+    // Without labels that identify the installation, finding the database's other StatefulSets means listing the whole
+    // namespace. Do that only if there are followers but no leader, which suggests that the leader is in another set.
     if (!first || (!matchLabels && (roles.includes('leader') || !roles.includes('follower')))) return [];
     const { items } = await this.#options.client.list<KubeObject>(
       { ...STATEFUL_SETS, namespace: first.metadata.namespace ?? '' },
@@ -165,9 +165,9 @@ export class PolicyReader {
   }
 
   /**
-   * Each retry of an eviction renews the `beforeStop` action, which writes to the policy's status. If querying the
-   * members takes longer than the retry interval, every decision would end in a Conflict. To avoid that, this method
-   * reads the policy again, and picks up such a renewal.
+   * Reads the policy again, and uses the new copy if only `wantedAt` of its `beforeStop` action has changed. The
+   * admission guard renews that timestamp while a client retries an eviction. If querying the members takes longer than
+   * the interval between renewals, storing a decision on the old copy would always fail with a Conflict.
    */
   async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
     const { metadata, status } = target.policy;

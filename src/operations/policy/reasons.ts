@@ -194,7 +194,7 @@ export const holding = (member: string, action: Action, why: Reason): Reason =>
 export const queued = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `waiting to ${VERBS[action]} ${member}: ${why.message}`);
 
-/** Adds to a hold's reason that the hold applies only because removing the member would delete its data. */
+/** Extends a reason to explain that the member is held back only because its removal would delete its data. */
 export const beforeDeletingData = (why: Reason): Reason =>
   inContext(
     why,

@@ -11,8 +11,8 @@ const SET = { group: 'apps', resource: 'statefulsets' };
 const CAUSE = 'DataPolicy';
 
 /**
- * An eviction gets 429, so `kubectl drain` retries until it is safe. The response has no Retry-After header, because
- * clients would retry without printing the reason.
+ * Builds the API error for a rejected write. An eviction gets 429, so `kubectl drain` retries until it is safe. The
+ * response has no Retry-After header, because with that header clients would retry without printing the reason.
  */
 function errorFor(kind: GuardedWrite['kind'], name: string, text: string): StatusError {
   if (kind === 'evict') return new StatusError(429, 'TooManyRequests', `Cannot evict pod ${name}: ${text}`);

@@ -21,8 +21,8 @@ export async function whyChangeRejected(
   const [had, wanted] = [before, next].map(({ spec }): number => spec?.replicas ?? 1) as [number, number];
   if (had > 0 && wanted === 0 && whenScaled === 'Delete') return gate.ScaleToZeroDeletesVolumes({});
   const [old, image] = [before, next].map((set) => dataImage(set as unknown as StatefulSet, snapshot));
-  // Do not treat the reversal of a held scale-down as a scale-up. The reversal starts no new pod, and must be possible
-  // even while the members do not answer.
+  // A user may raise `replicas` again while the policy is still holding back a scale-down. Do not treat that as a
+  // scale-up: the pods still exist, and undoing the scale-down must be possible even while the members do not answer.
   const kept = new Set(snapshot.facts.condemned.filter((pod) => !isTerminating(pod)).map((pod) => pod.metadata.name));
   const first = had + (next.spec?.ordinals?.start ?? 0);
   const isUndo =

@@ -27,7 +27,8 @@ import { leaveGate } from './verdict-gates.ts';
 export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: DecisionBase): Decision | null {
   const { facts, override } = snapshot;
   const { permit } = state;
-  // A member that is already down is removed first, whatever its ordinal. Otherwise two members would be down.
+  // Continue with the member that has the permit or a running action, whatever its ordinal. That member may already be
+  // down, so starting on another member could leave two down at once.
   const begun = permit?.member ?? given.action?.member;
   const pod = facts.condemned.find(({ metadata }) => metadata.name === begun) ?? facts.condemned[0];
   if (pod === undefined || isStopped(snapshot)) return null;
@@ -59,8 +60,8 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
       events: [...base.events, about(name, progress.RemovalOverridden({ member: name }))],
     };
   const closed = removalGate(pod, snapshot);
-  // An interrupted drain step may be the reason why the database is unhealthy, and only continuing the drain can repair
-  // that.
+  // Continue an interrupted drain (moving data off the member) even if the gate is closed. The interruption may be the
+  // reason why the database is unhealthy, and only continuing the drain can repair that.
   const mustRepair = base.action?.name === 'drain' && reportOf(name, snapshot)?.interrupted === true;
   if (closed === null) return drain(name, snapshot, base) ?? removeVoter(name, snapshot, unapproved) ?? approved;
   return isSwitchover(closed)
@@ -156,7 +157,8 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
     // leader themselves.
     if (!data.votes) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
   }
-  // If the profile has `leave`, the member is first removed from the membership, which lowers the quorum.
+  // Skip the check that the others can do without this member if the profile has a `leave` command. The member is then
+  // first removed from the membership, which lowers the quorum, and `removeVoter` checks that new quorum.
   const needed = profile.leave === undefined ? whyNeeded(pod, data, snapshot.spec.maxLag) : null;
   return needed ?? departureGate(pod, data, snapshot);
 }

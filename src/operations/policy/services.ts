@@ -51,8 +51,9 @@ function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>
 }
 
 /**
- * Creates and updates the Services that a policy names, and deletes those that it no longer names. The policy owns
- * them, because without the policy the role labels go stale. Returns a message for each Service that cannot be created.
+ * Creates and updates the Services that a policy names, and deletes those that it no longer names. An owner reference
+ * makes the Services disappear with the policy, because they select by role labels that only the policy keeps up to
+ * date. Returns a message for each Service that cannot be created.
  */
 export async function reconcileServices(client: Client, found: PolicyTarget): Promise<readonly string[]> {
   const { apiVersion, kind, metadata } = found.policy;

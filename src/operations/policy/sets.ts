@@ -1,4 +1,5 @@
-// A database may be several StatefulSets. Each decision is about one of them, and sees the others as partners.
+// A database may consist of several StatefulSets. Each decision of its policy is about one of them (`facts`), and the
+// others are called `partners`. A partner is `governed` if the policy lists it.
 import { IDLE_PARTITION, type PolicyStatus } from '../base/data-policy.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';

@@ -13,8 +13,9 @@ interface Entry {
 }
 
 /**
- * Lets the retry of a request continue a slow query. Some databases' tools take longer to start than an admission webhook may take
- * to respond, so without this every attempt would time out. A fast query is never reused.
+ * Lets a retried admission request reuse the database query that an earlier attempt started. Some databases' tools take
+ * longer to start than an admission webhook may take to respond, so an attempt that started its own query would always
+ * time out. A fast query is never reused.
  */
 export class SlowQueries {
   readonly #clock: Clock;
@@ -24,7 +25,10 @@ export class SlowQueries {
     this.#clock = clock;
   }
 
-  /** `state` describes the inputs of the query. An earlier query is reused only if `state` is unchanged. */
+  /**
+   * Runs `query`, or reuses an earlier slow query with the same `key` and `state`. `state` describes the inputs of the
+   * query, so that an answer is not reused after they have changed.
+   */
   ask(key: string, state: string, query: () => Promise<SetDataFacts | null>): Promise<SetDataFacts | null> {
     const isSlow = ({ startedAt }: Entry): boolean => this.#clock.monotonic() - startedAt >= SLOW_MS;
     const known = this.#entries.get(key);

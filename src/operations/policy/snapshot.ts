@@ -41,13 +41,16 @@ export interface ObjectSnapshot {
 export interface PolicySnapshot extends ObjectSnapshot {
   /** What the members report. Null if they were not queried, or none is running. */
   readonly data: SetDataFacts | null;
-  /** Set by commands such as `perdure resize`, whose plan has already checked `sideEffectOf`. */
+  /**
+   * Set by commands such as `perdure resize`, which check the side effects of a restart (`sideEffectOf`) while
+   * planning. The gates then do not check them again.
+   */
   readonly acceptsSideEffects?: boolean;
   /** Changes of leader that this observation found. They are already in the timeline. */
   readonly changes?: readonly Statement[];
 }
 
-/** Drops the related StatefulSets that turned out to be another database. */
+/** Drops the partners that were discovered by their labels but, according to `data`, belong to another database. */
 export const withPartnersOf = (data: SetDataFacts, snapshot: ObjectSnapshot): ObjectSnapshot => ({
   ...snapshot,
   partners: (snapshot.partners ?? []).filter(({ facts, governed }) => governed || data.partners?.includes(facts.name)),

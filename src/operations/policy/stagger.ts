@@ -10,9 +10,9 @@ const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 const MANY_POLICIES = 1000;
 
 /**
- * Returns the delay before the first idle query of the policy with this index, as a share of the idle interval (at most
- * 1). At startup, the controller queries all members at once. Without staggering, that burst would recur in every
- * interval and slow down admission reviews.
+ * Staggers the periodic queries that idle policies send to their databases. Returns the delay before the first such
+ * query of the policy with this index, as a share of the query interval (at most 1). At startup, the controller queries
+ * all members at once. Without staggering, that burst would recur in every interval and slow down admission reviews.
  */
 export const firstIdleShare = (index: number, policies: number): number =>
   1 - ((index * GOLDEN_RATIO) % 1) * Math.min(1, policies / MANY_POLICIES);

@@ -36,7 +36,10 @@ const isPastBarrier = (name: string, image: string, format: string, snapshot: Po
   snapshot.facts.members.some((member) => imageOf(member, snapshot) !== image) &&
   formatBarrier([name], snapshot, image) !== null;
 
-/** The data formats that each image was observed with. There is no other way to know what an image can read. */
+/**
+ * Returns `status.formats`, extended by the data format that each member now reports with its image. These observations
+ * are the only way to know which formats an image can read.
+ */
 function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
   const known = new Map((snapshot.status.formats ?? []).map((each) => [each.image, each]));
   for (const member of governedMembers(snapshot)) {
@@ -50,7 +53,10 @@ function learnedFormats(snapshot: PolicySnapshot): readonly ObservedFormat[] {
   return [...known.values()].slice(-MAX_IMAGES);
 }
 
-/** Compares the reports with the stored history. No history is kept if data loss is allowed, as for a cache. */
+/**
+ * Compares the members' reports with `status.history` to detect lost data. The comparison is skipped, and no history is
+ * kept, if the policy allows data loss, as for a cache.
+ */
 function compared(data: SetDataFacts, { facts, partners = [], status, spec, override }: ObjectSnapshot): SetDataFacts {
   const sets = [facts, ...partners.map((each) => each.facts)].map(({ set }) => set);
   return spec.allowDataLoss
@@ -58,7 +64,7 @@ function compared(data: SetDataFacts, { facts, partners = [], status, spec, over
     : (override === ACCEPT_DATA ? withLossAccepted : withHistory)(data, status.history ?? [], sets);
 }
 
-/** Adds what the members reported. */
+/** Adds the members' answers to a snapshot, and updates the parts of its status that follow from them. */
 export function withAnswers(objects: ObjectSnapshot, answers: SetDataFacts | null, now: number): PolicySnapshot {
   if (answers === null)
     return {
@@ -93,7 +99,7 @@ export function withAnswers(objects: ObjectSnapshot, answers: SetDataFacts | nul
   };
 }
 
-/** Sets the assessment, and the condition that summarizes it. */
+/** Sets `status.health`, and the `Healthy` condition that summarizes it. */
 function withHealth(status: PolicyStatus, health: HealthStatus | undefined, now: number): PolicyStatus {
   if (health === undefined) return status;
   const { state, problems } = health;
@@ -129,13 +135,13 @@ function withCondition(
     lastTransitionTime: last?.status === status ? last.lastTransitionTime : rfc3339(now),
   };
   const all = last === undefined ? [...conditions, next] : conditions.map((each) => (each === last ? next : each));
-  // Sort these conditions last, because scripts read the other conditions by index.
+  // Keep `LAST_CONDITIONS` at the end, because scripts read the other conditions by index.
   return all.toSorted((a, b) => LAST_CONDITIONS.indexOf(a.type) - LAST_CONDITIONS.indexOf(b.type));
 }
 
 /**
- * Sets the `Guarded` condition, which is present only while its status is False. The condition is left unchanged if the
- * webhook configurations were not read.
+ * Sets the `Guarded` condition to False if admission webhook configurations are missing, and removes it if none is.
+ * `missing` is undefined if the configurations were not read, which leaves the condition unchanged.
  */
 export function withWebhooks(status: PolicyStatus, missing: readonly string[] | undefined, now: number): PolicyStatus {
   if (missing === undefined) return status;

@@ -53,14 +53,17 @@ function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>):
   return !facts.condemned.includes(pod) && isOut && isDown(pod, { data }) && !isPreparing;
 }
 
-/** The stored action, if this pod has to wait for it. */
+/** Returns a reason if the pod must wait because the policy is running an action (`status.action`) for another pod. */
 function actionInTheWay(pod: Pod, { status: { action } }: ObjectSnapshot): Reason | undefined {
   if (action?.member === undefined) return undefined;
   const isOwn = action.member === pod.metadata.name && (action.name === 'drain' || action.uid === pod.metadata.uid);
   return isOwn ? undefined : gate.ActionInProgress({ operation: action.name, member: action.member });
 }
 
-/** The image of a revision. If no member runs that revision, it may be any image observed so far. */
+/**
+ * Returns the database image of a revision, taken from a member that runs it. Without such a member the image is
+ * unknown, so all images observed so far are returned.
+ */
 function imagesOf(revision: string, snapshot: ObjectSnapshot): readonly string[] {
   const member = snapshot.facts.members.find(({ pod }) => pod !== null && revisionLabel(pod) === revision);
   const image = member && imageOf(member, snapshot);
@@ -218,17 +221,22 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   return restart(stepDownGate(name, snapshot) ?? lossOnRestart(pod, snapshot), pod, snapshot);
 }
 
-/** Updates and removals pass the policy's gates whichever client deletes the pod, even while the policy is paused. */
+/**
+ * Converts the result of a gate into a verdict. Updates and removals must pass the policy's gates whichever client
+ * deletes the pod, even while the policy is paused.
+ */
 function verdictOf(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
   if (closed === null) return allow(pod, snapshot);
   return isSwitchover(closed) ? { kind: 'switchover', switchover: closed } : refused(closed);
 }
 
-/** A member that has passed the gates is prepared before it is restarted. */
+/**
+ * Like `verdictOf`, but returns `prepare` if the gates are open and the member's `beforeStop` action must run first.
+ */
 function restart(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
   const action = closed === null ? preparationOf(pod, snapshot.status.action, snapshot) : undefined;
   if (action === undefined) return verdictOf(closed, pod, snapshot);
-  // Do not replace a stored action, which would then never be undone.
+  // The status holds only one action. Refuse instead of overwriting another action, which could then never be undone.
   const { action: stored } = snapshot.status;
   if (stored?.member === undefined || isPrepared(pod, snapshot)) return { kind: 'prepare', action };
   return refused(gate.ActionInProgress({ operation: stored.name, member: stored.member }));
@@ -237,7 +245,10 @@ function restart(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdic
 const voterGate = (name: string, snapshot: PolicySnapshot): Reason | null =>
   isVoter(name, snapshot) ? gate.StillVoter({ automatic: !snapshot.spec.paused && !snapshot.facts.onDelete }) : null;
 
-/** Allows the stop. A member that is already down needs no permit if another member holds the permit. */
+/**
+ * Allows the stop, and gives the member the permit. If another member holds the permit, that member keeps it: the pod
+ * being stopped is then already down, and needs none.
+ */
 const allow = (pod: Pod, snapshot: ObjectSnapshot): Verdict => {
   const { permit } = snapshot.status;
   return permit === undefined || permit.member === pod.metadata.name ? allowedWithPermit(pod, snapshot) : ALLOWED;

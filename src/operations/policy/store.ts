@@ -48,9 +48,9 @@ const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }
 });
 
 /**
- * Like `storeStatus`, but tolerates a concurrent renewal of the `beforeStop` action. Each retry of an eviction renews
- * that action, more often than a slow database can be queried. If a renewal counted as a conflict, the controller could
- * never prepare the member.
+ * Like `storeStatus`, but retries after a Conflict if only `wantedAt` of the `beforeStop` action has changed. The
+ * admission guard renews that timestamp while a client retries an eviction, more often than a slow database can be
+ * queried. Without the retry here, the controller could never store its decision and prepare the member to stop.
  */
 export async function storeDecision(
   client: Client,

@@ -15,7 +15,10 @@ import { type PolicySnapshot, reportOf } from './snapshot.ts';
 export const isDown = (pod: Pod, snapshot: Pick<PolicySnapshot, 'data'>): boolean =>
   !isReady(pod) && reportOf(pod.metadata.name ?? '', snapshot)?.healthy?.value !== true;
 
-/** Whether this pod is being prepared for a restart, or has been. That may make it fail its readiness probe. */
+/**
+ * Whether this pod's `beforeStop` action, which prepares it for a restart, is running or done. The action may make the
+ * pod fail its readiness probe, so such a pod can be unready without being broken.
+ */
 export const isPrepared = (pod: Pod, { status: { action } }: Pick<PolicySnapshot, 'status'>): boolean =>
   action?.name === 'beforeStop' && action.uid === pod.metadata.uid;
 
@@ -46,8 +49,8 @@ export const isDrained = (name: string, action: ActionStatus | undefined): boole
 export function leaveGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const report = reportOf(name, snapshot);
   if (report?.mayLeave !== undefined) return objectionToLeave(report);
-  // A pod that is not running, such as one that was never scheduled, is not queried. The drain's result is used
-  // instead, because the drain asked the other members about this pod.
+  // A pod that is not running, such as one that was never scheduled, has no report. Allow its removal once its `drain`
+  // action (moving its data off) is done, because that action asked the other members about this pod.
   const { action } = snapshot.status;
   if (report === undefined && hasAction(snapshot.profile, 'drain') && isDrained(name, action)) return null;
   return snapshot.profile?.verdicts === true ? verdicts.LeaveUnknown(errorOf(report)) : null;

@@ -1,5 +1,5 @@
-// Builds a BackupSchedule and the objects that its Jobs need. The RBAC rules are the same as in the example manifests,
-// which the tests of schedules use.
+// Builds a BackupSchedule and the objects that its Jobs need. The RBAC rules are read from the example manifests, so
+// they are the same rules that the BackupSchedule tests run with.
 
 import CLUSTER_ACCESS from '../../../examples/backups/cluster-access.yaml?raw' with { type: 'text' };
 import SCHEDULE from '../../../examples/backups/schedule.yaml?raw' with { type: 'text' };

@@ -53,7 +53,7 @@ async function omissionsOf({ client }: Context, namespace: string, path: string)
   return inventory.notSaved.map(({ name, reason: why }) => gap.NotSaved({ name, why }));
 }
 
-/** Why the pod of a schedule's Job is not running, if the pod reports a reason. */
+/** Returns a message that points to `perdure why` if a pod of the schedule's active Jobs is still Pending. */
 async function whyPending(context: Context, { metadata, status }: BackupSchedule): Promise<string | undefined> {
   const jobs = TASKS.flatMap((task) => status?.tasks?.[task]?.active?.job ?? []);
   const pod = (await podsIn(context, metadata.namespace ?? '')).find(

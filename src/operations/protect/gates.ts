@@ -36,7 +36,10 @@ async function whyUngated(context: Context, options: ProtectOptions, own: string
   return why;
 }
 
-/** Empty only if the policy has found the database healthy. A new policy needs a moment for its first query. */
+/**
+ * Waits for the policy to report the database's health, because a new policy needs a moment for its first query.
+ * Returns an empty list only if the database was found healthy.
+ */
 async function healthGaps(context: Context, options: ProtectOptions, own: string): Promise<readonly Reason[]> {
   const timeoutMs = Math.min(HEALTH_TIMEOUT_MS, options.timeoutMs ?? HEALTH_TIMEOUT_MS);
   let healthy: StatusCondition | undefined;

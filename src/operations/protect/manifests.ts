@@ -6,7 +6,9 @@ const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 /** This annotation on a new BackupSchedule requests a first backup, followed by a restore test. */
 export const FIRST_RUN = { [RUN_NOW_ANNOTATION]: 'protect' };
 
-/** Marks an object so that a later run recognizes it, even if a GitOps tool applied it. */
+/**
+ * Labels an object as created by `protect`. A later run recognizes the label even if a GitOps tool applied the object.
+ */
 export const marked = (object: KubeObject): KubeObject => ({
   ...object,
   metadata: { ...object.metadata, labels: { ...object.metadata.labels, [LABEL]: CREATOR } },

@@ -17,7 +17,7 @@ export interface ProtectOptions {
   readonly schedule?: string | undefined;
   readonly testSchedule?: string | undefined;
   readonly logSchedule?: string | undefined;
-  /** Creates a DataPolicy and a budget even if another operator controls the StatefulSet. */
+  /** Creates a DataPolicy and a PodDisruptionBudget even if another operator controls the StatefulSet. */
   readonly gateOwned?: boolean | undefined;
   /** Return the plan, and change nothing. */
   readonly dryRun?: boolean | undefined;
@@ -55,9 +55,12 @@ export interface FirstBackup {
 
 export interface ProtectResult extends ProtectPlan {
   readonly done: boolean;
-  /** Whether the policy was seen to control the partition. */
+  /** Whether the DataPolicy was seen to control the StatefulSet's partition, which is how it holds back rollouts. */
   readonly gatesRollouts: boolean;
-  /** Whether the webhook that reviews evictions and deletes answered, or the cluster has it built in. */
+  /**
+   * Whether evictions and pod deletions are reviewed: the admission webhook answered a probe, or the cluster has that
+   * review built in.
+   */
   readonly gatesDrains: boolean;
   readonly backup: FirstBackup | null;
 }

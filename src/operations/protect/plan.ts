@@ -17,7 +17,7 @@ import { gap } from './reasons.ts';
 export interface ProtectFacts {
   readonly set: StatefulSet;
   readonly profile: DataProfile | undefined;
-  /** Undefined without a profile or a running member. */
+  /** What the database members report. Undefined if no profile matches, or no member is running. */
   readonly data: SetDataFacts | undefined;
   readonly policies: readonly KubeObject[];
   readonly budgets: readonly KubeObject[];
@@ -105,8 +105,8 @@ export function planProtection(options: ProtectOptions, facts: ProtectFacts): Pr
   const members = loggedIn(options, facts);
   if (options.logSchedule !== undefined && profile?.backup?.log === undefined)
     throw new OperationError(`the log of sts/${name} cannot be shipped. Omit --log-schedule`);
-  // By default, create no gates for a StatefulSet that another operator controls. A partition or a denied pod deletion
-  // could stall that operator's own rollouts.
+  // By default, create no DataPolicy or PodDisruptionBudget for a StatefulSet that another operator controls. A raised
+  // partition or a denied pod deletion could stall that operator's own rollouts.
   const owner = options.gateOwned ? undefined : controllerOf(set);
   const policy = policyFor(namespace, name, policies) ?? (profile && !owner ? newPolicy(options, facts) : undefined);
   // Reuse an existing PodDisruptionBudget, because a second budget for the same pods would make every eviction fail.

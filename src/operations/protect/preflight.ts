@@ -21,8 +21,8 @@ const READER = 'backup-reader';
 function whyUnserved(status: OperatorStatus, namespace: string): string | null {
   if (status.installedBy === 'built-in') return null;
   if (status.installedBy === 'none') return 'the operator is not installed. Run "perdure operator install"';
-  // Ignore problems of single replicas, because one working replica is enough. Also ignore unknown states, because a
-  // user who is limited to one namespace may be unable to check them.
+  // Ignore problems of individual operator replicas, because one working replica is enough. Also ignore reasons that
+  // end in "Unknown": a user who is limited to one namespace may just lack permission to make those checks.
   const problem = status.problems.find(({ reason }) => !/^Operator(RollingOut|PodStuck)$|Unknown$/.test(reason));
   if (problem !== undefined) return `the operator does not work: ${problem.message}. Run "perdure operator status"`;
   const served = status.namespaces;

@@ -80,7 +80,8 @@ export async function protect(options: ProtectOptions, given: OperationContext):
   const { create, policy, schedule } = plan;
   const planned = { ...plan, done: false, gatesRollouts: false, gatesDrains: false, backup: null };
   if (options.dryRun) return planned;
-  // Dry-run only these objects. The others need a role or namespace that does not exist yet.
+  // Try a server-side dry run first, but leave out role bindings and objects in other namespaces. Their dry run would
+  // fail, because they need a role or namespace that has not been created yet.
   const independent = create.filter(
     ({ roleRef, metadata: { namespace = plan.namespace } }) => !roleRef && namespace === plan.namespace,
   );

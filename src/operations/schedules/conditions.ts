@@ -112,7 +112,10 @@ export function verdictsOf(
   return rto === undefined ? all : [...all, rtoMet(rto, status)];
 }
 
-/** Ready needs a current backup and no failure. It does not wait for the first restore test, which may be a week away. */
+/**
+ * Derives a schedule's readiness from its other conditions. It is Ready if it has a current backup and nothing has
+ * failed. The first restore test need not have run, because it may be a week away.
+ */
 function readinessOf(verdicts: readonly Verdict[]): Readiness {
   const as = (state: Readiness['state'], { reason, message }: Verdict): Readiness => ({ state, reason, message });
   const failures = verdicts.filter(({ status, reason }) => status === 'False' && reason !== 'NoRestoreTest');

@@ -29,7 +29,7 @@ export type JobState =
 interface ScheduleSnapshot extends Dependencies {
   readonly schedule: BackupSchedule;
   readonly jobs: { readonly [T in Task]?: JobState };
-  /** The revision of a rollout that waits for a verified backup. */
+  /** The target revision of a rollout that a DataPolicy is holding back until there is a verified backup. */
   readonly heldRollout?: string | undefined;
   readonly now: number;
 }
@@ -93,8 +93,8 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
     draft.set({ lastTest, ...(verified && { verifiedAt: endedAt }) });
     return;
   }
-  // If the pod's report is gone, use the time at which the backup was due. The backup cannot have started earlier, so
-  // it holds at least the writes up to that time.
+  // The report is missing if the Job's pod is gone. For a backup, fall back to the time at which it was due: the backup
+  // cannot have started earlier, so it holds at least the writes up to that time.
   const holdsUntil = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
   if (task === 'backup')
@@ -146,8 +146,8 @@ function takeRequests(draft: Draft, { schedule, heldRollout: rollout }: Schedule
 }
 
 /**
- * Starts the latest due run. A run that falls due while another run is active waits for that run; earlier missed runs
- * count as skipped.
+ * Starts a run of the task if one is due or requested, and the task has no active run. If several scheduled times have
+ * passed, only the latest gets a run, and the others count as skipped.
  */
 function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): void {
   const { spec, metadata } = schedule;

@@ -10,7 +10,10 @@ import type { JobState } from './decide.ts';
 
 const MAX_ERROR_LENGTH = 1000;
 
-/** What the last pod of a Job reported, or else the end of its log. */
+/**
+ * Reads the report from the termination message of a Job's last pod. If a failed pod wrote no report, that message
+ * holds the end of its log, which is returned as the error.
+ */
 async function reportOf(client: Client, { metadata }: KubeObject, hasSucceeded: boolean): Promise<RunReport> {
   const labelSelector = `batch.kubernetes.io/controller-uid=${metadata.uid}`;
   const { items } = await client.list<KubeObject>({ ...PODS, namespace: metadata.namespace ?? '' }, { labelSelector });

@@ -17,7 +17,10 @@ const SCRATCH = '/scratch';
 const REQUESTS = { cpu: '10m', memory: '128Mi' };
 const LEAST_MEMORY_LIMIT = '512Mi';
 
-/** The Job's resources. It gets limits if the member has them, because a quota may require limits. */
+/**
+ * Returns the resources for the Job's container. It gets limits if the backed-up workload has them, because the
+ * namespace may have a ResourceQuota that requires limits.
+ */
 function resourcesLike(workload: StatefulSet): Resources {
   const { cpu, memory } = memberResources(workload).limits;
   const limits = { ...(cpu && { cpu }), ...(memory && { memory: largest([memory, LEAST_MEMORY_LIMIT])! }) };
@@ -25,8 +28,8 @@ function resourcesLike(workload: StatefulSet): Resources {
 }
 
 /**
- * The name contains the task's run number, so that two operators choose the same name. It also contains a hash, which
- * distinguishes a recreated schedule from its predecessor.
+ * Names the Job of a run. The name contains the task's run number, so that two operator instances choose the same name.
+ * It also contains a hash of the schedule's UID, which distinguishes a recreated schedule from its predecessor.
  */
 export const jobName = ({ name = '', uid = '' }: KubeObject['metadata'], task: Task, number: number): string =>
   `${name.slice(0, 36).replace(/\W+$/, '')}-${task}-${number}-${fnv32a(uid).toString(36).slice(-5)}`;
@@ -74,7 +77,7 @@ export function commandOf(
     ...[...option('snapshots', backup.snapshots), ...option('selector', spec.target?.selector)],
     ...[...option('keep', retention?.count), ...option('keep-for', retention?.age)],
     ...(retention?.acceptChanges ?? []).flatMap((each) => option('accept-change', each)),
-    // Keep the backup that a running test reads, which is the backup that was newest when the test began.
+    // Keep retention from deleting the backup that a running restore test reads: the newest one when the test began.
     ...[...option('keep-since', retention && status?.tasks?.test?.active?.dueAt), ...source],
   ];
 }
@@ -115,7 +118,8 @@ export function jobFor(
   const pod = {
     ...{ serviceAccountName, restartPolicy: 'Never', containers: [container] },
     imagePullSecrets: imagePullSecrets?.map((name) => ({ name })) ?? subject?.pullSecrets,
-    // Drop the members' node constraints. The store's volume may be on a node that no member can use.
+    // If the store is a claim, do not inherit the workload's node constraints. The claim's volume may be on a node that
+    // those constraints exclude.
     ...(storeClaim && { nodeSelector: undefined, affinity: undefined }),
     // The grace period is long enough for the backup to run a post hook and clean up.
     terminationGracePeriodSeconds: 120,

@@ -1,4 +1,5 @@
-// On a cluster without a registry, the operator and its Jobs run a stock Node.js image, and load the package from ConfigMaps.
+// On a cluster without an image registry, the operator and its Jobs run a stock Node.js image, and load the Perdure
+// package from ConfigMaps.
 import LOADER from './load-package.cjs?raw' with { type: 'text' };
 
 /** `NAMESPACE/SHA256/PARTS`: where the ConfigMaps are, the checksum of their joined data, and how many there are. */

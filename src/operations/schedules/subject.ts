@@ -14,7 +14,10 @@ export interface Subject {
   readonly pullSecrets: readonly object[] | undefined;
 }
 
-/** Reads the schedule's workload; for an application, its first StatefulSet. Undefined if missing or forbidden. */
+/**
+ * Reads the workload that a schedule backs up. If the schedule covers several StatefulSets, as for a Helm release, the
+ * first is used. Returns undefined if the workload does not exist, or the client may not read it.
+ */
 export async function readSubject(
   client: Client,
   schedule: BackupSchedule,

@@ -21,7 +21,7 @@ export function specError(spec: ScheduleSpec): string | null {
   return isApplication && spec.log ? 'log: an application has no log. Give its database a separate schedule' : null;
 }
 
-/** Null if the task has no schedule. */
+/** Returns the task's first scheduled time after `after`, or null if the task has no schedule. */
 export function timeAfter(spec: ScheduleSpec, task: Task, after: number): number | null {
   const schedule = spec[task]?.schedule;
   return schedule === undefined ? null : nextTime(parseSchedule(schedule), after, spec.timeZone);

@@ -118,7 +118,10 @@ function webhookDenial(error: string, workload: Subject, pod: PodName, world: Wo
   };
 }
 
-/** An unreachable webhook with failurePolicy Fail, most often left behind by an uninstalled controller. */
+/**
+ * Explains a rejection caused by an unreachable webhook with failurePolicy Fail. Most often, an uninstalled controller
+ * has left the webhook behind.
+ */
 function webhookFailure(error: string, pod: PodName, world: World): Found | null {
   const [, webhook, message = ''] = /failed calling webhook "([^"]+)": (.*)$/s.exec(error) ?? [];
   if (webhook === undefined) return null;

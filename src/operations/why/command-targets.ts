@@ -30,7 +30,7 @@ const COMMAND =
  */
 const RESTARTS_MEMBER = /^perdure (?:rebuild pod\/|move \S+ --member )(\S+).* -n (\S+)$/;
 
-/** The parts of a patch that start or release a rollout. */
+/** Matches a `kubectl patch` body that starts a rollout, or lets a held rollout continue. */
 const ROLLS_OUT = /template"|\/template\/|partition|RollingUpdate|Recreate|paused/;
 
 function workloadTargets(workload: Subject, verb: string, rest: string, world: World): Targets {

@@ -14,8 +14,8 @@ import { responds } from '../members/verdicts.ts';
 const isUnknownFact = ({ reason }: { readonly reason: string }): boolean => reason.endsWith('Unknown');
 
 /**
- * The assessment in the status of the set's DataPolicy. Undefined if no operator keeps the status current, or if the
- * policy queried no member.
+ * Returns the database health that the set's DataPolicy has recorded in its status. Undefined if no operator keeps that
+ * status current, or if the policy queried no member.
  */
 function recorded(set: StatefulSet, world: World): DataAssessment | undefined {
   const status = policyOf(set, world)?.status?.health;

@@ -52,8 +52,9 @@ export function recreateSet(set: StatefulSet, spec: object, world: World): reado
 }
 
 /**
- * Returns the command that grows a member's claim and the matching claims of the other members. The StorageClass must
- * allow expansion before the command is run. Returns undefined if the command could have other effects too.
+ * Returns the `perdure resize` command that grows a member's claim and the matching claims of the other members. The
+ * StorageClass must allow expansion before the command is run. Returns undefined if the command might do more than
+ * that, such as shrink a larger claim.
  */
 export function resizeCommand(claim: PersistentVolumeClaim, size: string, world: World): string | undefined {
   const { namespace = '', name = '' } = claim.metadata;
@@ -92,7 +93,8 @@ function canSwapVolumes(set: StatefulSet, member: string, world: World): boolean
   const pod = facts.members.find(({ name }) => name === member)?.pod;
   const claims = claimsOfMember(facts, member, world);
   const data = reportsOf(set, world);
-  // Unless the members keep their roles across a restart, the command may need --trust-roles.
+  // Offer no fix if a member other than the first is the leader, unless the database uses a quorum. The members might
+  // not keep their roles across a restart, so `perdure move` or `perdure rebuild` may require --trust-roles.
   const keepsRoles =
     data?.votes ||
     !data?.members.some(
@@ -123,8 +125,8 @@ export function moveFix(set: StatefulSet, pod: Pod, world: World): readonly Fix[
 }
 
 /**
- * Offers to resync a replica whose only problem is its replication link. A healthy third member must exist to confirm
- * the leader's data. The fix never uses --discard.
+ * Suggests `perdure rebuild` to resync a replica whose only problem is its replication link. A healthy third member
+ * must exist to confirm the leader's data. The suggested command never includes --discard.
  */
 export function rebuildFix(set: StatefulSet, member: string, world: World): readonly Fix[] {
   const [data, health] = [reportsOf(set, world), dataHealthOf(set, world)];

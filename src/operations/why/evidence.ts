@@ -40,7 +40,9 @@ const MAX_EARLIER_ERRORS = 5;
 const LOOKS_LIKE_ERROR = /\b(fatal|panic|error|exception|caused by|denied|cannot|failed)\b|\w(Error|Exception)\b/i;
 /** Conditions for which True is the unhealthy status. */
 const BAD_WHEN_TRUE = /Pressure$|Failure|Failed$|Remaining$|Error$|Unavailable$|^DisruptionTarget$|^PodResizePending$/;
-/** These messages only repeat which containers or pods are not ready. */
+/**
+ * Matches the reasons whose messages are not worth quoting, as they only repeat which containers or pods are not ready.
+ */
 const UNINFORMATIVE =
   /^(ContainersNot(Ready|Initialized)|PodFailed|PodCompleted|MinimumReplicasUnavailable|CrashLoopBackOff)$/;
 
@@ -84,8 +86,9 @@ function troubledPods(subject: Subject, world: World): readonly Subject[] {
 }
 
 /**
- * Selects the objects to quote. An object is quoted if it appears in a finding that is more severe than a risk or a
- * note. The troubled pods of `roots` are always quoted.
+ * Selects the objects whose status, events and logs are quoted. An object is selected if it appears in a finding that
+ * is more severe than a risk or a note. The troubled pods of `roots`, the objects being explained, are selected even
+ * without a finding. Pods beyond the limits are returned in `omitted`.
  */
 export function evidenceSubjects(roots: readonly Subject[], findings: readonly Finding[], world: World) {
   const named = subjectsIn(findings.filter((finding) => isUnsolved(finding) || finding.severity === 'warning'));

@@ -30,7 +30,8 @@ export function findingsOf(subject: Subject, world: World, trail: readonly Subje
 
 /**
  * Evaluates the causes in three rounds. Ordinary causes come first. Causes marked `fallback` run if none of those
- * explained the object. Causes marked `suspect` run if the object has an unsolved finding.
+ * explained the object. Causes marked `suspect`, which only suggest a possible reason, run if a finding shows that the
+ * object is blocked or waiting.
  */
 function evaluate(
   causes: readonly Cause[],
@@ -157,7 +158,9 @@ function withMore(
   return withoutRepeats([...findings, ...fresh].sort(bySeverity));
 }
 
-/** The IDs of causes that are reported both for a claim and for the claim's StatefulSet. */
+/**
+ * The IDs of claim causes that a namespace overview omits, because the claim's StatefulSet reports the same problem.
+ */
 const REPORTED_BY_SET: readonly string[] = ['claims-smaller', 'claim-recreated'];
 
 /**

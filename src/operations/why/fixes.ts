@@ -134,7 +134,10 @@ export const CHECK_CONTROLLER_MANAGER = fix(
   kubectl('kube-system', 'get', 'lease', 'kube-controller-manager', '-o', 'yaml'),
 );
 
-/** For a Deployment whose rolling update deadlocks, because the new pod waits for a volume that the old pod holds. */
+/**
+ * Suggests the Recreate strategy if a Deployment's rolling update is deadlocked: the new `pod` waits for a volume that
+ * an old pod, one of `holders`, still uses.
+ */
 export function recreateStrategyFix(pod: Pod, holders: readonly Pod[], world: World): readonly Fix[] {
   const workload = workloadOf(pod, world);
   if (workload?.kind !== 'Deployment') return [];

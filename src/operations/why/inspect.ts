@@ -90,9 +90,10 @@ export async function readVolumeUsage(client: Client, clock: Clock, pods: readon
 }
 
 /**
- * Lists the objects around the subject, as `observe` does, and then reads what only kubelets know: the logs of the pods that are
- * in trouble, and the usage of volumes. It also reads what the pods need to start, and masks their Secrets. A client without
- * `logs` cannot reach kubelets, so it reads neither logs nor volume usage.
+ * Lists the objects around the subject, as `observe` does, and then reads what only kubelets know: the logs of the pods
+ * that are in trouble, and the usage of volumes. It also reads the ConfigMaps, Secrets and ServiceAccounts that the
+ * pods refer to, and keeps the Secrets' values so that they can be masked in quoted text. A client without a `logs`
+ * method cannot reach kubelets, so logs and volume usage are then skipped.
  */
 export async function inspect(client: InspectClient, subject: Subject, clock: Clock): Promise<Observed> {
   const observed = await observe(client, subject);

@@ -18,7 +18,7 @@ export function asSet(pod: Pod, world: World): StatefulSet {
   return withPodSpec(set, pod);
 }
 
-/** A pod that never started has no data to lose. */
+/** Whether any of the pod's regular containers has ever started. If none has, the pod has no data to lose. */
 const hasRun = ({ status }: Pod): boolean =>
   status.containerStatuses?.some(
     ({ state, lastState }) => (state?.running ?? state?.terminated ?? lastState?.terminated) !== undefined,

@@ -32,7 +32,7 @@ export const VOLUME_TOPOLOGY_RULE: Rule = {
   source: 'PersistentVolume spec.nodeAffinity',
 };
 
-/** `10Gi, 3d old`. */
+/** Formats a claim's size and age, for example `10Gi, 3d old`. */
 export const sizeAndAge = ({ size, ageMs }: ReturnType<typeof claimSummary>): string =>
   `${size ?? 'unknown size'}, ${ageText(ageMs)} old`;
 
@@ -43,14 +43,14 @@ export const sizeAndAge = ({ size, ageMs }: ReturnType<typeof claimSummary>): st
 export const unschedulableText = (p: { readonly count: number; readonly nodes: number }, one: string, many: string) =>
   `cannot be scheduled: ${nodesText(p)} ${plural(p.count, one, many)}`;
 
-/** `12.5Mi`. */
+/** Formats a number of bytes, for example `12.5Mi`. */
 export function bytesText(bytes: number): string {
   const units = ['B', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi'];
   const power = Math.min(units.length - 1, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
   return `${Number((bytes / 1024 ** power).toFixed(1))}${units[power]}`;
 }
 
-/** `last` is the newest of `count` events in which a kubelet evicted or rejected a pod. */
+/** Builds the reason for pods that a kubelet evicted or rejected. `last` is the newest of `count` such events. */
 export function removalReason(last: TimedEvent, count: number, world: World, workload?: Subject): Reason {
   const params = {
     pod: last.event.involvedObject.name,

@@ -101,7 +101,10 @@ interface Listing {
   readonly unseen?: string;
 }
 
-/** A list that cannot be read is not fatal: the explanation says what it could not see. */
+/**
+ * Lists a resource page by page. An API error is returned in `unseen` instead of thrown, so that the explanation can
+ * continue and say what it could not read.
+ */
 async function tryList(client: Client, list: ObjectList, target: Target, options: ListOptions = {}): Promise<Listing> {
   const items: KubeObject[] = [];
   let next: string | undefined;

@@ -105,7 +105,7 @@ function treeOf(finding: Finding, depth: number, options: PrintOptions, named = 
   return [text, ...finding.because.map((deeper) => treeOf(deeper, depth + 1, options))].join('\n');
 }
 
-/** The root cause comes first, because that is where to start. */
+/** Flattens the findings so that each root cause precedes its effects, because the user should start there. */
 function deepestFirst(findings: readonly Finding[]): readonly Finding[] {
   return findings.flatMap((finding) => [...deepestFirst(finding.because), finding]);
 }

@@ -12,7 +12,8 @@ const RESOURCES = { Secret: SECRETS, ConfigMap: CONFIG_MAPS, ServiceAccount: SER
 const AT_ONCE = 20;
 
 /**
- * When the object's data was last written. Undefined for certificates, which are meant to be renewed while pods run.
+ * Returns when the object's data was last written, which is used to warn about changes made after a pod started.
+ * Undefined for a TLS Secret, because certificates are meant to be renewed while pods run.
  */
 function writtenAt({ metadata, type }: KubeObject): number | undefined {
   if (type === 'kubernetes.io/tls') return undefined;
@@ -24,7 +25,10 @@ function writtenAt({ metadata, type }: KubeObject): number | undefined {
   );
 }
 
-/** Reads what these pods and workloads refer to. The values of Secrets are kept only to mask them. */
+/**
+ * Reads the Secrets, ConfigMaps and ServiceAccounts that these pods and workloads refer to. The values of Secrets are
+ * kept only so that they can be masked in quoted logs and messages.
+ */
 export async function readReferences(
   client: Client,
   objects: readonly KubeObject[],

@@ -32,8 +32,8 @@ export const KINDS = {
 export interface Scene {
   readonly profile?: DataProfile;
   /**
-   * By ordinal: what differs from a healthy member. web-0 leads. A report with `silent` replaces the whole default
-   * report.
+   * For each ordinal, the fields that differ from the report of a healthy member. By default, web-0 is the leader. A
+   * report with `silent` (the member did not answer) replaces the whole default report.
    */
   readonly reports?: Readonly<Record<number, Report>>;
   readonly unready?: readonly number[];

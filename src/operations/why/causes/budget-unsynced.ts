@@ -24,7 +24,8 @@ function unscalablePods(budget: PodDisruptionBudget, message: string, world: Wor
   return world.observed.pods.flatMap((pod) => {
     const owner = controllerOf(pod);
     if (owner === undefined || SCALABLE.includes(owner.kind) || !isForPod(budget, pod)) return [];
-    // The controller's message names a custom resource by its API group.
+    // Whether a custom resource is scalable shows only in the disruption controller's error, so look for the owner's
+    // API group there.
     const isNamed = message.includes(`.${owner.apiVersion.split('/')[0]} does not implement the scale subresource`);
     return Object.hasOwn(UNSCALABLE, owner.kind) || isNamed ? [{ pod, owner }] : [];
   });

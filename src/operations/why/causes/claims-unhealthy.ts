@@ -17,7 +17,10 @@ const isResizing = ({ spec, status }: PersistentVolumeClaim): boolean =>
     status.capacity?.storage ?? spec.resources.requests?.storage ?? '0',
   ) > 0;
 
-/** Reports claims that have problems while their pods are still Ready. No other cause would lead to those claims. */
+/**
+ * Reports claims that have problems while their pods are still Ready. Other causes reach a claim through a failing pod,
+ * so they would miss these claims.
+ */
 export const claimsUnhealthy = causeForKinds([...WORKLOAD_KINDS, 'Pod'], {
   id: 'claims-unhealthy',
   applies(_, world, subject) {

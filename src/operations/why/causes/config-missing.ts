@@ -79,7 +79,10 @@ function interpret(error: string, pod: Pod, world: World): Omit<Found, 'severity
   };
 }
 
-/** A volume whose ConfigMap or Secret is missing prevents all containers from being created. */
+/**
+ * Returns the FailedMount message of a volume whose ConfigMap, Secret or key is missing. Such a volume prevents all
+ * containers from being created, so the event is ignored once any container exists.
+ */
 function mountError(pod: Pod, world: World): string | null {
   if (!isLive(pod, world) || containersOf(pod).some(({ status }) => status?.containerID !== undefined)) return null;
   const event = world

@@ -11,7 +11,10 @@ import { describePod } from '../fixes.ts';
 
 const REASONS = ['CreateContainerError', 'RunContainerError', 'PreCreateHookError', 'PreStartHookError'];
 
-/** Between attempts the status says `CrashLoopBackOff`, and only the last termination has the error. */
+/**
+ * Returns the error that keeps a container from starting, or null. The last termination is checked too, because between
+ * attempts the waiting reason is only `CrashLoopBackOff`.
+ */
 function startError(status: ContainerStatus, now: number): { reason?: string; message?: string } | null {
   const { waiting, running } = status.state ?? {};
   if (waiting?.reason !== undefined && REASONS.includes(waiting.reason)) return waiting;

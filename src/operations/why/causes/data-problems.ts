@@ -19,7 +19,7 @@ import { readLog } from '../fixes.ts';
 const source = 'docs/why.md, members that keep data';
 const SEVERITIES = { blocking: 'blocks', warning: 'warning', risk: 'risk' } as const;
 
-/** The problems that have a cause of their own. All others are `data-unhealthy`. */
+/** Maps a problem's reason code to the ID of the cause that reports it. `data-unhealthy` reports all other codes. */
 const CAUSE_IDS: Readonly<Record<string, string>> = {
   MultipleLeaders: 'several-leaders',
   NoLeader: 'no-leader',
@@ -49,7 +49,7 @@ function logOf(set: StatefulSet, member: string | undefined, world: World): read
 
 type Adapt = (problem: DataProblem, set: StatefulSet, world: World) => Partial<Found>;
 
-/** One finding for each problem. */
+/** Builds a cause that returns one finding for each database problem that belongs to `id` (see `CAUSE_IDS`). */
 const problemCause = (id: string, text: string, adapt: Adapt = () => ({})): Cause =>
   cause({
     id,

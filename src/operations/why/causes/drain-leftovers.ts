@@ -38,7 +38,7 @@ export const drainLeftovers = cause({
       return { severity: 'note', says, rule, ways: [uncordon] };
     }
     const evictable = remaining.filter((pod) => evictionRefusal(pod, world) === null);
-    // `drain-blocked` reports the pods that a budget protects.
+    // If PodDisruptionBudgets protect all remaining pods, leave the report to the `drain-blocked` cause.
     if (evictable.length === 0) return null;
     const bare = namesOf(evictable.filter((pod) => controllerOf(pod) === undefined));
     const withEmptyDir = namesOf(evictable.filter(hasEmptyDir));

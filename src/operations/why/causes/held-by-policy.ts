@@ -40,7 +40,7 @@ export const heldByPolicy = cause({
     const { phase, subject } = status;
     const override = overrideOf(status);
     if (phase === undefined || phase === 'Settled') return policy === undefined ? null : unusedOverride(policy);
-    // The status of a stopped operator is stale: `no-operator` reports that instead.
+    // If the operator has stopped, the policy's status is stale. Leave the report to the `no-operator` cause.
     if (phase !== 'Paused' && stoppedOperator(world) !== undefined) return null;
     const text = withoutOverrideHint(status);
     const params = { ...status.params, phase, ...(subject === undefined ? {} : { subject }) };

@@ -11,8 +11,8 @@ import type { World } from '../../base/world.ts';
 import { editCommand, restartPerdure, templateFix } from '../fixes.ts';
 
 /**
- * On Perdure, a hostPath volume can fail to mount for other reasons too. The node agent's event shows whether hostPath
- * volumes are disabled.
+ * Whether a pod's mount failed because Perdure has hostPath volumes disabled. The node agent's event is checked,
+ * because a hostPath volume can fail to mount for other reasons too.
  */
 export const isHostPathDisabled = (pod: Pod, world: World): boolean =>
   isPerdure(world) && failedMount(pod, world)?.message.includes(HOST_PATH_NOT_ALLOWED) === true;

@@ -121,7 +121,10 @@ import { volumeMount } from './volume-mount.ts';
 import { workloadCreationRefused } from './workload-creation-refused.ts';
 import { workloadPods } from './workload-pods.ts';
 
-/** The causes that are evaluated anywhere in a chain, in this order. Findings of equal severity keep this order. */
+/**
+ * The causes that are evaluated for every object that `why` visits: the object it was asked about, and each object that
+ * a finding points to. They run in this order, and findings of equal severity keep this order.
+ */
 export const CAUSES: readonly Cause[] = [
   setTerminating,
   evictedRepeatedly,

@@ -11,7 +11,7 @@ import { containerFor } from '../../members/select.ts';
 import { asSet } from '../losses.ts';
 import { bytesText } from '../messages.ts';
 
-/** A slot is blamed only if it retains at least this share of the volume. */
+/** A replication slot is blamed only if the WAL that it retains takes up at least this share of the volume. */
 const MIN_SHARE = 0.1;
 
 function fixesOf(slot: string, active: boolean, pod: Pod, world: World): readonly Fix[] {

@@ -21,7 +21,10 @@ const endpointOf = (pod: Pod): Endpoint => ({
   ip: pod.status.podIP,
 });
 
-/** What the pod is configured with and what it last reported, split into words. Host names are split at their dots. */
+/**
+ * Collects the words in a pod's configuration, last output and probe failures, to find the Services and ports that it
+ * uses. Host names are split at their dots, so `db.shop.svc` yields the Service name `db`.
+ */
 function mentionsOf(pod: Pod, world: World): ReadonlySet<string> {
   const texts = containersOf(pod).flatMap((view) => [
     ...wordsOf(view.spec),
@@ -46,7 +49,7 @@ function destinationsOf(pod: Pod, mentions: ReadonlySet<string>, world: World) {
   const set = setOf(pod, world);
   const services = world.observed.services.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
   const members = set === undefined ? [] : setFacts(set, world).members;
-  // A member that does not exist yet will have this pod's labels.
+  // Check one other member on behalf of all peers. If it has no pod yet, assume that it will get this pod's labels.
   const peer = members
     .filter((member) => member.pod !== pod)
     .map((member) => ({ name: member.name, pod: member.pod }))[0];

@@ -12,7 +12,10 @@ import type { World } from '../../base/world.ts';
 
 const source = 'spec.containers[].env, envFrom; spec.volumes[].configMap, secret';
 
-/** The references whose objects were looked up. */
+/**
+ * Pairs each of an object's references, such as to a Secret, with the result of looking it up. References that were not
+ * looked up are omitted.
+ */
 const resolved = (object: KubeObject, { observed }: World) =>
   referencesOf(object).flatMap((reference) => {
     const found = observed.referenced?.find(
@@ -34,7 +37,7 @@ export const nextStartFails = causeForKinds([...SERVING_KINDS, 'Pod'], {
       .filter(({ optional, keys, key }) => !optional && (keys === null || (key !== undefined && !keys.includes(key))))
       .map(({ kind, name, key, keys }) => ({ kind, name, key: keys === null ? undefined : key }));
     const missing = [...new Map(gone.map((each) => [JSON.stringify(each), each])).values()];
-    // `config-missing` reports pods that are stuck already.
+    // Report nothing if no pod is running. The `config-missing` cause reports pods that already fail to start.
     if (missing.length === 0 || podsOfSubject(subject, world).every((pod) => startOf(pod) === Infinity)) return null;
     return {
       severity: 'risk',

@@ -17,7 +17,7 @@ export const orphanedClaimsOfSet = cause({
     const orphans = orphanedClaims(facts, world);
     if (orphans.length === 0) return null;
     const names = namesOf(orphans);
-    // While the database is in trouble, an orphaned claim may hold the best remaining copy.
+    // Do not suggest deletion while the database has problems: an orphaned claim may hold the best copy of its data.
     const isTroubled = (dataHealthOf(set, world)?.problems ?? []).some(({ severity }) => severity !== 'risk');
     return {
       severity: 'note',

@@ -8,7 +8,7 @@ import { reason } from '../../base/reason.ts';
 import { listedAre, plural } from '../../base/text.ts';
 import { canRecreate, recreateSet } from '../day-two.ts';
 
-/** With Parallel, followers start before there is a leader, and crash. */
+/** With podManagementPolicy Parallel, followers start before there is a leader, and crash. */
 export const parallelCrashLoop = cause({
   id: 'parallel-crash-loop',
   kind: 'StatefulSet',

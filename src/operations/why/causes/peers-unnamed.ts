@@ -10,7 +10,7 @@ import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 import { recreateSet } from '../day-two.ts';
 
-/** A startup that does not depend on peers finishes within this time. */
+/** How long a pod may be unready before a deadlock is suspected. A startup that needs no peers finishes sooner. */
 const STUCK_AFTER_MS = 5000;
 
 /** Members need each other's DNS names to become Ready, but only Ready members have DNS names. */

@@ -13,8 +13,8 @@ import { describePod } from '../fixes.ts';
 
 /** The container that made the pod fail. */
 function failedContainer({ status }: Pod, world: World) {
-  // Check the regular containers first. Sidecars are listed among the init containers, and are killed once the regular
-  // containers have exited.
+  // Check the regular containers first. Sidecars, which are listed among the init containers, are killed once the
+  // regular containers have exited. A sidecar can therefore have a nonzero exit code without being the cause.
   for (const container of [...(status.containerStatuses ?? []), ...(status.initContainerStatuses ?? []).toReversed()]) {
     const exit = lastExit(container);
     if (exit !== null && exit.exitCode !== 0) return { name: container.name, exit: exitParams(exit, world) };

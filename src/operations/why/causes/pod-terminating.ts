@@ -18,7 +18,7 @@ export const podTerminating = cause({
   kind: 'Pod',
   applies(pod, world) {
     if (!isTerminating(pod) || isHeldByFinalizers(pod, world)) return null;
-    // `node-lost` explains a pod that may still be running.
+    // A pod on a lost node may still be running. Leave that case to the `node-lost` cause.
     if (nodeLost(pod, world) && !isDone(pod)) return null;
     const { namespace = '', name = '', deletionTimestamp } = pod.metadata;
     const overdueMs = world.since(deletionTimestamp);

@@ -29,7 +29,7 @@ export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
     const removals = recentRemovals(subject, world);
     const [last] = removals;
     const isPod = subject.kind === 'Pod';
-    // `pod-failed` reports a single removal of the pod itself.
+    // If the only eviction or rejection is the one that made this pod fail, leave it to the `pod-failed` cause.
     if (last === undefined || (isPod && removals.length === 1 && object.status.phase === 'Failed')) return null;
     const isDown = isPod ? object.status.phase !== 'Running' : lacksPods(subject, world);
     const recent = removals.filter(({ at }) => world.now - at < WINDOW_MS).length;

@@ -8,8 +8,9 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * A log line that quotes a Service's variable or its value suggests a name clash, unless the line matches this pattern.
- * A client that uses the variable as intended prints the value too when it cannot connect.
+ * Matches connection errors, which are ignored when a log is searched for a variable that the kubelet sets for a
+ * Service, such as `DB_PORT=tcp://10.0.0.1:5432`. A mention normally suggests that the program mistook the variable for
+ * one of its own settings. But a client that uses it as intended also prints the value when it cannot connect.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 
@@ -40,7 +41,10 @@ function isImplicated(
   return program.split('-').includes(service) && lines.slice(-3).some((line) => /\bport\b/i.test(line));
 }
 
-/** A Service that is named like one of the program's settings injects a URL where the program expects a port number. */
+/**
+ * The kubelet's variable for a Service clashes with a setting of the program. For example, a Service named `kafka`
+ * produces `KAFKA_PORT=tcp://…`, where the program expects a port number.
+ */
 export const serviceLink = cause({
   id: 'service-link',
   kind: 'Pod',

@@ -12,7 +12,10 @@ import { roleOf } from '../../databases/roles.ts';
 import { editCommand } from '../fixes.ts';
 import { asSet } from '../losses.ts';
 
-/** The ports that a pod declares, and those of its database. Empty if the pod may listen on any port. */
+/**
+ * Returns the ports that a pod declares, and those that its database is known to use. An empty list means that the
+ * ports are unknown, so the pod may listen on any.
+ */
 export function knownPorts(pod: Pod, world: World): readonly number[] {
   const declared = containersOf(pod).flatMap(({ spec }) =>
     (spec.ports ?? []).map(({ containerPort }) => containerPort),

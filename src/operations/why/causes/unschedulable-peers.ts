@@ -67,9 +67,9 @@ export const unschedulablePeers = cause({
 });
 
 /**
- * Running pods keep the anti-affinity rule that they were created with, even if the template has changed
- * (kubernetes#110718). That old rule still keeps new pods away, so the running pods must be replaced before new pods
- * can be scheduled.
+ * Suggests scaling down to the members that could be scheduled, either for good or while the anti-affinity rule is
+ * relaxed. Editing the template alone is not enough: running pods keep the rule that they were created with
+ * (kubernetes#110718), and that rule keeps new pods away until the running pods have been replaced.
  */
 function scaleDownFixes(set: StatefulSet, world: World): Fix[] {
   const { namespace, name, members, replicas } = setFacts(set, world);

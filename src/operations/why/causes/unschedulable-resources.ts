@@ -58,7 +58,7 @@ export const unschedulableResources = cause({
 
 /** What the pod requests of a resource, and the most that any schedulable node can allocate. */
 function shortage(pod: Pod, resource: string, world: World) {
-  // Init containers are left out: they rarely request more than the others together.
+  // Init containers are left out, because they rarely request more than all regular containers together.
   const requests = pod.spec.containers.flatMap((container) => container.resources?.requests?.[resource] ?? []);
   const [largest] = world.observed.nodes
     .filter((node) => unusable(node) === null)

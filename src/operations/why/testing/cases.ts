@@ -1,13 +1,14 @@
 import type { Observed } from '../../base/observed.ts';
 import { parseSubject, type Subject } from '../../base/subject.ts';
 
-/** A small world, and the expected explanation. */
+/** A test case for `why`: a few observed objects, and the explanation that is expected for `subject`. */
 export interface Case {
   readonly name: string;
   readonly subject: Subject;
   readonly world: Observed;
   /**
-   * The expected cause IDs, from the subject down to the deepest cause. The first branch with all of them is checked.
+   * The expected cause IDs, from the subject down to the deepest cause. Findings form a tree, and the test checks the
+   * first branch that contains all these IDs.
    */
   readonly path: readonly string[];
   readonly state: 'blocked' | 'waiting' | 'warned' | 'fine';
@@ -20,5 +21,5 @@ export interface Case {
   readonly ways?: readonly (readonly [command: string, data: string])[];
 }
 
-/** `sts/web` in the namespace of the tests. */
+/** Parses a subject such as `sts/web`, and places it in the namespace that the tests use. */
 export const at = (text: string): Subject => parseSubject(text, 'shop');
