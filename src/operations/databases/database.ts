@@ -5,7 +5,10 @@ import type { DataProfile } from './profile.ts';
 /** Everything Perdure knows about one database. Each folder here defines one, and index.ts lists them. */
 export interface Database {
   readonly name: string;
-  /** Matches image names without registry, path and tag. Queries and backups use only the images that `profile` lists. */
+  /**
+   * Matches image names without registry, path and tag. A match only identifies the database. Queries and backups go by
+   * the separate list of images in `profile`.
+   */
   readonly images: RegExp;
   /** Matches the file name of the server executable. */
   readonly server: RegExp;
@@ -14,8 +17,8 @@ export interface Database {
   /** The database needs a majority of its members. */
   readonly votes: boolean;
   /**
-   * How a container's role differs from the default. `settings` has one line for each variable, for the command line,
-   * and for each line of a configuration file.
+   * Returns the parts of a container's role that differ from the database's default role. `settings` is the container's
+   * configuration as text: its variables (one per line), its command line and its configuration files.
    */
   readonly role?: (container: Container, settings: string, setName: string) => Partial<Role>;
   /** For an image that ships two databases, returns the other database if the container runs that database instead. */
@@ -30,7 +33,7 @@ export interface Database {
   readonly knownImage?: (image: ImageName, settings: string) => KnownImage | undefined;
   /** The default ports on which members connect to each other. */
   readonly peerPorts?: readonly number[];
-  /** Replication is set up only if an argument or variable matches this pattern. */
+  /** Matches the arguments and variables which suggest that a container is configured for replication. */
   readonly replicationSettings?: RegExp;
   /** The server has nothing to flush at shutdown. */
   readonly stopsQuickly?: true;
@@ -51,11 +54,11 @@ export interface Database {
   /** How to query and back up the database. Only for databases that were tested with the real server. */
   readonly profile?: DataProfile;
   /**
-   * Profiles for other modes of the same images. They are matched before `profile`, and a member may report that one of
-   * them applies.
+   * Profiles for other modes of the same images, such as MySQL Group Replication. They are matched before `profile`. A
+   * query of a running member may also reveal that one of them applies.
    */
   readonly variants?: readonly DataProfile[];
-  /** What `perdure simulate` assumes about a StatefulSet with that profile. */
+  /** What `perdure simulate` assumes about failover in a StatefulSet that uses `profile`. */
   readonly failover?: FailoverAssumptions;
 }
 
@@ -125,7 +128,7 @@ export interface KnownImage {
 interface FailoverAssumptions {
   /** The leader can change only if the pod template, as JSON, matches this pattern. */
   readonly enabledBy?: RegExp;
-  /** Infinity if only a switchover changes the leader. */
+  /** How long an automatic failover takes. Infinity if only a switchover changes the leader. */
   readonly afterMs?: number;
   /** How many writes a promoted member may be behind by. */
   readonly maxLostWrites?: number;

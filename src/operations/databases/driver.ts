@@ -43,9 +43,10 @@ export interface Session {
   /** The lag that counts as caught up, in the profile's unit. */
   readonly maxLag: number;
   /**
-   * Runs a command in the database's container and returns its output; rejects with the end of its standard error. The overrides
-   * are in its environment: PERDURE_PORT, PERDURE_USERNAME, PERDURE_PASSWORD or PERDURE_PASSWORD_FILE or PERDURE_PASSWORD_VARIABLE,
-   * PERDURE_TLS (true or false), PERDURE_TLS_CA, PERDURE_TLS_CERT, PERDURE_TLS_KEY and PERDURE_TLS_INSECURE (true).
+   * Runs a command in the database's container and returns its output. If the command fails, rejects with the end of
+   * its standard error. The command gets the `connection` overrides as environment variables: PERDURE_PORT,
+   * PERDURE_USERNAME, PERDURE_PASSWORD or PERDURE_PASSWORD_FILE or PERDURE_PASSWORD_VARIABLE, PERDURE_TLS (true or
+   * false), PERDURE_TLS_CA, PERDURE_TLS_CERT, PERDURE_TLS_KEY and PERDURE_TLS_INSECURE (true).
    */
   exec(member: Peer, command: readonly string[], options?: ExecOptions): Promise<string>;
   /** A GET or POST through `pods/proxy`, which cannot carry credentials. The response must be JSON. */
@@ -54,7 +55,7 @@ export interface Session {
   pause(): Promise<void>;
 }
 
-/** Null means that the fact does not apply to this member. For example, an arbiter has no identity. */
+/** A member's safety facts. Null means that a fact does not apply: for example, an arbiter has no identity. */
 type SafetyReport = { readonly [Name in SafetyFact]?: SafetyValues[Name] | Unknown | null };
 
 /** What is known about one member. An omitted fact is unknown. */

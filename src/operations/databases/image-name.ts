@@ -18,7 +18,8 @@ export function imageName(image = ''): ImageName {
   const segments = reference.split('/');
   const [name = '', tag = ''] = segments.pop()!.split(':');
   const host = /[.:]|^localhost$/.test(segments[0] ?? '') ? segments.shift()! : '';
-  // Mirrors keep the `library/` of official images in their paths.
+  // A path that ends in `library/NAME` counts as an official Docker Hub image on any registry, because mirrors keep
+  // that segment.
   const isOfficial = segments.at(-1) === 'library';
   return {
     registry: isOfficial || DOCKER_HUB.test(host) ? '' : host,
@@ -29,5 +30,5 @@ export function imageName(image = ''): ImageName {
   };
 }
 
-/** Bitnami's images share their names with the official ones, but not their layout. */
+/** Whether an image is Bitnami's. Those images have the same names as the official ones, but a different layout. */
 export const isBitnami = ({ repository }: ImageName): boolean => /(^|\/)bitnami\w*\//.test(repository);

@@ -1,4 +1,5 @@
-// Point-in-time recovery for a log whose positions are not integers, or that must be parsed to be replayed.
+// The interface that a database implements for point-in-time recovery if its log positions are not integers, or if its
+// log must be parsed to be replayed.
 import type { Command } from './backup-profile.ts';
 
 /**
@@ -7,7 +8,7 @@ import type { Command } from './backup-profile.ts';
  */
 export type Cursor = string;
 
-/** The leader's container. */
+/** Runs commands in the leader's container. */
 export interface LogSource {
   text(command: Command): Promise<string>;
   /** Streams a command's output. The stream ends with an error if the command failed or some of its output was lost. */
@@ -24,13 +25,16 @@ export interface LogEnd {
   /** The log up to `cursor` has every write that was acknowledged by this time. */
   readonly time: string;
   readonly cursor: Cursor;
-  /** The earlier cursors that are not part of the leader's history. */
+  /** Those of the `earlier` cursors passed to `LogDriver.end` that are not part of the leader's history. */
   readonly diverged: readonly Cursor[];
   /** Yields the log after one of the earlier cursors, and returns the cursor of its end. @throws LogBroken */
   read(from: Cursor): AsyncGenerator<Buffer, Cursor>;
 }
 
-/** Access to the loader pod, after the backup has been loaded. Its commands get `{locations}`. */
+/**
+ * Access to the loader pod, which has just loaded the backup onto the restored volumes. The `{locations}` placeholder
+ * is filled in for commands that run there.
+ */
 export interface ReplayAccess {
   /** The cursor from just before the backup. The exact start position is recorded in the backup's data. */
   readonly from: Cursor;

@@ -65,11 +65,17 @@ interface Observation extends Request {
   readonly facts: Readonly<Partial<Record<FactName, Extraction>>>;
 }
 
-/** An idempotent request that is repeated until its response reports the wanted state. `{member}` and `{id}` name its subject. */
+/**
+ * An idempotent request that is repeated until its response reports the wanted state. `{member}` and `{id}` are
+ * replaced by the pod name and database ID of the member that the action is about.
+ */
 export interface DeclaredAction extends Request {
   /** Default: any member that is not leaving. */
   readonly sendTo?: 'member' | 'any';
-  /** `true` when the action is complete. Without this field, the action is complete once a request succeeds. */
+  /**
+   * Extracts a value that is `true` once the action is complete. Without this field, the first successful request
+   * completes the action.
+   */
   readonly until?: Extraction;
   readonly blocked?: Extraction;
   readonly progress?: Extraction;
@@ -143,7 +149,7 @@ export interface DataProfile {
   readonly forget?: Request;
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
-  /** Built-in profiles only: replaces `backup` with `--physical`. */
+  /** Built-in profiles only: used instead of `backup` if the user passes `--physical`. */
   readonly physicalBackup?: BackupProfile;
   /** Built-in profiles only: replaces `backup` if a backup needs several members, or custom code. */
   readonly clusterBackup?: ClusterBackup;
@@ -160,7 +166,7 @@ export interface DataProfile {
 export const ownBackupOf = (profile: DataProfile | undefined): OwnBackup | undefined =>
   profile?.clusterBackup ?? profile?.backup;
 
-/** The backup method that wrote, and can restore, a backup with a driver's files. */
+/** The profile's driver-based backup method, which is needed to restore a backup that a driver wrote. */
 export const driverBackupOf = (profile: DataProfile | undefined): ClusterBackup | undefined =>
   profile?.clusterBackup ?? profile?.shardedBackup;
 

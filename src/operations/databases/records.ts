@@ -1,6 +1,11 @@
 // Streams of binary records that start with their length.
 
-/** Splits a stream. `sizeOf` gets at least `headerBytes` of a record. @throws the result of `truncated` */
+/**
+ * Splits a byte stream into whole records. `sizeOf` returns a record's total size, including its header. It is called
+ * with a buffer that begins at the record and holds at least `headerBytes` bytes.
+ *
+ * @throws the error from `truncated` if the stream ends inside a record, or a size is less than `headerBytes`
+ */
 export async function* recordsIn(
   stream: AsyncIterable<Buffer>,
   headerBytes: number,

@@ -9,7 +9,7 @@ import { databaseOf } from './identify.ts';
 /** A database, with the role that one StatefulSet has in it. */
 export type DatabaseRole = Database & Role;
 
-/** Null if no image of the StatefulSet is a known database. */
+/** The database that a StatefulSet runs, and the set's role in it. Null if none of its images is a known database. */
 export function roleOf(set: StatefulSet, world: World): DatabaseRole | null {
   const known = databaseOf(set);
   if (known === null) return null;

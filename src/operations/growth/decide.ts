@@ -24,9 +24,9 @@ import {
 
 const STEP = 1.5;
 /**
- * A file system counts as dedicated to a claim if its size divided by the claim's capacity is within this range. A
- * shared file system, such as the node's disk, may be in the range by chance, but does not grow with the claim. The
- * range is narrower than one growth step, so such a claim is expanded at most once.
+ * Usage figures are trusted only if the file system's size divided by the claim's capacity is within this range, which
+ * suggests that the claim has a dedicated file system. A shared one, such as the node's disk, may be in the range by
+ * chance. But it does not grow with the claim, so one expansion by STEP takes it out of the range.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;
@@ -108,8 +108,8 @@ function byUsage(object: KubeObject, { mounted }: GrowthFacts, threshold: number
 }
 
 /**
- * Grows a claim to a peer's size. Automatic growth leaves the template unchanged, so a new member's claim starts too
- * small for a copy of the data.
+ * Returns the goal of matching another member's claim, up to `limit`. Automatic growth leaves the volumeClaimTemplate
+ * unchanged, so a new member's claim starts at the original size, which may be too small for a copy of the data.
  */
 function byPeer(peer: KubeObject, limit: string): Goal {
   const size = smallest(requestOf(peer), capacityOf(peer), limit);

@@ -11,7 +11,10 @@ import { type Change, runChange } from '../changes/run.ts';
 import { planTemplates } from '../changes/set/templates.ts';
 import { RECREATING } from './settings.ts';
 
-/** The only fields that a journal has if it records a StatefulSet recreation by this controller. */
+/**
+ * The fields that this controller's recreations write to a change's journal, the record from which an interrupted
+ * change resumes. A journal with any other field belongs to another command.
+ */
 const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'replacing'];
 const TIMEOUT_MS = 2 * 60_000;
 

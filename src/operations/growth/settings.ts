@@ -26,7 +26,7 @@ export const wantsGrowth = (set: KubeObject): boolean =>
 
 export const sizesText = (sizes: Sizes): string => [...sizes].map((entry) => entry.join('=')).join(',');
 
-/** Reads `data=20Gi,logs=5Gi`. Null if that is malformed, or names a template that the set lacks. */
+/** Parses an annotation like `data=20Gi,logs=5Gi`. Null if it is malformed, or names a template that the set lacks. */
 export function sizesIn(set: KubeObject, annotation: string): Sizes | null {
   const sizes = new Map<string, string>();
   for (const entry of set.metadata.annotations?.[annotation]?.split(',') ?? []) {

@@ -56,8 +56,9 @@ const problem = (severity: DataProblem['severity'], why: Reason | null, member?:
     : [{ severity, why, ...(member !== undefined && { member }) }];
 
 function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
-  // If the database reports its members' health itself, the leader may run elsewhere or not exist at all. A missing
-  // leader is then a problem only if the followers report trouble.
+  // Profiles that give their own health verdicts cover databases that have no leader, or whose leader may be in another
+  // StatefulSet. For those profiles, a missing leader is a problem only if the database uses a quorum and all its
+  // followers report being unhealthy.
   const followers = members.filter(({ role }) => role === 'follower');
   const needsLeader =
     verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));

@@ -50,7 +50,10 @@ export function commandIn(
 const READ_CREDENTIALS = `IFS= read -r user; IFS= read -r PERDURE_PASSWORD; export PERDURE_PASSWORD
 [ -z "$user" ] || export PERDURE_USERNAME="$user"; exec "$@"`;
 
-/** Passes credentials on standard input, because the arguments of an exec request are in its URL, and so in audit logs. */
+/**
+ * Wraps a command so that it reads the credentials from standard input. They cannot be passed as arguments, because the
+ * arguments of an exec request are part of its URL, which ends up in audit logs.
+ */
 export function withCredentials(
   command: readonly string[],
   input: string | undefined,

@@ -110,7 +110,8 @@ async function observeMember(
   session: Session,
   askCluster: AskCluster,
 ): Promise<Observed> {
-  // Start `persistent` as null, so that a failed query leaves it unknown rather than unreported.
+  // If the profile declares `persistent`, start it as null (unknown). Otherwise a failed query would leave it
+  // undefined, as if the profile did not check persistence at all.
   const found: Found = declares(profile, 'persistent') ? { persistent: null } : {};
   const answers: unknown[] = [];
   const objections: Found = {};

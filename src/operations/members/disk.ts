@@ -36,8 +36,9 @@ function isPersistent(path: string, { container, pod }: Peer): boolean {
 type Reports = Readonly<Record<string, Report>>;
 
 /**
- * Checks the leader's data directory only. Followers replicate its layout, so they would lose the same files in a
- * restart.
+ * Adds the result of a disk check to the reports. A full disk marks the leader as refusing writes, and data outside a
+ * persistent volume keeps a member from stopping. The check runs only on the leader. Followers replicate its directory
+ * layout, so the paths found there are compared with each member's own mounts.
  */
 export async function withDiskChecked(reports: Reports, session: Session): Promise<Reports> {
   const leader = session.members.find(({ name }) => reports[name]?.role === 'leader');

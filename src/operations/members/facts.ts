@@ -16,7 +16,7 @@ export const UNKNOWN = {
 
 export const NOT_RUNNING = 'the pod is not running';
 
-/** The key of a DataProfile that supplies each safety fact. */
+/** For each safety fact, the key under `facts` that a DataProfile must declare in order to report it. */
 const DECLARED_BY: Readonly<Record<SafetyFact, FactName>> = {
   identity: 'identity',
   link: 'receiving',

@@ -1,4 +1,4 @@
-// The health of one member, from what the members report. Gates and the assessment both use it.
+// Judges the health of one member from all members' reports. The DataPolicy's checks and assess.ts both use this.
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
@@ -84,7 +84,7 @@ export function whySplit(data: SetDataFacts): Reason | null {
   return null;
 }
 
-/** Null if a member accepts writes, or is not expected to. */
+/** Why a member refuses writes, or is not known to accept them. Null if it accepts them, or is not expected to. */
 export function whyNotWritable(report: MemberFacts): Reason | null {
   const { name: member, writes } = report;
   if (writes === undefined) return null;

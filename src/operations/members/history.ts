@@ -99,8 +99,9 @@ function recordAfter(
 }
 
 /**
- * Adds `history` to the facts. The caller must read the stored history first, and then query the members. In the
- * opposite order, a leader could seem to be behind that history.
+ * Compares the leaders with the `stored` history from the DataPolicy's status, and adds the updated `history` to the
+ * facts. The caller must read `stored` before it queries the members. Otherwise `stored` could be newer than the
+ * leader's answer, and the leader would seem to have lost writes.
  */
 export function withHistory(
   data: SetDataFacts,
@@ -120,7 +121,7 @@ export function withHistory(
   return history.length === 0 ? data : { ...data, history };
 }
 
-/** Starts a new history from the leader's present data. */
+/** Accepts a recorded data loss, by restarting the affected history from the leader's present data. */
 export function withLossAccepted(
   data: SetDataFacts,
   stored: readonly KnownData[],
@@ -141,7 +142,7 @@ export function withLossAccepted(
   return { ...data, history: accepted.history.map((each) => ({ ...each, survivors: others(each.member) })) };
 }
 
-/** Why the database no longer has the data that the policy saw. */
+/** Returns the data loss that the history records, or null if there is none. */
 export function whyDataLost({ history = [] }: SetDataFacts): Reason | null {
   const [lost] = history.flatMap((each) => each.lost ?? []);
   return lost === undefined ? null : { reason: lost.reason, params: lost.params, message: lost.message };

@@ -22,7 +22,7 @@ export async function profilesIn(client: Client, { strictly = false } = {}): Pro
   return [...own.items.flatMap((item) => profileOf(item) ?? []), ...PROFILES];
 }
 
-/** The credentials in the Secret that a policy names. No error quotes them. */
+/** Reads the credentials from the Secret that a policy names. Error messages never include the values. */
 export async function credentialsIn(
   client: Client,
   namespace: string,

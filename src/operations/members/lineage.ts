@@ -11,7 +11,10 @@ export const newestTerm = (members: readonly MemberFacts[]): number =>
 export const factUnknown = ({ name: member }: MemberFacts, fact: SafetyFact, { why }: Unknown): Reason =>
   trouble.FactUnknown({ member, fact, error: shortened(why) });
 
-/** The leaders of a shard. In a quorum-based database, a leader of an older term has been deposed and cannot commit. */
+/**
+ * The leaders of a shard. In a quorum-based database, a leader of an older term is left out, because it has been
+ * deposed and cannot commit.
+ */
 export function leadersIn({ members, votes, verdicts }: SetDataFacts, shard?: string): readonly MemberFacts[] {
   const leaders = members.filter((each) => each.role === 'leader' && (verdicts !== true || each.shard === shard));
   const term = newestTerm(leaders);

@@ -3,7 +3,7 @@ import type { Peer, Session } from '../databases/driver.ts';
 
 /** Errors with which database clients and `pods/proxy` report a closed port, or a Unix socket without a server. */
 const REFUSED = /connection refused|ECONNREFUSED|socket .*No such file|Can't connect to .*\((2|111)\b/i;
-/** Errors from the API server or the kubelet. They say nothing about the database. */
+/** Errors from the API server or the kubelet. They can say "connection refused" too, but not about the database. */
 const ON_THE_WAY = /dialing backend|upgrade connection|proxyconnect|through the proxy|:10250\b/i;
 
 /**

@@ -150,7 +150,10 @@ export const queryMembers = (
   now: () => number,
 ): Promise<SetDataFacts> => queryDatabase({ sets: [{ set, pods }], profile, transport }, now);
 
-/** Sends `handOver`, `leave` or `forget` to a member. Only the members' next reports prove that it took effect. */
+/**
+ * Sends a profile's `handOver`, `leave` or `forget` request to the member `by`, with its placeholders filled in from
+ * `names`. Success does not prove that the action took effect, so the caller must check the members' next reports.
+ */
 export async function runAction(
   action: Request,
   names: Readonly<Record<string, string>>,

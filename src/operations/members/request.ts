@@ -6,11 +6,12 @@ import HTTPS from '../databases/shell/https.sh?raw' with { type: 'text' };
 import { CREDENTIALS, shell } from '../databases/shell/script.ts';
 import { hasPassword } from './command.ts';
 
-/** Replaces `{leader}` and the like in every string. */
+/** Replaces placeholders such as `{leader}` in every string of `template` with their values from `names`. */
 export function filled<T>(template: T, names: Readonly<Record<string, string>>): T {
   const text = JSON.stringify(template).replace(/\{(\w+)\}/g, (whole, key: string) => {
     if (!Object.hasOwn(names, key)) return whole;
-    // An ID comes from a member, so it must contain nothing special to JSON, a shell, SQL or a path.
+    // Values are inserted without escaping, and some, such as `{id}`, come from the database's own answers. So reject
+    // any value with characters that are special in JSON, a shell, SQL or a path.
     if (/^\w[\w.:@-]*$/.test(names[key]!)) return names[key]!;
     throw new Error(`${JSON.stringify(names[key])} is not a valid value for ${whole}`);
   });

@@ -10,8 +10,8 @@ const mountsClaim = ({ volumeMounts = [] }: Container, { spec }: StatefulSet): b
   volumeMounts.some(({ name }) => spec.volumeClaimTemplates?.some(({ metadata }) => metadata.name === name));
 
 /**
- * Sorts containers with the likeliest database first. A sidecar often has the database's image, in order to use the
- * client tools.
+ * Sorts containers so that the one most likely to run the database comes first. The image alone does not tell, because
+ * a sidecar often uses the database's image for its client tools.
  */
 function ranked(containers: readonly Container[], set: StatefulSet): readonly Container[] {
   const rank = (container: Container): number =>

@@ -48,7 +48,7 @@ function columnsOf(data: SetDataFacts, now: number): readonly Column[] {
 const cellText = (value: Cell): string =>
   value == null ? '?' : typeof value === 'boolean' ? (value ? 'yes' : 'no') : plain(String(value));
 
-/** What the members report; `?` is unknown. */
+/** Formats the members' reports as a text table. An unknown value is shown as `?`. */
 export function memberTable(data: SetDataFacts, now: number): string {
   const columns = columnsOf(data, now);
   const rows = data.members.map((member) => columns.map(([, value]) => cellText(value(member))));

@@ -33,7 +33,7 @@ const MIB = 1024 * 1024;
  */
 export const END_OF_OUTPUT = '@perdure-end@';
 
-/** Uses `pods/proxy` and `pods/exec`, so it works wherever the API server is reachable. */
+/** Creates a transport that uses `pods/proxy` and `pods/exec`, so it works wherever the API server is reachable. */
 export function memberTransport(
   client: Client & PodExec,
   clock: Clock,

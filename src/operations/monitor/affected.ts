@@ -12,8 +12,8 @@ import type { ClusterCache } from './cluster-cache.ts';
 import { kindOf, LISTS, type ListName, stemOf } from './lists.ts';
 
 /**
- * The StatefulSets that a claim's name may refer to. Both the template's name and the set's may contain hyphens, so
- * each suffix is a candidate.
+ * The keys of the StatefulSets that a claim may belong to. A claim is named TEMPLATE-SET-ORDINAL, and both names may
+ * contain hyphens, so `data-my-db-0` could belong to `my-db` or to `db`.
  */
 export const setsOfClaim = (namespace: string | undefined, claim: string): string[] =>
   [...stemOf(claim).matchAll(/-(?=(.+))/g)].map(([, name]) => objectKey(namespace, name!));

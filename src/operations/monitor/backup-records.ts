@@ -32,7 +32,7 @@ export function backupsOf(set: StatefulSet, cache: ClusterCache): readonly Backu
     .sort((a, b) => b.holdsUntilMs - a.holdsUntilMs);
 }
 
-/** The newest first. */
+/** The restores and restore tests of this StatefulSet, newest first. */
 export function restoresOf(set: StatefulSet, cache: ClusterCache, quote: (text: string) => string): RestoreRecord[] {
   const recordOf = ({ metadata, spec, status }: KubeObject): RestoreRecord => ({
     atMs: parseTime(status.startedAt ?? metadata.creationTimestamp),

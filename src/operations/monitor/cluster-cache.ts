@@ -90,7 +90,8 @@ export class ClusterCache {
   }
 
   /**
-   * Why a list cannot be relied on. While the whole connection is down, the connection's status is reported instead.
+   * Returns why a list cannot be relied on, or undefined. A failed request is ignored while the whole connection is
+   * down, because `status()` already reports that failure once for all lists.
    */
   problemOf(name: ListName): string | undefined {
     const { state, error } = this.lists[name];

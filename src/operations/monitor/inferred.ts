@@ -66,7 +66,7 @@ export const readyBefore = (samples: readonly Sample<PodSample>[]): MemberInterv
     ];
   });
 
-/** A member's past until `nowMs`, ascending. */
+/** Infers a member's state intervals up to `nowMs`, oldest first. */
 export function inferredIntervals(member: MemberNow, events: readonly Event[], nowMs: number): MemberInterval[] {
   const { pod, revision } = member;
   const changes = pod === null ? [] : changesOf(pod, member.state);

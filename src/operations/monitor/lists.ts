@@ -9,7 +9,7 @@ import { setsInParts } from '../policy/backup-gate.ts';
 import { PRIORITY_CLASSES, VOLUME_ATTACHMENTS } from '../why/observe.ts';
 import type { ListSpec } from './watched-list.ts';
 
-/** `db` for `db-2`, and `data-db` for `data-db-2`. */
+/** Strips the ordinal from a pod or claim name: `db-2` becomes `db`, and `data-db-2` becomes `data-db`. */
 export const stemOf = (name: string): string => name.replace(/-\d+$/, '');
 
 const keyIn = ({ metadata }: KubeObject, name: string): string => objectKey(metadata.namespace, name);
@@ -18,13 +18,13 @@ const byOwner = (object: KubeObject): string[] =>
   (object.metadata.ownerReferences ?? []).map(({ name }) => keyIn(object, name));
 
 /**
- * The StatefulSets in a Backup or Restore record: the set that the record names, and the sets of an application's
- * parts.
+ * Indexes a Backup or Restore object by the StatefulSets that it covers: the one in `spec.statefulSet` and, for a
+ * backup of a whole application, those of all its parts.
  */
 const byRecord = (record: KubeObject): string[] =>
   [...new Set([record.spec?.statefulSet ?? '', ...setsInParts(record)])].map((name) => keyIn(record, name));
 
-/** `Pod/shop/db` for events about the pods of shop/db. */
+/** Indexes an event by its involved object. For example, all pods of shop/db share the key `Pod/shop/db`. */
 const bySubject = ({ involvedObject: { kind, namespace = '', name = '' } }: KubeObject): string[] => {
   if (kind === 'Node') return ['Node'];
   return [`${kind}/${objectKey(namespace, kind === 'StatefulSet' ? name : stemOf(name))}`];

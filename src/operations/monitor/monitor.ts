@@ -78,7 +78,7 @@ export class Monitor {
     signal.addEventListener('abort', () => this.stop(), { once: true });
   }
 
-  /** The view as it is now. It does not throw. */
+  /** Computes a view from the current state. A failure is returned in the result's `error` instead of thrown. */
   view<Name extends ViewName>(query: ViewQuery<Name>): ViewResult<Name> {
     const { cache, table, fill } = this.#context;
     const base = cache.status();

@@ -1,4 +1,4 @@
-// The series that are recorded for a StatefulSet, and how a state becomes samples.
+// Turns the current state of a StatefulSet into samples of the time series that make up its recorded history.
 import { parseTime } from '../../base/time.ts';
 import type { MemberState } from '../base/facts/member-state.ts';
 import { conditionOf } from '../base/facts/pod-facts.ts';
@@ -51,7 +51,10 @@ export function noteOfEvent(event: Event, { world }: SetState): Note {
   return { atMs, source: 'event', warning: event.type === 'Warning', reason, subject, message: text, count };
 }
 
-/** The policy's timeline entries, each with a stable ID. The policy itself keeps only the last 30. */
+/**
+ * Converts the DataPolicy's timeline entries to notes, each with a stable ID. They need recording because the policy's
+ * status keeps only the last 30.
+ */
 function policyNotes({ policy, world }: SetState): readonly (readonly [string, Note])[] {
   return (policy?.status?.timeline ?? []).flatMap(({ time, says, reason = '', subject = '', override }) => {
     const atMs = parseTime(time);

@@ -69,7 +69,10 @@ export function reportsOf(
 /** Timestamps in the API are rounded down to seconds. */
 const ROUNDING_MS = 1000;
 
-/** A report is outdated if, since it was made, a container has started or the pod's readiness has changed. */
+/**
+ * Whether a report still describes the pod. It does not if, since the report was made, the pod was recreated, a
+ * container started, or the pod's readiness changed.
+ */
 export function isAboutCurrentRun({ observedMs }: MemberReport, pod: Pod): boolean {
   const starts = containersOf(pod).map(({ status }) => status?.state?.running?.startedAt);
   return [pod.metadata.creationTimestamp, conditionOf(pod, 'Ready')?.lastTransitionTime, ...starts].every(

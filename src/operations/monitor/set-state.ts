@@ -39,7 +39,9 @@ export interface MemberNow extends Member {
   readonly report: MemberReport | undefined;
 }
 
-/** One StatefulSet at this moment. It is read from indexes, so its cost does not grow with the cluster. */
+/**
+ * The current state of one StatefulSet. It is built from cache indexes, so a larger cluster does not slow that down.
+ */
 export interface SetState {
   readonly key: string;
   readonly facts: SetFacts;

@@ -40,7 +40,10 @@ export function observedIn(namespaces: readonly string[], { cache, fill, answers
   return { ...observed, volumeUsage, reports, beside: [...backups, ...observed.networkPolicies, ...profiles.all()] };
 }
 
-/** The entries of `Observed.unseen` for the databases that neither this process nor a DataPolicy has queried. */
+/**
+ * Describes the databases whose health is unknown, because neither this process nor a DataPolicy has queried them. The
+ * result belongs in `Observed.unseen`, which lists what a diagnosis could not read.
+ */
 export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['unseen'] =>
   unqueried(
     sets.filter((set) => dataHealthOf(set, world) === undefined),
@@ -49,8 +52,8 @@ export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['
   );
 
 /**
- * Builds `Observed.unseen` for a subject and its pods. It includes volumes that were not measured and members that were
- * not queried.
+ * Lists what could not be read for the diagnosis of a subject and its pods. That includes volumes that were not
+ * measured and members that were not queried.
  */
 export function unseenFor(
   subject: Subject,
@@ -69,11 +72,11 @@ export function unseenFor(
 }
 
 /**
- * A row for each StatefulSet. Rows are rebuilt and recorded when their objects change. The diagnosis costs far more, so it follows
- * as time allows: first for sets that are in trouble or on screen.
+ * Keeps a row of the UI's table for each StatefulSet. When a set's objects change, its row is rebuilt and its state is
+ * recorded. Diagnosing a set costs far more, so that is done as time allows, first for sets on screen or in trouble.
  */
 export class SetTable {
-  /** False until every set has had a row. */
+  /** False until a row has been built for every StatefulSet. */
   hasRows = false;
   readonly #sources: Sources;
   readonly #recording: Recording;
@@ -198,8 +201,8 @@ export class SetTable {
 }
 
 /**
- * Diagnoses one StatefulSet. Errors are caught, so that a bug in one cause does not keep the other StatefulSets from
- * being shown.
+ * Diagnoses one StatefulSet. Errors are caught, so that a bug in one diagnostic rule does not keep the other
+ * StatefulSets from being shown.
  */
 function diagnose(subject: Subject, world: World, unseen: Observed['unseen']): Diagnosis {
   try {

@@ -1,4 +1,5 @@
-// The views of one StatefulSet, under the conventions of types.ts.
+// The types of the views of one StatefulSet. As in types.ts, an absent field means that the value is unknown, and times
+// are milliseconds since the epoch.
 import type { MemberStatus, Phase } from '../base/data-policy.ts';
 import type { MemberState } from '../base/facts/member-state.ts';
 import type { CheckFinding } from '../check/survey.ts';
@@ -115,7 +116,7 @@ export interface Rollout {
     readonly revision?: string | undefined;
   }[];
   readonly partition?: number | undefined;
-  /** The gates of the member whose step is `next`. */
+  /** The conditions that must hold before the member whose step is `next` is updated. */
   readonly gates: readonly Gate[];
   /** The newest first. */
   readonly revisions: readonly Revision[];
@@ -125,7 +126,7 @@ export interface Rollout {
 export interface PlacedMember extends Omit<MemberInfo, 'report' | 'restarts' | 'revision'> {
   readonly set: SetName;
   readonly leader: boolean;
-  /** A claim whose ordinal is beyond the replicas. */
+  /** True if this entry is only a claim that no member uses, as after a scale-down. */
   readonly leftover: boolean;
 }
 
@@ -144,7 +145,7 @@ export interface Impact extends SetName {
   readonly readyAfter: number;
   readonly losesMajority: boolean;
   readonly onlyCopy: boolean;
-  /** Claims that no node elsewhere can mount. Absent if volumes or nodes cannot be read. */
+  /** The number of claims that no surviving node could mount. Absent if volumes or nodes cannot be read. */
   readonly stranded?: number | undefined;
 }
 

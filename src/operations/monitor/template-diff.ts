@@ -3,7 +3,7 @@ import { shortened } from '../base/text.ts';
 import type { Revision } from './types.ts';
 
 const MAX_CHANGES = 40;
-/** The values of environment variables and of the headers of probes. */
+/** Matches the paths whose values are always hidden: environment variables and the HTTP headers of probes. */
 const MASKED = /\.(env|httpHeaders)\[.*\]\.value$/s;
 
 /**
@@ -24,7 +24,10 @@ function leavesOf(value: unknown, path: string): (readonly [string, string])[] {
   });
 }
 
-/** What differs between two pod templates. `quote` masks secrets in the other values. */
+/**
+ * Lists the differences between two pod templates. Values at MASKED paths are hidden entirely. All other values pass
+ * through `quote`, which masks any secrets in them.
+ */
 export function templateChanges(before: unknown, after: unknown, quote: (text: string) => string): Revision['changes'] {
   const [old, next] = [new Map(leavesOf(before, '')), new Map(leavesOf(after, ''))];
   const shown = (path: string, value: string): string => {

@@ -14,8 +14,8 @@ import type { ClusterCache } from './cluster-cache.ts';
 import type { Fill } from './types.ts';
 
 /**
- * These limits keep the requests to all kubelets together at 4 per second or fewer. A kubelet measures volume usage
- * only once a minute.
+ * These limits keep the requests to all kubelets together at 4 per second or fewer. Faster polling would gain little,
+ * because a kubelet measures volume usage only once a minute.
  */
 const EVERY_MS = 10_000;
 const NODES_PER_SECOND = 4;
@@ -80,7 +80,7 @@ export class VolumeFill {
     return this.refusal ?? answers.find(({ error }) => error !== undefined)?.error;
   }
 
-  /** To be called once a second. */
+  /** Queries the next few kubelets, and starts a new round when one is due. Call this once a second. */
   poll(): void {
     if (this.#round.length === 0 && this.#clock.monotonic() >= this.#nextRoundMs) this.#beginRound();
     for (const node of this.#round.splice(0, Math.min(NODES_PER_SECOND, MAX_PENDING - this.#pending)))

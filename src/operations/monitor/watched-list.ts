@@ -43,8 +43,8 @@ function trim<T extends KubeObject>(object: T): T {
 }
 
 /**
- * An Informer that knows whether it is current. After a failure it keeps its objects and starts a new Informer, so that it also
- * recovers from a server whose revisions start over.
+ * Wraps an Informer, and tracks whether its cache is current. After a failure, the cached objects stay available while
+ * a new Informer starts from scratch. That also recovers from an API server whose resource versions have been reset.
  */
 export class WatchedList {
   state: ListState = 'loading';

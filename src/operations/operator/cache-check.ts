@@ -12,7 +12,7 @@ import { DATA_POLICIES } from '../policy/index.ts';
  * The interval between two cache checks. A watch has this long to deliver a change before its cache counts as stale.
  */
 const CHECK_EVERY_MS = 10_000;
-/** The number of checks in a row that may end without an answer from the API server. */
+/** The caches count as stale once this many checks in a row get no answer from the API server. */
 const MAX_UNANSWERED = 2;
 const READ_WITHIN_MS = 30_000;
 

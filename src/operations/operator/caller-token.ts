@@ -11,7 +11,7 @@ import { type ClientConfig, type Webhook, webhooksOf } from './configuration.ts'
  * webhook's URL to its client.
  */
 export const TOKEN_LIFETIME_MS = 600_000;
-/** An API server learns of a new token through a watch, and uses the previous token until then. */
+/** How long a replaced token stays valid. An API server keeps using it until a watch delivers the new token. */
 const GRACE_MS = 60_000;
 const TOKEN = /\/caller\/((\d+)-[0-9a-f]{32})(?:\?|$)/;
 

@@ -1,7 +1,10 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { type Webhook, webhooksOf } from './configuration.ts';
 
-/** On the ValidatingWebhookConfiguration: `"true"` makes reviews of StatefulSets that have a DataPolicy fail closed. */
+/**
+ * If this annotation is `"true"` on the ValidatingWebhookConfiguration, requests about StatefulSets that have a
+ * DataPolicy are rejected while the webhook is unreachable.
+ */
 export const FAIL_CLOSED_ANNOTATION = 'perdure.dev/fail-closed';
 const GENERAL = 'members.perdure.dev';
 const PROTECTED = 'protected.members.perdure.dev';
@@ -12,8 +15,8 @@ const CONDITION = 'has-a-data-policy';
 const MAX_LIST_LENGTH = 90_000;
 
 /**
- * An eviction carries no labels, so no object selector can tell whether its pod has a policy. Requests are matched by
- * name instead.
+ * CEL expressions for the names of the pod and StatefulSet that a request is about. Requests are matched by name
+ * because an Eviction carries no labels, so an objectSelector cannot tell whether its pod has a policy.
  */
 const POD_NAME = "(request.operation == 'DELETE' ? oldObject.metadata.name : request.name)";
 const SET_NAME = `(request.resource.resource == 'statefulsets' ? request.name : ${POD_NAME}.substring(0, ${POD_NAME}.lastIndexOf('-')))`;
@@ -28,8 +31,8 @@ const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
 )} || (request.operation == 'DELETE' && has(oldObject.status.phase) && oldObject.status.phase in ['Failed', 'Succeeded'])`;
 
 /**
- * `policies` are the `namespace/name` of StatefulSets that have a DataPolicy. If there are too many to list, the
- * expression matches their whole namespaces.
+ * Builds the CEL expression that matches the requests that must fail closed. `policies` has the `namespace/name` of
+ * each StatefulSet with a DataPolicy. If there are too many to list, the expression matches their whole namespaces.
  */
 function isProtected(policies: readonly string[]): string {
   const names = JSON.stringify(policies.toSorted());

@@ -5,9 +5,9 @@ import { STATEFUL_SETS } from '../../client/resources.ts';
 const MANY_SETS = 200;
 
 /**
- * On a node with much memory, V8 lets the heap grow to four times the live data between collections. The flag that
- * limits this affects the whole process, which may be a user's program, so the flag is set only in a large cluster.
- * Call this before the caches fill.
+ * Makes V8 collect garbage sooner in a large cluster. By default, on a node with plenty of memory, the heap may grow to
+ * four times the live data between collections. Small clusters keep that default, because the flag affects the whole
+ * process, which may be a user's program that embeds the operator. Call this before the informer caches fill.
  */
 export async function limitHeapGrowth(client: Client): Promise<void> {
   const page = await client.list(STATEFUL_SETS, { limit: MANY_SETS }).catch(() => null);

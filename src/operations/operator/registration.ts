@@ -28,8 +28,8 @@ const hostOf = ({ clientConfig: { url, service } }: Webhook): string =>
   url === undefined ? `${service?.name}.${service?.namespace}.svc` : new URL(url).hostname.replace(/^\[|\]$/g, '');
 
 /**
- * Sets each webhook's `caBundle`, unless the bundle already contains our CA. Any other CAs in such a bundle are kept,
- * because they indicate a CA rotation in progress.
+ * Sets each webhook's `caBundle` to our CA. A bundle that already contains our CA is left unchanged, because any other
+ * CAs in it indicate a CA rotation in progress.
  */
 const withBundle = (webhooks: readonly Webhook[], caBundle = ''): readonly Webhook[] =>
   webhooks.map((webhook) =>
@@ -52,8 +52,8 @@ async function register(options: RegistrationOptions): Promise<void> {
 }
 
 /**
- * Keeps the certificate valid, and the `caBundle` and caller token of the webhook configurations current. Resolves after the first
- * pass, with the function that stops it.
+ * Keeps the webhook usable: renews its certificate, and updates the `caBundle` and caller token in the webhook
+ * configurations. Resolves after the first pass, with a function that stops the updates.
  */
 export async function keepRegistered(options: RegistrationOptions): Promise<() => void> {
   const { client, clock, namespace, log } = options;

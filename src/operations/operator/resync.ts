@@ -27,7 +27,8 @@ export function resync({ clock, informers, everyMs, pass, onError }: ResyncOptio
     informer.on({
       add,
       delete: add,
-      // Ignore status updates, which leave the generation unchanged. Kinds without a generation have no status.
+      // Skip updates that change neither the generation nor the annotations, such as status updates. For kinds without
+      // a generation, every update triggers a pass.
       update({ metadata }, before) {
         const { generation, annotations } = before.metadata;
         const isSame = JSON.stringify(annotations) === JSON.stringify(metadata.annotations);

@@ -6,7 +6,10 @@ import { BackupSchedules, type BackupSchedulesOptions } from '../schedules/contr
 
 const RETRY_MS = 30_000;
 
-/** Runs the BackupSchedule controller once its CRD and permissions exist. The manifests of earlier releases have neither. */
+/**
+ * Starts the BackupSchedule controller, retrying until its CRD and permissions exist. Both are missing if the operator
+ * was installed with the manifests of an earlier release.
+ */
 export function startSchedules(options: BackupSchedulesOptions): Pick<BackupSchedules, 'stop' | 'writeMetrics'> {
   const { client, clock, onError } = options;
   let schedules: BackupSchedules | undefined;

@@ -53,8 +53,8 @@ async function reviewOf(request: IncomingMessage): Promise<Review> {
 }
 
 /**
- * The set that a review may be about. When a collection is deleted, the request has no name, so the object's name is
- * used.
+ * The name of the StatefulSet that a review may be about. For a pod, that is the pod's name without the ordinal. The
+ * pod's name comes from `oldObject` if possible, because a DeleteCollection request has no name.
  */
 function setOf({ request: { resource, name, oldObject } }: Review): string {
   return resource.resource === 'pods' ? (oldObject?.metadata.name ?? name).replace(/-\d+$/, '') : name;
@@ -131,7 +131,7 @@ export async function serveWebhook(options: WebhookOptions): Promise<() => Promi
       ({ message }: Error) => response.writeHead(400, { 'content-type': 'text/plain' }).end(message),
     );
   });
-  // Register before listening, because the pod becomes Ready as soon as the server listens.
+  // Set up the certificate and webhook configurations first, because the pod becomes Ready once the server listens.
   const stopRegistration = await keepRegistered({
     ...options,
     useKeys: ({ certificate, key }) => server.setSecureContext({ cert: certificate, key }),

@@ -1,4 +1,5 @@
-// What becomes of the stored action. Each action that changes the database is followed by its undo or its cleanup:
+// Advances the long-running database action that is stored in a DataPolicy's status. Each action that changes the
+// database is followed by its undo or its cleanup:
 //   beforeStop → afterStart        drain → afterLeave        drain ⇄ cancelDrain        afterLeave → cancelDrain
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { ActionName, ActionStatus, Permit } from '../base/data-policy.ts';
@@ -16,7 +17,10 @@ const PREPARATION_EXPIRES_MS = 60_000;
 
 interface ActionState {
   readonly action: ActionStatus | undefined;
-  /** Whether the action's next step is due. For `drain` and `afterRollout`, the gates decide instead. */
+  /**
+   * Whether to run the action's next step now. Always false for `drain` and `afterRollout`, whose steps are started in
+   * actions.ts once their safety checks have passed.
+   */
   readonly step: boolean;
   readonly permit: Permit | undefined;
   readonly events: readonly Statement[];
@@ -126,7 +130,10 @@ export const actionEvent = (
   { facts }: Pick<PolicySnapshot, 'facts'>,
 ): Statement => about(member ?? facts.name, why({ operation, ...(member !== undefined && { member }) }));
 
-/** Brings the stored action up to date with the pods. `permit` is what remains of the stored permit. */
+/**
+ * Advances or ends the action in the policy's status, according to the current pods. `permit` is the policy's
+ * permission to disrupt one member, if the caller has found it to be still in force.
+ */
 export function checkAction(given: PolicySnapshot, permit: Permit | undefined): ActionState {
   const { action: stored } = given.status;
   const snapshot = focusOn(stored?.member, given);

@@ -25,7 +25,7 @@ function describeAction({ name: operation, member, blocked, remaining, progress:
   return blocked === true ? progress.ActionBlocked(params) : progress.ActionRunning(params);
 }
 
-/** The stored action after a step, or after its failure. */
+/** Returns the action's new status, given the result of a step or the error that the step threw. */
 export function afterStep(action: ActionStatus, result: Step | Error): ActionStatus {
   const { done: _, blocked: __, remaining: ___, progress: ____, error: _____, ...kept } = action;
   if (result instanceof Error) return { ...kept, error: shortened(result.message, 300) };
@@ -39,7 +39,10 @@ export function afterStep(action: ActionStatus, result: Step | Error): ActionSta
   return { ...kept, ...outcome, ...(state !== undefined && { state }) };
 }
 
-/** Reports an action that is not done. `subject` is the value of the override that ends the wait. */
+/**
+ * Builds the decision to wait for an unfinished action. If the action is stuck, the decision suggests a command that
+ * ends the wait by setting the policy's override annotation to `subject`.
+ */
 function awaiting(action: ActionStatus, subject: string, snapshot: PolicySnapshot, base: DecisionBase): Decision {
   const isStuck = action.blocked === true || action.error !== undefined;
   const override = isStuck ? overrideCommand(snapshot, subject) : undefined;
@@ -101,13 +104,16 @@ export function preparationOf(
   return isDown(pod, snapshot) ? undefined : { ...newAction('beforeStop', name, snapshot), uid, wantedAt };
 }
 
-/** Prepares a member whose update has passed the gates. Null once it is prepared. */
+/** Runs `beforeStop` for a member whose update has passed the safety checks. Null if nothing is left to prepare. */
 export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: DecisionBase): Decision | null {
   const action = pod === null ? undefined : preparationOf(pod, base.action, snapshot);
   return action === undefined ? null : running(action, action.member ?? '', snapshot, base);
 }
 
-/** Whether a leaving member is drained. A profile with `afterLeave` needs a recorded drain even if it moves no data. */
+/**
+ * Whether a leaving member must go through a `drain` action. That is also the case if the profile defines only
+ * `afterLeave`, because `afterLeave` starts as the successor of a drain in the policy's status.
+ */
 const drains = ({ profile }: PolicySnapshot): boolean =>
   hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');
 

@@ -45,8 +45,8 @@ export function amendSetUpdate(update: SetUpdate): Amendment {
 }
 
 /**
- * Keeps the policy's partition. Helm and GitOps tools write the chart's partition together with the new template, which
- * would bypass every gate.
+ * Reverts a client's change to the partition that the policy manages. Helm and GitOps tools write the chart's partition
+ * together with the new template, which would start the rollout without any of the policy's safety checks.
  */
 function withManagedPartition({ old, next }: SetUpdate): Amendment {
   const recorded = recordedPartition(old);

@@ -32,8 +32,8 @@ function knownFacts(report: MemberFacts, data: SetDataFacts): Params {
 }
 
 /**
- * Builds `status.approval`, the facts on which a permit was granted. The facts of the permit's member come first. A
- * permit that comes from an override has no such facts.
+ * Builds `status.approval`, which records the facts on which the policy allowed a member to be disrupted. That member's
+ * facts come first. If the user forced the disruption with an override (`LetGo`), no facts are recorded.
  */
 export function approvalOf(
   { member, reason, since: time }: Permit,

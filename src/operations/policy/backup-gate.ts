@@ -14,7 +14,10 @@ import { outdatedOf } from './fence.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
-/** The StatefulSets in the record of an application's or a cluster's backup. The CRD does not validate these fields. */
+/**
+ * The names of the StatefulSets that a Backup object lists in `status.parts` (an application backup) or
+ * `status.partners` (a database with several sets). Types are checked here, because the CRD does not validate them.
+ */
 export function setsInParts({ status }: KubeObject): readonly string[] {
   const parts: readonly unknown[] = Array.isArray(status?.parts) ? status.parts : [];
   const workloads = parts.map((part) => (isRecord(part) && typeof part.workload === 'string' ? part.workload : ''));

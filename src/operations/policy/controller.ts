@@ -36,9 +36,10 @@ import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 /**
- * The limits for slow reconciliations. When a node dies, many policies wait for a query to time out, and they must not
- * occupy all workers. When the API server is slow, every reconciliation is slow. `limit` then keeps them from using up
- * the connection pool, which the Lease renewal needs too.
+ * A reconciliation that takes longer than `afterMs` frees its worker, and at most `limit` may do so at once. When a
+ * node dies, many policies wait for a query to time out, and they must not occupy all workers. When the API server is
+ * slow, every reconciliation is slow. `limit` then keeps them from using up the connection pool, which the Lease
+ * renewal needs too.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;
@@ -104,7 +105,8 @@ export class DataPolicies {
     const addSet = (key: string): void => {
       for (const each of new Set([key, ...policiesOf(key).map(keyOf)])) this.#queue.add(each);
     };
-    // Also queue the policy's StatefulSets, which may need releasing, or may be listed by another policy.
+    // Also queue the policy's StatefulSets. A set that has lost its policy needs its partition reset, and another
+    // policy that lists the set may be affected too.
     const add = (policy: DataPolicy): void => {
       this.#queue.add(keyOf(policy));
       for (const key of setKeysOf(policy)) addSet(key);
@@ -140,7 +142,7 @@ export class DataPolicies {
     this.#queue.stop();
   }
 
-  /** A key names a policy, a StatefulSet that may have lost its policy, or both. */
+  /** Reconciles a `namespace/name` key. It may name a policy, a StatefulSet that has lost its policy, or both. */
   async #reconcile(key: string): Promise<number | undefined> {
     const { namespace, name } = splitKey(key);
     const policy = await this.#reader.policy(namespace, name);
@@ -289,7 +291,10 @@ const observed = ({ metadata }: DataPolicy) => ({ observedGeneration: metadata.g
 const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration = 0 } = {} }: DataPolicy): boolean =>
   observedGeneration > 0 && observedGeneration !== generation;
 
-/** Status updates are ignored, except for a permit or an action that the admission webhook has stored. */
+/**
+ * Whether an update to a policy needs a reconciliation. Status changes count only if the permit or the action now
+ * refers to another pod, because the admission webhook writes those two fields too.
+ */
 const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||
   policy.metadata.annotations?.[OVERRIDE_ANNOTATION] !== before.metadata.annotations?.[OVERRIDE_ANNOTATION] ||

@@ -50,8 +50,8 @@ const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
   data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
 
 /**
- * A member whose log position is unknown could be ahead of the leader. Members with a `healthy` verdict are exempt,
- * because the driver has already checked for that.
+ * Objects if a member's log position is unknown, because the member could be ahead of the leader. Members with a
+ * `healthy` verdict are exempt, because the driver has already checked for that.
  */
 const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
   received === null && healthy === undefined && !data.votes && data.verdicts !== true && data.members.length > 1
@@ -137,9 +137,9 @@ export function withOverrideWarning(member: string, why: Reason, snapshot: Objec
 }
 
 /**
- * Why the remaining members may lack some of this member's data. A lower position proves nothing, because a leader that
- * has lost writes soon passes its followers' positions with new writes. A live replication link is proof, because a
- * database accepts only followers that share its history.
+ * Returns a reason unless the remaining members are proven to have all of this member's data. Being behind the leader
+ * is no proof, because a leader that has lost writes soon overtakes its followers with new writes. A live replication
+ * link is proof, because a database accepts only followers that share its history.
  */
 function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   if (isEmpty(report)) return null;
@@ -181,8 +181,8 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
 }
 
 /**
- * Checks the other members that are being scaled away. One of them could be a second leader. Its own removal would be
- * held later, and by then it might be the only replica left.
+ * Before one member is removed, checks the others that the same scale-down will remove. One of them could be a second
+ * leader. That would otherwise be noticed only at its own turn, when it might be the only replica left.
  */
 function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {

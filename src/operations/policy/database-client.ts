@@ -43,7 +43,7 @@ export class DatabaseClient {
     };
   }
 
-  /** Null if there is no profile, or no pod is running. */
+  /** Queries all members of the policy's database. Returns null if there is no profile, or no pod is running. */
   async query(target: Target): Promise<SetDataFacts | null> {
     const { snapshot } = target;
     const access = snapshot.profile && this.#access(target, snapshot.profile);
@@ -58,7 +58,10 @@ export class DatabaseClient {
     return { ...data, members: [...data.members, ...down] };
   }
 
-  /** Sends a request to a member, and returns its error, if any. Only the members' next reports prove success. */
+  /**
+   * Sends one of the profile's requests to the member `by`, and returns the error, if any. Success does not prove that
+   * the request took effect: only the members' next reports do. `exact` turns off the `otherwise` fallback.
+   */
   async request(
     target: Target,
     action: 'handOver' | 'leave' | 'forget',

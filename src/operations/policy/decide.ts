@@ -73,7 +73,8 @@ export function decide(snapshot: PolicySnapshot): Decision {
 
 function withoutPermit(snapshot: PolicySnapshot): Decision {
   const { permit, ...status } = snapshot.status;
-  // The pod named in the permit may be about to stop, so no other pod may be disrupted yet.
+  // The user has asked to end the permit, which allows one pod to be disrupted. Ignore that request while the pod still
+  // exists: it may be about to stop, so no other pod may be disrupted yet.
   const isPending = governedSets(snapshot).some(({ members, condemned }) =>
     [...members.map(({ pod }) => pod), ...condemned].some((pod) => pod?.metadata.uid === permit?.uid),
   );
@@ -96,7 +97,10 @@ function withWayOut(decision: Decision, state: PermitState, snapshot: PolicySnap
   return { ...decision, why: { override: overrideCommand(snapshot, END_PERMIT), ...why } };
 }
 
-/** Records that an `acceptData` override was used. `withAnswers` has already replaced the history. */
+/**
+ * Records that the user accepted a data loss with the `acceptData` override. The recorded data history needs no change
+ * here, because `withAnswers` reset it when it built the snapshot.
+ */
 function withAcceptedData(decision: Decision, { override, data, facts }: PolicySnapshot): Decision {
   if (override !== ACCEPT_DATA || data === null) return decision;
   return {
@@ -157,7 +161,7 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
   return update(next, starts ? { ...snapshot, status: { ...status, handOvers: 0 } } : snapshot, base);
 }
 
-/** Lowers the partition to the next member if all gates are open. */
+/** Starts the next member's update by lowering the partition to it, provided that all safety checks (gates) pass. */
 function update(next: Member, snapshot: PolicySnapshot, given: DecisionBase): Decision {
   const { override, facts } = snapshot;
   const { name, pod } = next;

@@ -8,7 +8,7 @@ import { withOverrideWarning } from './data-gates.ts';
 import { type Action, about, holding, progress, type Statement } from './reasons.ts';
 import type { PolicySnapshot } from './snapshot.ts';
 
-/** The next step. The controller stores the status first, then acts. */
+/** The next step for a DataPolicy. The controller first stores it in the policy's status, and then carries it out. */
 export interface Decision {
   readonly phase: Phase;
   /** Why the policy is in this phase. Undefined keeps the stored reason. */
@@ -19,7 +19,7 @@ export interface Decision {
   readonly action?: ActionStatus | undefined;
   /** Run the next step of the action. */
   readonly step?: boolean;
-  /** Undefined keeps the stored value. */
+  /** Whether the profile's `afterRollout` action still has to run. Undefined keeps the stored value. */
   readonly afterRolloutDue?: boolean;
   /** New timeline entries. */
   readonly events: readonly Statement[];
@@ -61,7 +61,7 @@ export type DecisionBase = Pick<
   'permit' | 'action' | 'step' | 'afterRolloutDue' | 'events' | 'requeueMs' | 'revision'
 >;
 
-/** The result of a gate: null if it is open, a switchover that would open it, or why it is closed. */
+/** The result of a safety check (gate): null if it passes, a switchover that would make it pass, or why it fails. */
 export type GateResult = Reason | Switchover | null;
 
 export const isSwitchover = (closed: Reason | Switchover): closed is Switchover => 'to' in closed;
@@ -107,7 +107,7 @@ export const holdingWith = (why: Statement, { status }: PolicySnapshot, base: De
   events: status.phase === 'Held' ? base.events : [...base.events, why],
 });
 
-/** Holds a member at a closed gate. */
+/** Builds the decision that holds a member's update or removal, because a safety check failed with reason `closed`. */
 export function held(
   name: string,
   action: Action,

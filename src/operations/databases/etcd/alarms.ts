@@ -3,11 +3,14 @@ import { unless, type Writes } from '../../base/member-facts.ts';
 import type { Report, Responses } from '../driver.ts';
 import { ETCD_REASONS as WHY } from './reasons.ts';
 
-/** An alarm without a member ID means that etcd could not tell which member is corrupt. */
+/**
+ * Whether a CORRUPT alarm applies to the member with this ID. An alarm without a member ID applies to every member,
+ * because etcd could not tell which one is corrupt.
+ */
 export const isCorrupt = (id: string, errors: readonly string[]): boolean =>
   errors.some((error) => error.includes('CORRUPT') && (/memberID: ?([1-9]\d*)/.exec(error)?.[1] ?? id) === id);
 
-/** Any member's alarm stops the writes of the whole cluster. */
+/** Reports writes as refused if there is an alarm. An alarm on any member stops writes in the whole cluster. */
 export function writesOf(errors: readonly string[]): Writes {
   const alarm = /NOSPACE|CORRUPT/.exec(errors.join())?.[0];
   return { refusal: alarm === undefined ? null : WHY.EtcdAlarm({ alarm }) };

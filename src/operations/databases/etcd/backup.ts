@@ -20,7 +20,7 @@ const FLAGS = {
   KEY: 'key-file',
 };
 
-/** The server's flags that the scripts need. */
+/** Patterns that extract flag values from the server's command line, keyed by the variable that the scripts read. */
 export const discover = Object.fromEntries(
   Object.entries(FLAGS).map(([name, flag]) => [`PERDURE_ETCD_${name}`, `(?:^|\\s)--?${flag}[= ]\\s*["']?([^\\s"']+)`]),
 );
@@ -33,7 +33,7 @@ const inServer = (script: string, ...args: readonly string[]): readonly string[]
 const onFiles = (script: string, ...args: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1', ROWS, settings, script], '{locations}', ...args);
 
-/** The command walks every page of the database file. */
+/** Checks the restored database file with `snapshot status`, which walks every page of the file. */
 const CHECK_FILE = `status=$($utility snapshot status "$(location directory)/member/snap/db" 2>&1) || fail "$status"
 row detail 'the snapshot matched its own SHA-256, and every page of the database file is intact'`;
 

@@ -8,7 +8,7 @@ import login from './login.sh?raw' with { type: 'text' };
 /** What etcd answers to a request without a login. */
 export const NEEDS_LOGIN = /user name is empty|user name not found/;
 
-/** etcdctl logs each retry as JSON before its own message. */
+/** Rethrows an etcdctl failure with only its error message, dropping the JSON lines that it logs for each retry. */
 function rethrow(error: Error): never {
   throw new Error(/^(?:Error:|Failed to) .*/m.exec(error.message)?.[0] ?? error.message);
 }

@@ -26,7 +26,7 @@ export function needsTls(container: Container): boolean {
   return urls.some((url) => url.startsWith('https:')) && !urls.some((url) => /^http:\/\/(?!127\.|localhost)/.test(url));
 }
 
-/** Bitnami's image turns authentication on with this password. */
+/** Whether the container sets a root password, which makes Bitnami's image turn authentication on. */
 export const hasRootPassword = (container: Container): boolean =>
   ['ETCD_ROOT_PASSWORD', 'ETCD_ROOT_PASSWORD_FILE'].some((name) => variable(container, name) !== undefined);
 
@@ -73,7 +73,7 @@ export function flagsFor(member: Peer, { port, tls }: Connection): readonly stri
     'dial-timeout': '8s',
     'command-timeout': '8s',
   };
-  // etcdctl exits if an option is set both as a flag and as an environment variable.
+  // Omit the flags that the container already sets as ETCDCTL_ variables. etcdctl exits if an option is set both ways.
   return Object.entries(flags)
     .filter(([flag, value]) => value !== undefined && variable(container, nameOf('ETCDCTL', flag)) === undefined)
     .map(([flag, value]) => `--${flag}=${value}`);

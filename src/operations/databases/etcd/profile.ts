@@ -76,7 +76,8 @@ export const etcd: DataProfile = {
       http: { port: 2379, path: 'v3/cluster/member/list', post: {} },
       facts: { voters: { count: '.members', except: '.isLearner' } },
     },
-    // The cluster version rises when the last member is upgraded. After that, older versions refuse to start.
+    // The cluster version serves as the data format. It rises when the last member is upgraded, and older etcd versions
+    // then refuse to start.
     { http: { port: 2379, path: 'version' }, facts: { format: { json: '.etcdcluster', match: '^(\\d+\\.\\d+)' } } },
   ],
   handOver: { http: { port: 2379, path: 'v3/maintenance/transfer-leadership', post: { targetID: '{id}' } } },

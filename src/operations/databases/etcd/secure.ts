@@ -88,7 +88,7 @@ async function moveLeader(session: Session, member: string, cluster: Cluster): P
 const beforeStop: Action = async (session, { member }) =>
   (await moveLeader(session, member, await clusterOf(session))) ?? DONE;
 
-/** The task state that records that the member may have been removed. */
+/** `drain` saves this task state before it removes a member, so `cancelDrain` knows that the member may be gone. */
 const REMOVING = 'removing';
 
 const drain: Action = async (session, { member, id, state }) => {

@@ -75,7 +75,10 @@ function mayStop(member: string, cluster: Cluster): DatabaseVerdict {
   return why !== null && areOthersHealthy ? { value: false, why, downtimeOnly: true } : unless(why);
 }
 
-/** The cluster version is the lowest minor version among the members. Once it has risen, older versions refuse to start. */
+/**
+ * Returns a member's data format: its storage version if it reports one, and otherwise the cluster version, which is
+ * the lowest minor version among all members. Once that version has risen, older etcd versions refuse to start.
+ */
 function formatOf(status: Status, { statuses, entries }: Cluster): string | null {
   const minor = (version: string): string => version.split('.').slice(0, 2).join('.');
   if (status.storageVersion !== null) return minor(status.storageVersion);
@@ -85,7 +88,7 @@ function formatOf(status: Status, { statuses, entries }: Cluster): string | null
     : versions.toSorted((a, b) => a.localeCompare(b, 'en', { numeric: true }))[0]!;
 }
 
-/** What a member reports by itself. */
+/** The facts that follow from a member's own status, without the member list or the other members' statuses. */
 export const ownReport = ({ id, leader, term, received, applied, version, cluster, writes }: Status): Report => ({
   identity: { id: cluster, position: received },
   writes: leader === id ? writes : null,

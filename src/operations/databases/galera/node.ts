@@ -1,4 +1,4 @@
-/** A member's answer. The answer for a stopped server comes from grastate.dat. */
+/** The state of one Galera member. If its server is stopped, the values come from grastate.dat. */
 export interface Node {
   readonly name: string;
   /** If the member is in a primary component, this is Galera's name for the member's state, such as Synced. */
@@ -32,7 +32,10 @@ export const STATUS = `SET wsrep_sync_wait = 0; SHOW GLOBAL STATUS LIKE 'wsrep%'
     AND table_schema NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema');
   SELECT 'end', 'running'`;
 
-/** Galera writes an unknown history as zeros, and an unknown seqno as -1, which some versions print as an unsigned number. */
+/**
+ * Parses a history UUID and a seqno, leaving out unknown values. Galera writes an unknown history as zeros, and an
+ * unknown seqno as -1, which some versions print as a huge unsigned number.
+ */
 const positionOf = (history: string, seqno: string): Pick<Node, 'history' | 'seqno'> =>
   /^[0-]*$/.test(history) ? {} : { history, seqno: /^\d{1,15}$/.test(seqno) ? Number(seqno) : undefined };
 

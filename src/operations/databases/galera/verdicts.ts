@@ -37,7 +37,10 @@ function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[]
   return components;
 }
 
-/** Every member accepts writes. Perdure calls one member the leader, so that backups and the leader Service have a single target. */
+/**
+ * Picks a Synced member, preferably a writable one, to report as the leader. Galera itself has no leader, since every
+ * member accepts writes, but backups and the leader Service need a single target.
+ */
 const leaderIn = (component: readonly Node[]): Node | undefined =>
   component.find((node) => isSynced(node) && node.server?.lockedBy === undefined) ?? component.find(isSynced);
 
@@ -109,7 +112,7 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   };
 }
 
-/** `pods` lists all pods that should exist, whether or not they answered. */
+/** Builds a report for each member that answered. `pods` lists all pods that should exist, even unresponsive ones. */
 export function galeraReports(
   nodes: readonly Node[],
   pods: readonly string[],

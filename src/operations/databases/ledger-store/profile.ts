@@ -2,8 +2,9 @@ import type { DataProfile } from '../profile.ts';
 import { shell } from '../shell/script.ts';
 
 /**
- * The log is append-only, so a copy taken during writes is consistent as of an earlier time; tar exits with 1 if a file grew.
- * The LEADER file is excluded, so that ordinal 0 leads a restored set.
+ * Archives the data directory of a running server. The log is append-only, so a copy taken during writes is consistent
+ * as of an earlier time. Exit status 1 is accepted, because tar returns it if a file grew. The LEADER file is excluded,
+ * so that ordinal 0 leads a restored set.
  */
 const SAVE_LEDGER = `tar -cf - --exclude=./LEADER -C "\${LEDGER_DATA:-/var/lib/ledger-store}" . || [ $? = 1 ]`;
 const SURVEY_LEDGER = `printf 'data\\tdata\\t%s\\n' "\${LEDGER_DATA:-/var/lib/ledger-store}"`;

@@ -7,7 +7,7 @@ import status from './status.sh?raw' with { type: 'text' };
 /** The name of the client program. */
 export type Flavor = 'mysql' | 'mariadb';
 
-/** Defines `connect`, `sql`, `$version` and `$log_bin`. */
+/** Returns shell code that logs in to the server, and defines `connect`, `sql`, `$version` and `$log_bin`. */
 export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
 
 /**

@@ -1,4 +1,4 @@
-// Each action is a pure function from the members' answers to the next statement.
+// The actions of MySQL Group Replication. Each is a pure function from the members' state to the next SQL statement.
 import type { Reason } from '../../base/reason.ts';
 import type { Peer, Step, Task } from '../driver.ts';
 import type { Sample } from './client.ts';
@@ -49,7 +49,10 @@ export function beforeStop(samples: readonly Sample[], task: Task): Plan {
   return (sample && switchOver(sample, group)) ?? DONE;
 }
 
-/** A member that does not respond cannot be told to leave. The group expels it if it is down. */
+/**
+ * Plans the next step of removing a member from the group. An unresponsive member cannot be told to leave, so its drain
+ * is blocked while the group still lists it. If the member is down, the group expels it by itself.
+ */
 export function drain(samples: readonly Sample[], task: Task): Plan {
   const group = groupOf(samples);
   if ('reason' in group) return waiting(group);

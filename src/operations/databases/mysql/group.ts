@@ -1,4 +1,4 @@
-// The verdicts of Group Replication.
+// Decides whether a member of a MySQL replication group is healthy, may be stopped, and may be removed.
 
 import { unless, YES } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -80,7 +80,7 @@ function stateOf(sample: Sample, group: Group): string {
   return states.find((each) => each !== 'ONLINE') ?? (group.online.includes(sample) ? 'ONLINE' : 'UNREACHABLE');
 }
 
-/** `pods` lists all pods that should exist, whether or not they answered. */
+/** Builds a report for each of `pods`, which lists all pods that should exist, whether or not they answered. */
 export function groupReports(
   samples: readonly Sample[],
   pods: readonly string[],

@@ -1,5 +1,5 @@
-// Asynchronous replication, for MySQL and MariaDB. The policy's gates compare the positions; the verdicts here can
-// block a disruption, but never allow one.
+// The driver for asynchronous replication in MySQL and MariaDB. It reports the members' positions, and the DataPolicy
+// controller compares them to decide whether a member may be disrupted. The verdicts here can only veto that decision.
 
 import { unless } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -20,8 +20,8 @@ interface Progress {
 }
 
 /**
- * A read-only server without a replication source counts as the leader only if there is no other candidate and all
- * replicas follow that server.
+ * Determines a server's role. A server with a replication source is a follower, and a writable server without one is a
+ * leader. A read-only server without a source leads only if every member answered and all the others follow it.
  */
 function roleIn(
   samples: readonly Sample[],

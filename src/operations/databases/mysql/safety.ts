@@ -15,8 +15,8 @@ import { mysql } from './reasons.ts';
 import type { Channel, Server } from './server.ts';
 
 /**
- * The position is the size of the GTID set, which shrinks if a primary loses writes. The GTID sets themselves are
- * compared by the drivers.
+ * Returns the server's ID, with the size of its GTID set as the position. That size shrinks if a primary loses writes.
+ * The contents of the GTID sets are compared elsewhere, in replication.ts and group.ts.
  */
 export const identityOf = ({ id, hasGtids, logged, applied }: Server): Identity => ({
   ...{ id, of: 'server' },

@@ -82,7 +82,10 @@ const MAX_STALL_MS = 10_000;
 
 const modern = (name: string): string => name.toLowerCase().replace('master', 'source').replace('slave', 'replica');
 
-/** All rows of the client's XML output. Column names are in lower case, with MySQL 8.4's terms. */
+/**
+ * Parses all rows of the client's XML output. Column names are converted to lower case and to MySQL 8.4's terms, so
+ * `Master_Host` becomes `source_host`.
+ */
 function rowsOf(xml: string): readonly Row[] {
   return [...xml.matchAll(/<row>(.*?)<\/row>/gs)].map(([, row = '']) =>
     Object.fromEntries(
@@ -109,15 +112,15 @@ const channelOf = (row: Row): Channel => ({
 });
 
 /**
- * All releases in a series share one data format. The exception is MySQL 8.0 before 8.0.34, where any release could
- * change the format.
+ * Returns the data format of a server version. That is normally the release series, such as 8.4. For MySQL 8.0 before
+ * 8.0.34 it is the full version, because any of those releases could change the format.
  */
 function formatOf(version: string): string {
   const [major, minor, patch] = version.split('.');
   return major === '8' && minor === '0' && Number(patch) < 34 ? version : `${major}.${minor}`;
 }
 
-/** MariaDB always waits for one replica. */
+/** Reads the semisynchronous replication settings. `needed` defaults to 1, as MariaDB always waits for one replica. */
 const semiSyncOf = (variables: Row): NonNullable<Server['semiSync']> => ({
   needed: Number(variables.rpl_semi_sync_source_wait_for_replica_count ?? 1),
   clients: Number(variables.rpl_semi_sync_source_clients),

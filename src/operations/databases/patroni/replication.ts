@@ -63,8 +63,8 @@ function serverOf(each: Responses): Server {
 }
 
 /**
- * In synchronous mode Patroni replaces a lost standby. If no other standby is available, commits wait only in strict
- * mode.
+ * Determines which standbys can acknowledge a commit, and how many must do so. In synchronous mode, Patroni replaces a
+ * lost standby with another, and stops waiting if none is left. A standby is therefore required only in strict mode.
  */
 function commitIn(own: Responses, all: readonly Responses[], config: Config, row: Row | undefined): Commit {
   const { senders } = serverOf(own);

@@ -38,7 +38,7 @@ const onFiles = (scripts: readonly string[], ...args: readonly string[]): readon
 const QUERY = `PGOPTIONS="$PGOPTIONS -c default_transaction_read_only=on -c search_path=\\"\\$user\\",public"
 printf '%s\\n' "$1" | sql -d "\${2:-postgres}"`;
 
-/** The server recreates the contents of these directories. */
+/** The backup leaves these directories empty, because the server recreates their contents. */
 const EMPTY = 'pg_dynshmem pg_notify pg_replslot pg_serial pg_snapshots pg_stat_tmp pg_subtrans pg_tblspc pg_wal';
 const SKIPPED = 'postmaster.pid postmaster.opts backup_label backup_manifest tablespace_map';
 const COPY = assign('PERDURE_COPY', [assign('EMPTY', EMPTY), assign('SKIPPED', SKIPPED), copy].join('\n'));
@@ -53,7 +53,7 @@ export const postgresqlBackup: BackupProfile = {
   save: inServer([inBackupMode(saveSql), COPY, save]),
   files: {
     hold: shell([
-      // Move stdin aside, so that the login does not consume the input that the client sends.
+      // Move stdin to descriptor 3, so that the login commands do not consume the input that Perdure sends.
       'exec 3<&0 </dev/null; set -e',
       ...[ROWS, ...LOGIN, source, inBackupMode(holdSql)],
       `printf '%s\\n' "$SAVE_SQL" | sql -d postgres`,
@@ -78,7 +78,7 @@ export const postgresqlBackup: BackupProfile = {
     load: onFiles([loadWal]),
     keptBy: 'wal_keep_size',
   },
-  // Turn off archive_mode on the command line too, because it would override postgresql.auto.conf. The pattern also
-  // matches a value that is a variable reference.
+  // Turn off archive_mode on the restored server's command line, because a value there would override the one in
+  // postgresql.auto.conf. The pattern also matches a value that is a variable reference.
   rewrite: [{ match: String.raw`(archive[_-]mode=["']?)(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?\w+)`, to: '$1off' }],
 };

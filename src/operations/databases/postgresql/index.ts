@@ -11,7 +11,7 @@ const REPOSITORIES: Readonly<Record<string, string>> = {
   timescaledb: 'timescale/timescaledb',
 };
 
-/** Since this version, PGDATA contains the major version, and the VOLUME is one level higher. */
+/** From this version on, the image's PGDATA path includes the major version, and its VOLUME is one level higher. */
 const VERSIONED_PATHS = 18;
 
 function majorVersion({ name, tag, digest }: ImageName): number | undefined {

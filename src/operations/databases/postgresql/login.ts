@@ -1,9 +1,12 @@
 import { CREDENTIALS, shell } from '../shell/script.ts';
 import login from './login.sh?raw' with { type: 'text' };
 
-/** Defines `login`. */
+/** Shell code that defines the `login` function, which connects to PostgreSQL and runs a query. */
 export const LOGIN: readonly string[] = [CREDENTIALS, login];
 
-/** Prints the result of a query, as the superuser. The query is an argument, not part of the script. */
+/**
+ * Builds a command that runs a query as the superuser and prints the result. The query is passed as an argument, so the
+ * shell does not interpret it.
+ */
 export const psql = (query: string): readonly string[] =>
   shell([...LOGIN, 'login "$1"', `printf '%s\\n' "$answer"`], query);

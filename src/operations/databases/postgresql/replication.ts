@@ -107,7 +107,8 @@ export function sendersOf(
 }
 
 /**
- * `standbyNames` has the form `[FIRST|ANY] n (a, b)` or `a, b`. The second form requires one of the listed standbys.
+ * Determines which standbys can acknowledge a commit, and how many must do so. `standbyNames` is the value of
+ * synchronous_standby_names: either `[FIRST|ANY] n (a, b)`, which requires n standbys, or `a, b`, which requires one.
  */
 export function commitOf(standbyNames: string, senders: readonly Sender[], servers: readonly Server[]): Commit {
   const [, count = '1', list = standbyNames] = /^\s*(?:first|any)?\s*(\d+)\s*\((.*)\)\s*$/is.exec(standbyNames) ?? [];

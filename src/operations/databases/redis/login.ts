@@ -1,13 +1,16 @@
 import { CREDENTIALS } from '../shell/script.ts';
 import login from './login.sh?raw' with { type: 'text' };
 
-/** Defines `cli` and `$server`. */
+/** Shell code that logs in to Redis, and defines the `cli` function and the `$server` variable. */
 export const LOGIN: readonly string[] = [CREDENTIALS, login];
 
 const path = (option: string): string => `--${option}[ "']+(/[\\w/.-]+)`;
 const fileName = (option: string): string => `--${option}[ "']+([\\w. -]+?)(?=["';\\n]| --| \\\\|$)`;
 
-/** Finds the ports, file names and password source in the container's command line. A literal password is never passed on. */
+/**
+ * Patterns that extract ports, file names and the password's source from the container's command line. Each value is
+ * passed to the scripts in the named variable. A literal password is never extracted.
+ */
 export const DISCOVER: Readonly<Record<string, string>> = {
   PERDURE_PORT: `--port[ "']+(\\d+)`,
   PERDURE_PASSWORD_VARIABLE: `--requirepass[ "']+\\$[({]?(?!cat )([A-Za-z_]\\w*)`,

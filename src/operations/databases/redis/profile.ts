@@ -8,7 +8,7 @@ import REDIS_STORAGE from './storage.sh?raw' with { type: 'text' };
 import { whyDiscarded, whyUnreadable } from './template.ts';
 import WRITES from './writes.sh?raw' with { type: 'text' };
 
-/** Queries Redis and, if the pod has one, its Sentinel, which knows the term. */
+/** Queries Redis, and the pod's Sentinel if there is one. The Sentinel's config epoch serves as the leadership term. */
 const REDIS = `echo "$server"
 case $server in *_mode:cluster* | *_mode:sentinel*) exit 0 ;; esac
 info=$(cli INFO) || exit
@@ -18,10 +18,11 @@ ${WRITES}
 { cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
 
 /**
- * SENTINEL FAILOVER alone loses the writes that the old leader acknowledges before it learns of the new leader. So this
- * script pauses writes, waits until every replica that Sentinel could choose has caught up, and makes the old leader a
- * replica before writes resume. It closes the clients' connections, as Sentinel would: only that makes them look for
- * the new leader. The pause expires even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
+ * Switches over to a replica without losing writes. SENTINEL FAILOVER alone loses the writes that the old leader
+ * acknowledges before it learns of the new leader. So this script pauses writes, waits until every replica that
+ * Sentinel could choose has caught up, and makes the old leader a replica before writes resume. Like Sentinel, it
+ * closes the clients' connections, because clients look for the new leader only when they reconnect. The pause expires
+ * even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
  */
 const HAND_OVER_REDIS = `sentinel() { cli -p 26379 SENTINEL "$@" 2>/dev/null; }
 fail() { echo "$1" >&2; exit 1; }
@@ -45,7 +46,10 @@ case $said in OK | INPROG*) ;; *) cli CLIENT UNPAUSE; fail "$said" ;; esac
 within 22 moved || fail 'Sentinel did not promote a replica'
 cli REPLICAOF $new | grep -q ^OK && { cli CLIENT KILL TYPE normal; cli CLIENT KILL TYPE pubsub; cli CLIENT UNPAUSE; }`;
 
-/** Resets the Sentinel. Until then, it counts every Sentinel it has ever seen toward the majority for a failover. */
+/**
+ * Resets the pod's Sentinel, so that it forgets removed Sentinels. Without a reset, it counts every Sentinel it has
+ * ever seen when it computes the majority for a failover.
+ */
 const FORGET_REDIS = `cli -p 26379 SENTINEL RESET '*'`;
 
 export const redis: DataProfile = {
@@ -79,7 +83,7 @@ export const redis: DataProfile = {
   whyDiscarded,
   reports: SAFETY_FACTS,
   requires: ['received'],
-  // Sentinel chooses the new leader.
+  // The command takes no `{candidate}`, because Sentinel chooses the new leader.
   handOver: { exec: { command: shell([...LOGIN, HAND_OVER_REDIS]) } },
   forget: { exec: { command: shell([...LOGIN, FORGET_REDIS]) } },
   backup: redisBackup,

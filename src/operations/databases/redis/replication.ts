@@ -78,8 +78,9 @@ export function writesOf(info: Info): Writes | Unknown {
 }
 
 /**
- * `replicas`: the members that are connected to this master. INFO counts healthy replicas only while
- * min-replicas-to-write is set.
+ * Determines how many replicas a master needs to accept writes, and which ones it has. `replicas` names the members
+ * that are connected to it. INFO has `min_slaves_good_slaves` only while min-replicas-to-write is set, so a missing
+ * field means that no replica is needed.
  */
 export function commitOf(info: Info, replicas: readonly string[]): Commit | Unknown {
   const setting = 'min-replicas-to-write';
@@ -95,7 +96,10 @@ interface Server {
   readonly info: Info;
 }
 
-/** A connected replica has the replication ID of its master, which identifies the master even behind a Service. */
+/**
+ * Describes a replica's link to its master. The master is found by its replication ID, which a connected replica
+ * shares. That works even if the replica connects through a Service.
+ */
 function linkOf({ peer, info }: Server, servers: readonly Server[]): Link {
   const source = info.get('master_host') ?? '';
   if (info.get('master_link_status') !== 'up') {
@@ -143,7 +147,9 @@ const hasSentinel = ({ pod, container }: Peer): boolean =>
   );
 
 /**
- * Without its Sentinel a master cannot be switched over, and the other Sentinels may lack a majority for a failover.
+ * Returns the verdicts for a pod whose Sentinel sidecar reports no master, for example because the sidecar is down. If
+ * the pod is the master, it may not stop: a switchover needs its Sentinel, and the other Sentinels may lack the
+ * majority for a failover.
  */
 function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   if (!hasSentinel(peer) || info.has('master0')) return {};

@@ -32,7 +32,7 @@ export function whyUnreadable(
     : null;
 }
 
-/** `1k` is 1,000 bytes, and `1kb` is 1,024. NaN for anything other than a size. */
+/** Converts a Redis size to bytes: `1k` is 1,000, and `1kb` is 1,024. Returns NaN if the text is not a size. */
 function bytesOf(size: string): number {
   const [, digits, unit = '', binary] = /^(\d+)([kmg])?(b)?$/.exec(size.toLowerCase()) ?? [];
   return Number(digits) * (binary ? 1024 : 1000) ** ['', 'k', 'm', 'g'].indexOf(unit);

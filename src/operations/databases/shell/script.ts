@@ -2,17 +2,17 @@ import credentials from './credentials.sh?raw' with { type: 'text' };
 import java from './java.sh?raw' with { type: 'text' };
 import locations from './locations.sh?raw' with { type: 'text' };
 
-/** Defines `secret`. */
+/** Shell code that defines `secret`, which reads a credential from the variable NAME or the file in NAME_FILE. */
 export const CREDENTIALS: string = credentials;
-/** Defines `find_java`, `argument`, `jar_version` and `accepts`. */
+/** Shell code for Java servers. It defines the functions `find_java`, `argument`, `jar_version` and `accepts`. */
 export const JAVA: string = java;
-/** Defines `row`, `location` and `skip`. */
+/** Shell code for backup scripts. It defines the functions `row`, `location` and `skip`. */
 export const ROWS: string = locations;
 
 /** How container runtimes report that an image lacks `sh`, or the `env` that a command starts with. */
 export const NO_SHELL = /exec: "(sh|env)": executable file not found|executable file `(sh|env)` not found/;
 
-/** Strips comments and indentation, because the command is sent in the URL of an exec request. */
+/** Strips comments and indentation to keep a script short, because it is sent in the URL of an exec request. */
 export const compact = (script: string): string => script.replace(/^[ \t]*((#|--) .*\n|\n)?/gm, '');
 
 /** A line of shell that sets a variable to a text, such as a query. */

@@ -23,7 +23,10 @@ export const CONNECT: string = escaped(
   sized(Buffer.alloc(12), int(SESSION_MS), Buffer.alloc(8), sized(Buffer.alloc(16)), NO),
 );
 
-/** A follower answers `sync` only after a round trip to its leader. */
+/**
+ * The requests that follow CONNECT: sync, read the membership, and close the session. The sync shows that a follower
+ * can reach its leader, because it answers only after a round trip to the leader.
+ */
 export const REQUESTS: string = escaped(
   Buffer.concat([
     sized(int(1), int(SYNC), CONFIG),
@@ -37,7 +40,10 @@ function framesIn(bytes: Buffer): readonly Buffer[] {
   return end > bytes.length ? [] : [bytes.subarray(4, end), ...framesIn(bytes.subarray(end))];
 }
 
-/** A server that requires a login answers the first request with an error, so `config` is then undefined. */
+/**
+ * Parses the replies to CONNECT and REQUESTS. A server that requires a login answers the sync with an error. It still
+ * counts as serving, but `config` is undefined.
+ */
 export function repliesIn(bytes: Buffer): { readonly serves: boolean; readonly config: string | undefined } {
   const [, synced, data] = framesIn(bytes);
   // The request's number, a zxid and an error code come before the data.

@@ -28,7 +28,8 @@ function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
  */
 function positionOf({ zxid }: Server, leaders: readonly Server[]): Report {
   if (zxid === undefined || leaders.length > 1) return {};
-  // A follower keeps the last zxid of the former epoch until the new epoch has a transaction.
+  // After an election, a follower reports a zxid from the former epoch until the new epoch has a transaction. Use the
+  // leader's zxid until then, so that the follower does not appear to be a term behind.
   const start = leaders[0]?.zxid;
   const at = start !== undefined && counterOf(start) === 0 && zxid < start ? start : zxid;
   return { term: epochOf(at), received: counterOf(at), applied: counterOf(at) };

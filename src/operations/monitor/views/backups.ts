@@ -35,7 +35,7 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   };
 }
 
-/** Built from the records in the cluster, without reading any backup store. */
+/** Builds the backups view from the Backup and Restore objects in the cluster, without reading any backup store. */
 export function backupsView(scope: Scope, context: ViewContext): Backups | undefined {
   const { cache } = context;
   const hasData = (set: StatefulSet): boolean =>

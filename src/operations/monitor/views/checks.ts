@@ -10,7 +10,7 @@ import { fixesFor, setsIn, type ViewContext } from './context.ts';
 const MAX_SETS = 100;
 const EVERY_MS = 30_000;
 
-/** What `perdure check` reports, with the volume usage and the members' answers that are known. */
+/** Runs the rules of `perdure check`, using the volume usage and member reports that the monitor already has. */
 export function checksView(scope: Scope, context: ViewContext): Checks | undefined {
   const { cache, client, clock } = context;
   const all = setsIn(scope, context);

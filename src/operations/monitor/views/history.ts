@@ -16,8 +16,8 @@ const STEPS = 300;
 const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
 
 /**
- * The end of the time range moves in steps, so that a quiet set's view seldom changes, but the range always includes
- * the latest change.
+ * Resolves the requested range to a start and an end. Unless both are given, the end follows the clock in whole steps,
+ * so that the view of an idle set seldom changes. It is extended if needed to include the latest change, `latestMs`.
  */
 function periodOf({ lastMs, fromMs, toMs }: TimeRange, state: SetState, latestMs: number): Period {
   if (fromMs !== undefined && toMs !== undefined && toMs > fromMs) return { fromMs, toMs };

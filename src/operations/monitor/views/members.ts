@@ -9,7 +9,7 @@ import type { Members } from '../types.ts';
 import type { ViewContext } from './context.ts';
 
 const QUERY_EVERY_MS = 5000;
-/** Unanswered queries are repeated at this longer interval. The user might lack the permission to exec into pods. */
+/** The interval while no member answers. It is long because the user may simply lack permission to exec into pods. */
 const UNANSWERED_EVERY_MS = 60_000;
 const MAX_MEMBERS = 200;
 

@@ -44,7 +44,10 @@ function revisionsOf({ facts, members }: SetState, { cache }: ViewContext): read
   });
 }
 
-/** The StatefulSet controller's only gate: no more members than `maxUnavailable` may be unavailable. */
+/**
+ * Checks the only condition for updating `next` in a set without a DataPolicy: the StatefulSet controller allows no
+ * more than `maxUnavailable` members to be unavailable.
+ */
 function availabilityGate(next: MemberNow, { facts, members, world }: SetState): Gate {
   const others = members.filter((member) => member !== next);
   const down = others.filter(({ pod }) => pod === null || !isAvailable(pod, facts.minReadySeconds, world.now));

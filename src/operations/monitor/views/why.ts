@@ -30,7 +30,9 @@ export function observedAround({ kind, namespace, name }: Subject, context: View
   return isPartial ? { ...observed, unseen: { ...observed.unseen, budgets } } : observed;
 }
 
-/** Drops a finding's `params`, which can contain unmasked secrets. */
+/**
+ * Prepares a finding for the UI: points its commands at this cluster, and drops `params`, which may contain secrets.
+ */
 const shown = (finding: Finding, context: ViewContext): Finding => ({
   ...finding,
   params: {},

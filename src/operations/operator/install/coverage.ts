@@ -43,8 +43,9 @@ export async function missingPermissions(
 }
 
 /**
- * @throws OperationError if a DataPolicy or BackupSchedule is served now, and would no longer be served with these
- * namespaces
+ * Checks a change of the namespaces that the operator serves. An undefined `before` or an empty `after` means all.
+ *
+ * @throws OperationError if the change drops a namespace that has a DataPolicy or BackupSchedule
  */
 export async function refuseNarrowing(
   client: Client,

@@ -36,8 +36,8 @@ const APPLIED_LAST = [
 ];
 
 /**
- * Supplies the package for a source with `baseImage`. The caller provides this, because code in operations does not
- * read the package's files or contact registries.
+ * Supplies Perdure's npm package when the operator is installed on a plain Node.js image (`baseImage`). The caller
+ * implements this, because code in src/operations does not read the package's files or contact registries.
  */
 export interface PackageSupplier {
   /** A tar archive with the package and its dependencies in `usr/local/lib/node_modules/perdure`. */
@@ -137,7 +137,7 @@ async function converge(verb: 'install' | 'upgrade', given: InstallOptions, cont
   const role = objects.find(({ kind, metadata }) => kind === 'ClusterRole' && metadata.name === WEBHOOK)!;
   if (!(await exists(namespace)))
     await applyObject(context, { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } });
-  // Do a dry run first, so that invalid values are never recorded.
+  // Dry-run the Deployment first, so that values that make it invalid are never saved in the installation record.
   await applyObject(context, objects.at(-1)!, true);
   const annotations = { [RECORD_ANNOTATION]: JSON.stringify(record) };
   await applyObject(context, { ...role, metadata: { ...role.metadata, annotations } });

@@ -53,7 +53,10 @@ export const hasBuiltInControllers = async (client: Client): Promise<boolean> =>
 export const helmReleaseOf = (object: KubeObject | null): string | undefined =>
   object?.metadata.annotations?.['meta.helm.sh/release-name'];
 
-/** The operator's cluster-scoped objects have fixed names, so a cluster has at most one installation. */
+/**
+ * Finds out whether the operator is installed, and by which tool. A cluster has at most one installation, because the
+ * operator's cluster-scoped objects have fixed names.
+ */
 export async function readInstallation(client: Client): Promise<Installation> {
   const found = await Promise.all(
     [CLUSTER_ROLES, CLUSTER_ROLE_BINDINGS, VALIDATING].map((resource) =>

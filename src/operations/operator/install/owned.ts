@@ -21,7 +21,7 @@ const KINDS = [
   ['rbac.authorization.k8s.io/v1', 'Role', 'ClusterRole'],
 ].flatMap(([apiVersion = '', ...kinds]) => kinds.map((kind) => ({ apiVersion, kind })));
 
-/** Such as `Role perdure/perdure-operator`. */
+/** Names an object by its kind, namespace and name, such as `Role perdure/perdure-operator`. */
 export const describeObject = ({ kind, metadata: { namespace, name } }: KubeObject): string =>
   `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 

@@ -11,12 +11,12 @@ import { binding, role } from './rbac.ts';
 const PART_BYTES = 750_000;
 const ALL_ACCOUNTS = { apiGroup: 'rbac.authorization.k8s.io', kind: 'Group', name: 'system:serviceaccounts' };
 
-/** The name of the Role and RoleBinding of a package. */
+/** The name of the Role and RoleBinding that grant read access to a package's ConfigMaps. */
 export const readerOf = (reference: string): string => partNames(reference)[0]?.replace(/-0$/, '') ?? '';
 
 /**
- * The ConfigMaps that hold a package's tar archive. A schedule's Jobs can run as any ServiceAccount, so all
- * ServiceAccounts may read them.
+ * Builds the ConfigMaps that hold a tar archive of Perdure's npm package, and the RBAC objects for reading them. All
+ * ServiceAccounts get access, because a BackupSchedule's Jobs download the package and can run as any ServiceAccount.
  */
 export function packageObjects(
   namespace: string,

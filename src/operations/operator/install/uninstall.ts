@@ -61,7 +61,10 @@ const untilStopped = (context: Context, options: UninstallOptions, namespace: st
     return running === undefined ? null : `pod ${running.metadata.name} is shutting down`;
   });
 
-/** Marks policies and schedules as unobserved. Otherwise Argo CD and Flux would keep showing them as healthy. */
+/**
+ * Sets the readiness of all DataPolicies and BackupSchedules to unknown. With no operator left to update their status,
+ * Argo CD and Flux would otherwise keep showing them as healthy.
+ */
 async function markUnobserved({ client, clock }: Context, { policies, schedules }: UninstallFacts): Promise<void> {
   const readiness = { state: 'unknown', reason: 'OperatorUninstalled', message: 'no operator is installed' } as const;
   const kinds = [
@@ -112,7 +115,7 @@ export async function uninstallOperator(
   const rest = objects.filter(({ kind, metadata }) => kind !== record.kind || metadata.name !== WEBHOOK);
   report({ kind: 'step', step: 'stop', description: 'remove the webhooks, and stop the operator' });
   for (const object of rest) await deleteObject(context, object);
-  // Wait for the operator to stop first. A running operator would write the partitions again.
+  // Wait for the operator to stop before resetting the StatefulSets' partitions, or it would raise them again.
   await untilStopped(context, options, namespace);
   const last = await readFacts(context, namespace);
   await markUnobserved(context, last);

@@ -1,4 +1,4 @@
-/** The output of status.sh for a Synced member of three, with `changes` applied. */
+/** The output of status.sh for a Synced member of a three-member cluster, with `changes` applied. */
 export const galeraAnswer = (index: number, changes: object = {}): string =>
   Object.entries({
     ...{ version: '11.4.2', datadir: '/roomy/', read_only: 'OFF', tx_read_only: 'OFF', local_tables: 0 },

@@ -12,7 +12,7 @@ import { type Relayed, relayLog, wholeSecond } from './relay-log.ts';
 import replayScript from './replay.sh?raw' with { type: 'text' };
 import { inServer, onFiles } from './scripts.ts';
 
-/** A cursor, which is stored as JSON. Only `gtids` means anything on another server. */
+/** A position in the binary log, stored as JSON in a cursor. Only `gtids` is meaningful on another server. */
 interface Place extends Coordinates {
   readonly gtids: string;
   readonly server: string;

@@ -1,4 +1,4 @@
-// Selects the transactions of one log piece from a server's binary logs.
+// Selects from a server's binary logs the transactions for one piece, which is one increment of the log archive.
 import { shortened } from '../../../base/text.ts';
 import { LogBroken } from '../../log-driver.ts';
 import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';

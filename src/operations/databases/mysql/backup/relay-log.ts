@@ -1,4 +1,4 @@
-// Turns archived pieces into one relay log.
+// Joins the archived pieces of a binary log into one relay log, which the restored server then applies.
 import { crc32 } from 'node:zlib';
 import { parseTime } from '../../../../base/time.ts';
 import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';
@@ -98,7 +98,7 @@ export async function* relayLog({ pieces, restored, archived, last, at }: Replay
   const goesBack = ({ microseconds }: Transaction): boolean => microseconds < latest - USUAL_DISORDER_MICROSECONDS;
   let format: LogEvent | undefined;
   yield MAGIC;
-  // Each piece is read to its end, where its checksum is verified.
+  // Keep reading even after `at` is reached, because a piece's checksum is verified only at the end of the piece.
   for (const piece of pieces)
     for await (const event of eventsIn(piece())) {
       const { type, bytes, hasChecksum, begins } = event;

@@ -34,7 +34,10 @@ if cli CLUSTER INFO | grep -q '^cluster_slot_migration_active_[a-z_]*:[1-9]' ||
 fi
 cli ROLE | sed -n 2p`);
 
-/** The client flushes every reply, so `grep` collects the replies into a few large writes. */
+/**
+ * Prints the number of keys in each slot, one per line. redis-cli flushes its output after every reply, so `grep ^` is
+ * there only to batch the lines into a few large writes.
+ */
 const KEYS_BY_SLOT = inServer(`seq 0 ${SLOTS - 1} | sed 's/^/CLUSTER COUNTKEYSINSLOT /' | cli | grep ^`);
 
 const WRITE_NODES = [
@@ -97,7 +100,8 @@ const save: Driver['save'] = async (access) => {
     const copies = round.map(async (shard) => {
       counts[shard] = await copy(masters[shard]!.name, shard);
     });
-    // A failure is reported only after the other copies have ended, because the unfinished backup is then deleted.
+    // Wait for all copies to end before reporting a failure. A failure deletes the unfinished backup, and no copy may
+    // still be writing to it then.
     await Promise.allSettled(copies);
     await Promise.all(copies);
   }

@@ -3,7 +3,7 @@ import { isUnknown } from '../../../base/fact.ts';
 import { mastersIn, type Node, replicasOf, SLOTS } from '../cluster/nodes.ts';
 import { whyMigrating } from '../cluster/verdicts.ts';
 
-/** This is stored in backups, so later releases must be able to read it. */
+/** The RDB file and slot ranges of each shard. This is stored in backups, so later releases must be able to read it. */
 export interface Index {
   readonly shards: readonly { readonly file: string; readonly slots: readonly string[] }[];
 }
@@ -58,8 +58,8 @@ export function whyStrayKeys({ name, ranges }: Node, counts: string): string | u
 }
 
 /**
- * Detects slot moves during the backup, after which a key may be in no shard's copy or in two copies. A master raises
- * its epoch whenever it imports a slot, even a slot that it owned before.
+ * Detects slot moves during the backup, after which a key may be in no shard's copy or in two copies. Comparing epochs
+ * also catches a slot that moved away and back, because a master raises its epoch whenever it imports a slot.
  */
 export function whyChanged(before: readonly Node[], after: readonly Node[]): string | undefined {
   const stateOf = ({ id, runId, epoch, ranges }: Node): string => [id, runId, epoch, ranges].join();
@@ -69,10 +69,13 @@ export function whyChanged(before: readonly Node[], after: readonly Node[]): str
     : `${changed.name} stopped, failed over or had its slots changed during the copy. Try again`;
 }
 
-/** The first members become the masters, and the others are assigned to them as replicas, round-robin. */
+/**
+ * The shard of the restored member at this position. The first members become the masters, and the others are assigned
+ * to them as replicas, round-robin.
+ */
 export const shardOf = (position: number, { shards }: Index): number => position % shards.length;
 
-/** A cluster configuration that knows no other node. */
+/** Builds the nodes.conf of a restored member. It lists only the member itself, with its slots if it is a master. */
 export function nodesFile(id: string, position: number, { shards }: Index): string {
   const own = [id, ':0@0 myself,master - 0 0', position + 1, 'connected', ...(shards[position]?.slots ?? [])];
   return `${own.join(' ')}\nvars currentEpoch ${position + 1} lastVoteEpoch 0`;

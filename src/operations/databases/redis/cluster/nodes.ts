@@ -34,7 +34,7 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly syncing: boolean;
   readonly linkUp: boolean;
   readonly offset: number;
-  /** If `min-replicas-to-write` is set but cannot be read, all connected replicas are taken to be needed. */
+  /** The value of `min-replicas-to-write`. If it is set but unreadable, all connected replicas count as needed. */
   readonly minReplicas: number;
   readonly goodReplicas: number;
   readonly identity: Identity | Unknown;

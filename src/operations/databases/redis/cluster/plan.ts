@@ -1,4 +1,4 @@
-// The next move of a scale-down, or of its undo.
+// Plans the next step of a Redis Cluster scale-down, or of undoing one that was cancelled.
 import type { Reason } from '../../../base/reason.ts';
 import { cluster as why } from '../reasons.ts';
 import { knows, masterOf, mastersIn, type Node, replicasOf } from './nodes.ts';
@@ -12,7 +12,7 @@ export type Move = { readonly why: Reason; readonly remaining?: number } & (
   | { readonly kind: 'meet'; readonly by: Node; readonly node: Node }
 );
 
-/** A failover needs a majority of the masters. */
+/** A scale-down must leave this many masters, so that a majority is left to vote for a failover if one fails. */
 const MIN_MASTERS = 3;
 const BATCH = { slots: 512, keys: 100_000, bytes: 256 * 2 ** 20 };
 

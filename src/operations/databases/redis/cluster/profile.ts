@@ -107,8 +107,8 @@ const cancelDrain: Action = async (session, { member, state }) => {
 };
 
 /**
- * All members forget the node in one step. If any member still knew the node, gossip would bring it back after a
- * minute.
+ * Tells all remaining members to forget the removed node. They must all do so in the same step: if any member still
+ * knew the node, gossip would bring it back after a minute.
  */
 const afterLeave: Action = async (session, { id }) => {
   const { nodes, others } = await survey(session);
@@ -124,8 +124,8 @@ const afterLeave: Action = async (session, { id }) => {
   const pending = nodes.flatMap((node) =>
     gone.filter((each) => knows(node, each)).map((each) => [node, each] as const),
   );
-  // Since Redis 7.2, CLUSTER FORGET spreads by gossip, and a member that has already forgotten the node returns an
-  // error.
+  // The step fails only if every command fails. Since Redis 7.2, CLUSTER FORGET spreads by gossip, so a member may
+  // already have forgotten the node, and then returns an error.
   const results = await Promise.allSettled(
     pending.map(([node, each]) => run(session, node, 'CLUSTER', 'FORGET', each)),
   );

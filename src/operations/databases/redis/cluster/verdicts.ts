@@ -34,7 +34,8 @@ export function whyUnhealthy(node: Node, { nodes, maxLag }: Cluster): Reason | u
     if (entry === undefined) return why.NotInCluster({ by });
     if (isFailing(entry)) return why.MarkedAsFailing({ by });
   }
-  // A failed master takes the whole cluster down. In that case only the master is reported as unhealthy.
+  // A failed master makes every node report the cluster as down. In that case, ignore this node's cluster state, so
+  // that the failure is attributed to the master.
   if (!node.stateOk && !node.view.some((entry) => entry.slots > 0 && isFailing(entry)))
     return why.ClusterStateFail({ assigned: node.view.reduce((sum, { slots }) => sum + slots, 0) });
   if (node.masterId === null) return undefined;

@@ -117,7 +117,10 @@ export const mastersOnlyOf = (sentinel: Sentinel, others: readonly Sentinel[]): 
     .map(({ name }) => name)
     .filter((name) => !others.some((other) => other !== sentinel && viewOf(other, name)));
 
-/** The Sentinels that remain after the whole scale-down must be enough for the quorum of every monitored master. */
+/**
+ * Returns a reason if this Sentinel must not be removed. The Sentinels that remain after the whole scale-down must be
+ * enough for the quorum of every monitored master.
+ */
 export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | undefined {
   const leaving = new Set(all.filter((each) => each.leaving || each.name === member).map(({ id }) => id));
   const remaining = all.filter(({ id }) => !leaving.has(id));

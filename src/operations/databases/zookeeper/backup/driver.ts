@@ -8,7 +8,7 @@ import FINISH from './finish.sh?raw' with { type: 'text' };
 import LOG from './log.sh?raw' with { type: 'text' };
 import { inOrder, leaderIn, logsFrom, outsiderIn, snapshotsIn, zxidOf } from './plan.ts';
 
-/** This is stored in backups, so later releases must be able to read it. */
+/** Describes a backup's files. This is stored in the backup, so later releases must be able to read it. */
 interface Index {
   readonly snapshots: readonly string[];
   readonly logs: readonly string[];
@@ -93,7 +93,7 @@ function idOffsetOf(servers: ReadonlyMap<string, Server | Error>): number | null
  */
 async function untilLogged(access: ClusterAccess, member: string, zxid: bigint): Promise<void> {
   if (counterOf(zxid) === 0) return;
-  // In a record, the zxid is followed by a time, whose first two bytes are zero.
+  // Search for the zxid plus two zero bytes. In a log record, the zxid is followed by a timestamp that starts that way.
   const bytes = Buffer.alloc(10);
   bytes.writeBigUInt64BE(zxid);
   const letter = [...'BCDEFGHIJ'].find((each) => !bytes.includes(each))!;
@@ -163,7 +163,8 @@ const restore: Driver['restore'] = async (access) => {
 };
 
 /**
- * The first leader writes a snapshot when it has replayed the log, and names the snapshot after the last transaction.
+ * Counts the restored znodes, and checks that the replay reached the backup's transaction. The snapshots' file names
+ * show that: after replaying the log, the first leader writes a snapshot that is named after the last transaction.
  */
 const count: Driver['count'] = async (access) => {
   const { index, members } = access;

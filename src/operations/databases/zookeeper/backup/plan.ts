@@ -12,9 +12,7 @@ export const inOrder = (kind: 'snapshot' | 'log', files: readonly string[]): rea
     .filter((file) => new RegExp(`^${kind}\\.[0-9a-f]+(\\.gz|\\.snappy)?$`).test(file))
     .sort((a, b) => Number(zxidOf(a) - zxidOf(b)));
 
-/**
- * The snapshots to copy. The newest snapshot may be unfinished, in which case the server loads the previous snapshot.
- */
+/** Selects the two newest snapshots. The newest may be unfinished, and a restored server then loads the other. */
 export const snapshotsIn = (files: readonly string[]): readonly string[] => inOrder('snapshot', files).slice(-2);
 
 /** The logs that have this transaction and all later ones. */
@@ -28,7 +26,11 @@ export function logsFrom(zxid: bigint, files: readonly string[]): readonly strin
   );
 }
 
-/** @throws Error unless exactly one member leads, and completes a session */
+/**
+ * Returns the leader's pod name and state. A server counts as a leader only if it also completed a client session.
+ *
+ * @throws Error unless there is exactly one leader
+ */
 export function leaderIn(servers: ReadonlyMap<string, Server | Error>): readonly [string, Server] {
   const leaders = [...servers].flatMap(([name, each]) =>
     !(each instanceof Error) && each.serves && leads(each) ? [[name, each] as const] : [],

@@ -7,7 +7,7 @@ const framed = (...parts: readonly Buffer[]): Buffer => {
 const config = (length: number, set: string): string =>
   Array.from({ length }, (_, n) => `server.${n}=${set}-${n}:2888:3888`).join('\n');
 
-/** What observe.sh prints. `inZnode` and `inFile` are numbers of voters. */
+/** Fakes the output of observe.sh. `inZnode` and `inFile` are the voter counts in the config znode and config file. */
 export function answerOf({
   mode = 'follower',
   zxid = '0x100000009',
