@@ -10,6 +10,8 @@ import { connect, Database, readManifests } from '../../tests/rig/database.ts';
 import { cassandraBackupTrial } from '../../tests/rig/databases/cassandra-backup.ts';
 import { backUp } from '../../tests/rig/databases/commands.ts';
 import { kafkaBackupTrial } from '../../tests/rig/databases/kafka-backup.ts';
+import { mongoImage } from '../../tests/rig/databases/mongodb.ts';
+import { startSharded } from '../../tests/rig/databases/mongodb-sharded.ts';
 import { adaptToHost, mariadbImage, mysqlImage } from '../../tests/rig/databases/mysql.ts';
 import { searchBackupTrial } from '../../tests/rig/databases/search-backup.ts';
 import { ZOOKEEPER_CLIENT, zookeeperImage } from '../../tests/rig/databases/zookeeper.ts';
@@ -95,8 +97,9 @@ async function secondsOf(action: () => Promise<unknown>): Promise<number> {
 }
 
 /** Stores the tool's output as Perdure stores its own: compressed in the pod, sent through the API server, and synced. */
-async function runTool(db: Database, tool: string, store: string): Promise<void> {
-  const sizes = (await db.pods()).map(async ({ metadata: { name: pod, namespace }, spec }) => {
+async function runTool(db: Database, tool: string, store: string, names?: string[]): Promise<void> {
+  const pods = (await db.pods()).filter(({ metadata }) => names?.includes(metadata.name) ?? true);
+  const sizes = pods.map(async ({ metadata: { name: pod, namespace }, spec }) => {
     const output = createWriteStream(join(store, pod), { flush: true });
     const command = ['bash', '-eo', 'pipefail', '-c', `{ ${tool}; } | zstd -1`];
     await db.api.exec({ namespace, pod, container: spec.containers[0].name, command }, { output });
@@ -106,24 +109,18 @@ async function runTool(db: Database, tool: string, store: string): Promise<void>
   expect((await Promise.all(sizes)).reduce((sum, size) => sum + size)).toBeGreaterThan(BYTES / 2);
 }
 
-it.each(Object.entries(SUBJECTS))('backup of %s', async (name, subjectOf) => {
-  const { image, objects, replicas = 1, prepare = ':', fill, packages, flags = [], tool } = subjectOf();
+async function databaseFor(name: string, image: object): Promise<Database> {
   const cluster = await startCluster({ images: imagesFile(`bench-${name}`, [image]) });
   onTestFinished(() => cluster.remove());
   const db = new Database(cluster, await connect(cluster), { namespace: 'source', policy: '', set: name });
-  const { spec } = objects.find(({ kind, metadata }) => kind === 'StatefulSet' && metadata.name === name);
-  spec.replicas = replicas;
-  spec.template.spec.containers[0].image = image.match;
-  spec.volumeClaimTemplates[0].spec.resources.requests.storage = '100Gi';
-  await cluster.kube.ok(['create', 'namespace', 'source']);
-  await db.kube.apply(...objects);
-  await db.writer.startIdle({ adapter: join(import.meta.dirname, 'fill.mjs'), packages });
-  await until('it is Ready', async () => (await db.changing()).length === 0);
-  await db.exec(`${name}-0`, ['bash', '-ec', prepare]);
-  await retry('it is filled', () => db.writer.call(fill, COUNT, `${name}-0.${spec.serviceName}`), 30_000);
+  return db;
+}
 
+/** Prints the ratio of the medians. `pods` run the tool; the default is all members. */
+async function compare(db: Database, tool: string, flags: string[], pods?: string[]) {
+  const name = db.set;
   const ways = {
-    tool: (store: string) => runTool(db, tool, store),
+    tool: (store: string) => runTool(db, tool, store, pods),
     perdure: (store: string) => backUp(db.kube, `sts/${name}`, store, ...flags),
   };
   const times = { tool: [], perdure: [] };
@@ -134,4 +131,28 @@ it.each(Object.entries(SUBJECTS))('backup of %s', async (name, subjectOf) => {
     }
   const [other, own] = Object.values(times).map((all) => all.sort((a, b) => a - b)[Math.floor(ROUNDS / 2)]);
   console.log(`${name}: ${own.toFixed(1)} s, its own tool ${other.toFixed(1)} s, ${(own / other).toFixed(2)}×`);
+}
+
+it.each(Object.entries(SUBJECTS))('backup of %s', async (name, subjectOf) => {
+  const { image, objects, replicas = 1, prepare = ':', fill, packages, flags = [], tool } = subjectOf();
+  const db = await databaseFor(name, image);
+  const { spec } = objects.find(({ kind, metadata }) => kind === 'StatefulSet' && metadata.name === name);
+  spec.replicas = replicas;
+  spec.template.spec.containers[0].image = image.match;
+  spec.volumeClaimTemplates[0].spec.resources.requests.storage = '100Gi';
+  await db.kube.ok(['create', 'namespace', 'source']);
+  await db.kube.apply(...objects);
+  await db.writer.startIdle({ adapter: join(import.meta.dirname, 'fill.mjs'), packages });
+  await until('it is Ready', async () => (await db.changing()).length === 0);
+  await db.exec(`${name}-0`, ['bash', '-ec', prepare]);
+  await retry('it is filled', () => db.writer.call(fill, COUNT, `${name}-0.${spec.serviceName}`), 30_000);
+  await compare(db, tool, flags);
+});
+
+it('backup of sharded MongoDB', async () => {
+  const image = mongoImage('8.0.23');
+  const db = await databaseFor('router', image);
+  await startSharded(db, image.match);
+  await db.writer.call('addBallast', COUNT);
+  await compare(db, 'mongodump --archive --quiet -u root -p "$MONGO_INITDB_ROOT_PASSWORD"', [], ['router-0']);
 });

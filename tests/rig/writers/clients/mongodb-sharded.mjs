@@ -1,5 +1,5 @@
 // Writes each number, and its negative on another shard, in one transaction. Also sets up and describes a sharded cluster.
-import { createHash } from 'node:crypto';
+import { createHash, randomBytes } from 'node:crypto';
 import { Binary, BSON, BSONRegExp, Decimal128, Double, Long, MaxKey, MinKey, MongoClient, Timestamp } from 'mongodb';
 
 const { PASSWORD, KEY } = process.env;
@@ -106,6 +106,15 @@ export async function fill() {
   await shop.command({ createUser: 'app', pwd: 'secret', roles: ['clerk'] });
   await admin({ setDefaultRWConcern: 1, defaultReadConcern: { level: 'majority' } });
   await router.db('config').collection('settings').insertOne({ _id: 'chunksize', value: 99 });
+}
+
+/** Stores values of 10 kB that compress to half. The first shard gets a tenth of them, because its volumes are small. */
+export async function addBallast(count) {
+  await shardAt('trial.ballast', { _id: count / 10 });
+  await admin({ balancerStop: 1 });
+  const ballast = router.db('trial').collection('ballast');
+  for (let first = 0; first < count; first += 500)
+    await ballast.insertMany(many(500, (n) => ({ _id: first + n, value: randomBytes(5000).toString('hex') })));
 }
 
 async function describeCollection(client, database, { name, type, options, info }) {
