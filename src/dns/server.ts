@@ -114,7 +114,7 @@ export async function serveDns(
   };
 }
 
-/** Resolves with null if no response should be sent. */
+/** Answers one DNS message from the address `client`. Resolves with null if no response should be sent. */
 type Respond = (message: Buffer, client: string, over: Transport) => Promise<Buffer | null>;
 
 function listenUdp(at: DnsAddress, answer: Respond): Promise<Socket> {

@@ -182,7 +182,10 @@ export class Zone {
     return PUBLIC_SUFFIX.test(name) && !name.endsWith(`.${this.domain}`);
   }
 
-  /** The hosts file entries for pods in a namespace. Only Services in the same namespace also get their short names. */
+  /**
+   * Returns the hosts file entries for pods in a namespace. Every Service is listed under its qualified names, such as
+   * `db.shop`. A Service in the pods' own namespace is also listed under its bare name, such as `db`.
+   */
   hostsFor(namespace: string): readonly HostEntry[] {
     const out: HostEntry[] = [];
     const own = [...(this.#byNamespace.get(namespace) ?? [])];
@@ -233,9 +236,9 @@ export class Zone {
   }
 
   /**
-   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. By the time a
-   * resolver asks for such a name as is, it has already tried all its search domains. No other nameserver can resolve
-   * the name either.
+   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. Such a name gets
+   * NXDOMAIN instead of being left to another nameserver. A resolver asks for it only after all its search domains have
+   * failed, and no nameserver outside the cluster could resolve it.
    */
   #isShort(name: string): boolean {
     const labels = name.split('.');

@@ -1,4 +1,5 @@
-// Compares the history with what the members hold. The method is that of Jepsen's set tests.
+// Compares the writes that a drill recorded with the values that the database's members hold afterwards. As in Jepsen's
+// set tests, each write adds a unique number, so a lost or duplicated write can be identified.
 import { isAcknowledged, type Write } from './history.ts';
 
 export interface Reading {
@@ -90,7 +91,8 @@ export function checkData(
 ): { readonly check: DataCheck; readonly established: Established } {
   const authorities = shardsOf(readings).flatMap(deciding);
   const readable = authorities.filter(({ values }) => values !== null);
-  // The check is incomplete if a member is unreadable: it may lead a shard that no other member reports.
+  // Report losses only if every authoritative member was read. An unreadable member may be the leader of a shard that
+  // no other member reports, and all values in that shard would then wrongly look lost.
   const isComplete = readable.length > 0 && readable.length === authorities.length;
   const [visible, anywhere] = [valuesOf(authorities), valuesOf(readings)];
   const byValue = new Map(writes.map((write) => [write.value, write]));

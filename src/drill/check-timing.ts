@@ -30,7 +30,10 @@ export function longestPause(served: readonly Acknowledged[], during: Span): Spa
   return longest;
 }
 
-/** A period in which one member acknowledged every write from the writer in its own pod. */
+/**
+ * A period in which one member acted as the leader. The drill runs a writer in each member's pod, connected only to
+ * that member. During a tenure, the member acknowledged every write from that writer.
+ */
 interface Tenure extends Span {
   readonly member: string;
   /**
@@ -40,7 +43,10 @@ interface Tenure extends Span {
   readonly lastSentMs: number;
 }
 
-/** If two acknowledgements are at most this far apart, leadership cannot have moved away and back between them. */
+/**
+ * The longest gap between two acknowledgements of one tenure. During a longer gap, leadership could have moved to
+ * another member and back.
+ */
 const MAX_GAP_MS = 1500;
 
 export function tenuresOf(writes: readonly Write[]): readonly Tenure[] {

@@ -3,7 +3,10 @@ import type { Container, Pod } from '../operations/base/observed.ts';
 const CLIENT_NAME = 'perdure-drill-client';
 const LABEL = 'app.kubernetes.io/name';
 
-/** As process 1, the shell also reaps clients whose exec session has ended. */
+/**
+ * The command that keeps a client pod running. The drill starts database clients in the pod through exec. The shell is
+ * PID 1, so it also reaps clients that outlive their exec session.
+ */
 const IDLE = ['sh', '-c', 'trap exit TERM; while :; do sleep 3600 & wait; done'];
 
 export const isClientPod = ({ metadata }: Pod): boolean =>
@@ -46,8 +49,8 @@ export function clientDaemonSet(
           containers: [
             {
               ...{ name: 'client', image, imagePullPolicy: 'IfNotPresent', command: idle, envFrom },
-              // Drop ETCDCTL_ENDPOINTS, because etcdctl rejects a flag that is also set as a variable. Drop
-              // resourceFieldRefs, because they may name containers that this pod lacks.
+              // Drop ETCDCTL_ENDPOINTS: the drill passes --endpoints, and etcdctl rejects a flag that is also set as a
+              // variable. Drop resourceFieldRefs, because they may name containers that this pod lacks.
               env: env.filter(({ name, valueFrom }) => name !== 'ETCDCTL_ENDPOINTS' && !valueFrom?.resourceFieldRef),
               securityContext: { ...securityContext, readOnlyRootFilesystem: false },
               volumeMounts: mounts,

@@ -23,7 +23,10 @@ import { openSession } from '../operations/members/session.ts';
  * workload.
  */
 const NO_PROFILE: DataProfile = { name: 'none', images: [], unit: '', votes: false, observe: [] };
-/** The timeout is long because all members share one host, and an abandoned query keeps using CPU. */
+/**
+ * The minimum timeout for querying a member. Queries can be slow, because all members share one host. Giving up early
+ * would add to the load, because an abandoned query keeps using CPU.
+ */
 const QUERY_TIMEOUT_SECONDS = 60;
 
 const keyOf = ({ metadata }: StatefulSet): string => `${metadata.namespace}/${metadata.name}`;
@@ -77,9 +80,9 @@ export interface Look {
   readonly session: Session;
   /** The name of the profile that was detected by querying the members. */
   readonly profile: string;
-  /** Empty without a profile. */
+  /** What each member reported about itself. Empty if the database matches no profile. */
   readonly facts: readonly MemberFacts[];
-  /** Absent without a profile. */
+  /** The full result of querying the members. Absent if the database matches no profile. */
   readonly data?: SetDataFacts;
 }
 
@@ -177,8 +180,8 @@ export class Database {
   }
 
   /**
-   * Stops tracking StatefulSets that turned out not to belong to the database. Pass a result of `look()` from a time
-   * when the database was healthy.
+   * Stops tracking related StatefulSets that have no pod in `facts`, because they are not part of the database after
+   * all. Pass a result of `look()` from a time when the database was healthy, so that no real member is missing.
    */
   keepOnly({ facts }: Look): void {
     const reports = (set: StatefulSet): boolean =>

@@ -73,7 +73,7 @@ export class Disrupter {
     return this.#done.map((read) => read()).sort((a, b) => a.fromMs - b.fromMs);
   }
 
-  /** Stops at the first step that cannot be carried out. */
+  /** Runs the steps in order, and skips the rest if one cannot be carried out. Then heals all active faults. */
   async perform(steps: readonly DrillStep[]): Promise<void> {
     for (const [index, step] of steps.entries()) {
       if (step.do === 'heal') await this.#heal((active) => undoes(step, active));
@@ -94,8 +94,9 @@ export class Disrupter {
   }
 
   /**
-   * Where the pods run and which members lead. A fault can keep members from answering queries. After the
-   * first step of a round, the leader is therefore taken from the drill's history of writes.
+   * Returns where the pods run and which members lead. `isLater` is true after the first step of a round. An earlier
+   * fault may then have caused a failover, and may keep members from answering queries. So in a single-leader database,
+   * the member that most recently began to acknowledge writes is taken to be the leader.
    */
   #placement(isLater: boolean): Placement {
     const { database, cluster, history, singleLeader } = this.#scene;

@@ -57,7 +57,8 @@ export function unexercisedIn(
       // An API operation causes a clean switchover, which does not test a failover. Only faults count here, and they
       // are recognized by their non-empty `evidence`.
       if (failedOver && evidence.length > 0 && pods.some((pod) => former.includes(pod))) risks.add('failover');
-      // The power cut must hit every member, because a surviving member can supply the writes that the others lose.
+      // A power cut tests the crash risk only if it hits every member. Otherwise a surviving member can supply the
+      // writes that the others lose.
       const hitAll = Object.keys(dataVolumes).every((member) => pods.includes(member));
       if (kind === 'power-off' && hitAll && withDataSpared(each).length === 0) risks.add('crash');
     }

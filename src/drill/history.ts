@@ -1,4 +1,4 @@
-/** `unknown`: the client got no definite answer, so the write may or may not have taken effect. */
+/** How a write ended. `unknown` means that the client got no definite answer, so the write may have taken effect. */
 export type Outcome = 'acknowledged' | 'refused' | 'unknown';
 
 export interface Reply {
@@ -8,7 +8,10 @@ export interface Reply {
 }
 
 export interface Writer {
-  /** `service`: a client pod on the node `name`. `member`: a client inside the pod `name`, connected to that member. */
+  /**
+   * How the writer reaches the database. With `service`, it runs in a client pod on the node `name` and connects
+   * through a Service. With `member`, it runs inside the database pod `name` and connects only to that member.
+   */
   readonly via: 'service' | 'member';
   readonly name: string;
 }
@@ -45,7 +48,10 @@ export class History {
     return ++this.#lastValue;
   }
 
-  /** Call it before the write is sent. The write counts as unknown until the returned function records its reply. */
+  /**
+   * Records the start of a write, and must be called before the write is sent. Returns a function that records the
+   * reply. Until that function is called, the write's outcome is `unknown`.
+   */
   begin(writer: Writer, value: number): (reply: Reply) => void {
     const pending: Write = { value, writer, startMs: this.#now(), endMs: null, outcome: 'unknown' };
     const index = this.#writes.push(pending) - 1;

@@ -1,4 +1,4 @@
-// The steps that an administrator takes through the API.
+// Carries out the drill steps that are ordinary Kubernetes API operations, such as a drain, a rollout or a scale-up.
 import { CONTROLLER_REVISIONS, PODS, STATEFUL_SETS } from '../client/resources.ts';
 import type { Context } from '../operations/base/context.ts';
 import { isOwnedBy } from '../operations/base/facts/owner.ts';
@@ -66,7 +66,7 @@ async function deletePod(context: Context, database: Database, name: string, for
   );
 }
 
-/** `targets` are the pods or nodes that the step names. Rejects if the cluster refuses the step. */
+/** Carries out one step. `targets` are the pods or nodes that it names. Rejects if the cluster refuses the step. */
 export async function operate(
   context: Context,
   database: Database,

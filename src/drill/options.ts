@@ -8,7 +8,7 @@ export interface Thresholds {
   /** The longest allowed pause in writes, or null for no limit. */
   readonly maxPauseMs: number | null;
   readonly maxTwoLeadersMs: number;
-  /** Time allowed to return to full strength after the faults are healed. */
+  /** The time allowed for all pods and their data to become healthy again after the faults are healed. */
   readonly maxRecoveryMs: number;
 }
 

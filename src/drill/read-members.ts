@@ -3,7 +3,10 @@ import type { Reading } from './check-data.ts';
 import type { Look } from './database.ts';
 import type { Scene } from './scene.ts';
 
-/** Reads one member after another. A member that should exist and cannot be read has null values. */
+/**
+ * Reads the drill's values from each member in turn. If a member should exist but cannot be read, its reading has
+ * `values: null`.
+ */
 export async function readMembers(
   { database, workload, login, singleLeader }: Scene,
   look: Look | undefined,

@@ -18,7 +18,10 @@ import { after, waitOut } from './wait.ts';
 
 /** Warm-up succeeds only if the latest acknowledged write is at most this old. */
 const FRESH_MS = 500;
-/** If a streak of successful writes began within --max-recovery, it gets this much extra time to complete. */
+/**
+ * A recovery is confirmed by a streak of successful writes. If the streak began within --max-recovery, the drill waits
+ * this much longer for it to reach the required length.
+ */
 const CONFIRM_MS = 60_000;
 const WARM_UP_TIMEOUT_MS = 60_000;
 /** How long members may take to agree once the database has fully recovered. */
@@ -30,7 +33,7 @@ const servedSince = ({ history }: Scene, sinceMs: number) =>
 const noWrites = ({ route, writers }: Scene): Reason =>
   WEAK.NoWrites({ service: route.service, error: writers.lastError });
 
-/** Resolves with a finding if the clients cannot write steadily. */
+/** Lets the clients write for at least `forMs`. Resolves with a finding if they cannot write steadily. */
 export async function warmUp(scene: Scene, forMs: number): Promise<Finding | undefined> {
   const { context, writers, now } = scene;
   const sinceMs = now();
@@ -49,8 +52,8 @@ export async function warmUp(scene: Scene, forMs: number): Promise<Finding | und
 }
 
 /**
- * Waits until the database has fully recovered. Queries the members only once the pods are Ready and clients can write,
- * because a query costs more than a watch.
+ * Waits until the database has fully recovered. Querying the members is expensive, so this function does that only
+ * after two cheaper checks pass: the watched pods are Ready, and the clients' writes succeed.
  */
 async function recover(
   scene: Scene,
@@ -101,7 +104,10 @@ async function recover(
   return weakness === undefined ? { atMs: streakMs ?? now(), look } : { atMs: now(), weakness };
 }
 
-/** Reads again while members are unreadable or disagree: a follower may still be catching up. */
+/**
+ * Suspends the writers, reads every member, and checks the values against the recorded writes. The reading is repeated
+ * for a limited time while members are unreadable or disagree, because a follower may still be catching up.
+ */
 async function verify(scene: Scene, recovered: Look | undefined, before: Established) {
   const { context, database, history, writers, now } = scene;
   writers.suspend();

@@ -14,7 +14,7 @@ export interface RouteInput {
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
   readonly members: readonly Pod[];
-  /** The member that accepts writes, if only one does. */
+  /** The leader's pod name. Undefined unless the database accepts writes on a single member. */
   readonly leader: string | undefined;
   /** The port on which the members serve clients. */
   readonly port: number;

@@ -10,8 +10,8 @@ import {
 } from '../simulator/what-if/grammar.ts';
 
 /**
- * `name` is that of a pod, node or zone, or `leader`, `follower` or `all`. With the scope `node` or `zone`, naming a
- * member selects the node or zone that the member runs in.
+ * What a step is aimed at. `name` is the name of a pod, node or zone, or one of `leader`, `follower` and `all`. With
+ * the scope `node` or `zone`, naming a member selects the node or zone that the member runs in.
  */
 export interface Target {
   readonly scope: 'pod' | 'node' | 'zone';
@@ -26,7 +26,7 @@ export type FaultStep = { readonly target: Target; readonly forMs?: number } & (
   | { readonly do: 'delay'; readonly delayMs: number }
 );
 
-/** What an administrator does through the API. */
+/** A step that is an ordinary Kubernetes API operation rather than an injected fault. */
 export type OperationStep =
   | { readonly do: 'drain'; readonly target: Target; readonly timeoutMs: number; readonly forMs?: number }
   | { readonly do: 'delete-pod'; readonly target: Target; readonly force: boolean }
@@ -45,7 +45,10 @@ export type DrillStep =
   | { readonly do: 'wait'; readonly forMs: number }
   | { readonly do: 'start' };
 
-/** Steps whose faults overlap. Afterwards everything is healed, and the members are read. */
+/**
+ * A group of steps whose faults overlap in time. After the last step, the drill heals all faults and checks the
+ * members' data.
+ */
 export interface Round {
   readonly name: string;
   readonly steps: readonly DrillStep[];
@@ -213,7 +216,7 @@ function roundsOf({ steps }: Steps<DrillStep>): readonly Round[] {
   return groups.map((group) => ({ name: group.map(describeDrillStep).join(', then '), steps: group }));
 }
 
-/** Throws ScenarioError. */
+/** Converts the parsed content of a scenario file into rounds. Throws ScenarioError if it is invalid. */
 export const roundsOfDocument = (value: unknown, source: string): readonly Round[] =>
   roundsOf(stepsOfDocument(STEPS, value, source));
 

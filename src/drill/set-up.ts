@@ -57,7 +57,8 @@ async function routeTo(
     context.client.list<Service>({ ...SERVICES, namespace }),
     context.client.list<EndpointSlice>({ ...ENDPOINT_SLICES, namespace }),
   ]);
-  // A DataPolicy creates its Service only once it knows the leader.
+  // If the DataPolicy declares a leader Service, ask for it by name. That Service is created only once the policy's
+  // controller knows the leader. Until then, `chooseRoute` throws and `setUp` retries.
   const managed = policies.find(({ metadata }) => metadata.name === database.name);
   const wanted = input.wanted ?? (input.leader === undefined ? undefined : policySpec(managed).services.leader);
   return chooseRoute({ ...input, wanted, services, slices, members });
@@ -87,7 +88,7 @@ async function attempt(context: Context, database: Database, options: DrillOptio
     port: login.port,
     wanted: options.service,
   });
-  // Read the settings after creating the table, because some of them are per table.
+  // Read the settings only after `workload.prepare` has created the drill's table, because some are per table.
   const settings = await workload.settings(look.session, first);
   return { look, workload, login, settings, singleLeader, route, peers: [first, ...others] };
 }

@@ -72,7 +72,7 @@ const OF_THE_SET_UP = ['PostgresArchiveFailing', 'DataOutsideVolume'];
 
 /**
  * Returns why the database is unhealthy, if it is. Replication lag is ignored, because some lag is normal while clients
- * write. The members' values are compared afterwards.
+ * write. A member that never catches up is detected later, when the drill compares the members' data.
  */
 export function whyDataIsWeak(data: SetDataFacts, singleLeader: boolean): Reason | undefined {
   const { problems, unknown } = assessData(data, Number.POSITIVE_INFINITY);

@@ -12,7 +12,10 @@ export interface Placement {
   readonly pods: readonly { readonly name: string; readonly node: string }[];
 }
 
-/** In a database without a leader, `leader` is the first member and `follower` the last. */
+/**
+ * Resolves `all`, `leader`, `follower` or a pod name to pods. In a database without a leader, `leader` is the first
+ * member and `follower` the last.
+ */
 function podsNamed(name: string, { members, pods }: Placement): Placement['pods'] {
   const leader = members.find(({ leads }) => leads) ?? members[0];
   if (name === 'all') return members;

@@ -13,7 +13,7 @@ const TICK_MS = 100;
 /** Normal timer delay on an idle host. A longer delay is recorded as a stall. */
 const JITTER_MS = 10;
 
-/** Records the states of the members, and the times in which this process did not get to run. */
+/** Records each member's state over time. Also records stalls: periods in which the drill's process got no CPU. */
 export class Timeline {
   /** The powered-off nodes. They are tracked here because the API still shows their pods as Ready for a while. */
   readonly poweredOff = new Set<string>();

@@ -61,7 +61,7 @@ export type Finding = Reason<keyof typeof FINDINGS>;
 
 export const isFailure = ({ reason }: Finding): boolean => reason in FAILURES;
 
-/** A proven failure decides the result, even if another finding is inconclusive. */
+/** Combines findings into a result. Any failure makes it `failed`, even if other findings are inconclusive. */
 export function resultOf(findings: readonly Finding[]): Result {
   if (findings.some(isFailure)) return 'failed';
   return findings.length > 0 ? 'inconclusive' : 'passed';
@@ -105,8 +105,8 @@ function timingFindings(
 }
 
 /**
- * Clients count as active at the first fault if a write was acknowledged at most this long before the fault. The period
- * is long enough for the slowest --rate.
+ * A round is inconclusive unless a write was acknowledged at most this long before its first fault. The period is long
+ * enough for the slowest --rate.
  */
 const MAX_IDLE_MS = 10_000;
 

@@ -29,7 +29,7 @@ interface LoopOptions {
    * container is not running.
    */
   readonly attach: (failures: number) => Attachment | undefined;
-  /** Resolves when the writers may go on. */
+  /** Resolves as soon as writing is not suspended. */
   readonly whenActive: () => Promise<void>;
   readonly isActive: () => boolean;
   readonly onError: (error: string) => void;
@@ -139,7 +139,7 @@ export class WriteLoop {
   async #greet(process: LineProcess, { hello }: DialogClient): Promise<Reply> {
     if (hello === undefined) return ACKNOWLEDGED;
     const { clock } = this.#context;
-    // On a busy host a client starts slowly, so the timeout grows with the duration of the previous start.
+    // On a busy host a client starts slowly, so the timeout grows with the duration of the first successful start.
     const usualMs = Math.max(this.#options.workload.startMs ?? START_MS, 2 * this.#startedInMs);
     const timeoutMs = Math.min(usualMs * Math.min(1 + this.#startTimeouts / 4, 3), MAX_START_MS);
     const sinceMs = clock.monotonic();

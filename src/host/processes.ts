@@ -14,7 +14,7 @@ const PARENT_POLL_MS = 500;
  */
 const pipeOf = (pid: number, ticks: number): string => `\\\\.\\pipe\\perdure-${pid}-${ticks}`;
 
-/** Returns false if the pipe does not exist. */
+/** Writes `text` to a named pipe, or only opens the pipe if `text` is empty. Returns whether the pipe exists. */
 function sendToPipe(path: string, text: string): boolean {
   let pipe: number;
   try {

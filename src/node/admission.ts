@@ -61,7 +61,10 @@ export class NodeAdmission {
     addAmounts(this.#used, requests);
   }
 
-  /** Admits a pod's new requests. If they are refused, its previous requests still count. */
+  /**
+   * Admits an in-place resize of a pod. Returns null if the new requests fit on the node. Otherwise returns the
+   * refusal, and keeps counting the pod's previous requests.
+   */
   resize(pod: KubeObject, node: KubeObject): Refusal | null {
     const uid = pod.metadata.uid ?? '';
     const before = this.#pods.get(uid);

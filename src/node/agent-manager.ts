@@ -66,9 +66,9 @@ type OwnNode = Pick<
 
 export interface AgentManager {
   start(): Promise<void>;
-  /** Starts the agent of a built-in node. Resolves once the node is registered. */
+  /** Starts the agent of a node that Perdure itself creates. Resolves once the node is registered. */
   add(node: OwnNode): Promise<NodeAgent>;
-  /** Starts a built-in node with the simulated runtime. */
+  /** Like `add`, but the node uses the simulated runtime. */
   addSimulated(
     profile: Omit<NodeProfile, 'addresses'> & { readonly addresses?: readonly string[] },
   ): Promise<NodeAgent>;

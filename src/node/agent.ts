@@ -95,11 +95,11 @@ class Agent implements NodeAgent {
   readonly #pressure: NodePressure;
   #found: { sandboxes: Map<string, Sandbox>; containers: Map<string, ContainerState[]> } | null = null;
   /**
-   * The containers that exited while the agent was starting, before their pod's worker took them over. Null once all
-   * existing containers have been taken over.
+   * The containers that exited while the agent was starting, by container ID. Their pods had no worker yet, so each
+   * exit is kept here until the worker is created. Null once the workers have adopted all existing containers.
    */
   #exits: Map<string, ContainerState> | null = new Map();
-  /** True once the agent has removed all stray containers. A stray container's pod is no longer in the API. */
+  /** True once the agent has removed all stray containers, which are those whose pod is no longer in the API. */
   #straysRemoved = false;
   #unlisten: () => void = () => {};
   #halting = false;
@@ -412,7 +412,10 @@ class Agent implements NodeAgent {
     return isFencedPod(pod) && revisionOf(pod) <= this.#fencing.acknowledged;
   }
 
-  /** Lets a worker run. Pods subject to fencing run only while the node holds its Lease. */
+  /**
+   * Lets a worker run its pod, unless the pod has to wait. A stateful pod (`isFencedPod`) waits while a self-fencing
+   * node does not hold its Lease. A new pod waits until the containers of deleted pods have been removed.
+   */
   #release(worker: PodWorker): void {
     if (!this.#fencing.open && isFencedPod(worker.pod)) return;
     if (!this.#straysRemoved && !worker.started) return;
@@ -431,7 +434,10 @@ class Agent implements NodeAgent {
     this.#releaseResources(uid);
   }
 
-  /** Frees the resources of a stopped or deleted pod, as the scheduler does, and retries deferred resizes. */
+  /**
+   * Stops counting a finished or deleted pod's requests against the node, as the scheduler does. Then retries the
+   * resizes of other pods that were deferred for lack of room.
+   */
   #releaseResources(uid: string): void {
     if (!this.#admission.release(uid)) return;
     for (const other of this.workers.values()) if (other.resize?.reason === 'Deferred') other.kick();

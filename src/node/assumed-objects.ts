@@ -14,9 +14,10 @@ const KINDS = Object.keys(PLURALS) as AssumedKind[];
 const MAX_CHECKED = 10_000;
 
 /**
- * Simulates the Secrets and ConfigMaps that workloads would create, such as certificates from hook Jobs and passwords
- * from operators. Once a simulated pod has run, a missing Secret or ConfigMap counts as present if that pod's service
- * account is allowed to create it. Real nodes make no such assumption.
+ * Lets simulated pods start without the Secrets and ConfigMaps that another workload would have created, such as
+ * certificates from a hook Job or passwords from an operator. Simulated containers do not run the real program, so
+ * those objects never appear. Instead, once a simulated pod has run, a missing Secret or ConfigMap counts as present if
+ * that pod's service account is allowed to create it. Real nodes make no such assumption.
  */
 export class AssumedObjects {
   readonly #client: Client;
@@ -50,7 +51,10 @@ export class AssumedObjects {
     }
   }
 
-  /** Call when a container of the pod has started. */
+  /**
+   * Checks where the pod's service account may create Secrets and ConfigMaps, and assumes from now on that they exist
+   * there. Call this method when a container of the pod has started.
+   */
   async ran(namespace: string, { metadata, spec }: PodView): Promise<void> {
     const account: string = spec.serviceAccountName || 'default';
     const accountKey = `${namespace}/${account}/${metadata.ownerReferences?.[0]?.uid ?? ''}`;

@@ -80,7 +80,10 @@ export class Heartbeats {
     });
   }
 
-  /** Yields to the event loop as needed, so that thousands of renewals do not block other work. */
+  /**
+   * Starts a Lease renewal for every node. Yields to the event loop as needed, so that thousands of renewals do not
+   * block other work.
+   */
   async #beat(): Promise<void> {
     for (const [name, beat] of this.#beats) {
       void this.#renew(name, beat);
@@ -115,8 +118,9 @@ export class Heartbeats {
   }
 
   /**
-   * Renews or creates the Lease. If the node was fenced, the Lease annotation that records this is cleared only after
-   * `terms.yield` has resolved.
+   * Renews or creates the Lease. A GIVEN_UP annotation on the Lease means that the control plane has declared the node
+   * fenced, and may have replaced its stateful pods. The renewal removes that annotation, but only after `terms.yield`
+   * has stopped those pods on this node.
    */
   async #write(name: string, beat: Beat, known: KubeObject | null): Promise<KubeObject> {
     const { client, terms, node } = beat;

@@ -1,7 +1,10 @@
 import type { KubeObject, OwnerReference } from '../../schema/object.ts';
 import { FOREGROUND, hasFinalizer, ORPHAN } from './graph.ts';
 
-/** `solid`: the owner exists. `dangling`: it was deleted or replaced. `waiting`: it is in foreground deletion. */
+/**
+ * The state of an object's owner. A `solid` owner exists, and a `dangling` owner was deleted or replaced. A `waiting`
+ * owner is in foreground deletion, so it is waiting for its dependents to be deleted.
+ */
 export type OwnerState = 'solid' | 'dangling' | 'waiting';
 
 export type Verdict =

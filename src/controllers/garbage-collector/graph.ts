@@ -3,7 +3,7 @@ import { keyOf } from '../../client/meta.ts';
 import type { KubeObject, OwnerReference } from '../../schema/object.ts';
 import type { CatalogEntry } from '../framework/catalog.ts';
 
-/** A reference to an object of a monitored resource. The object is looked up when needed. */
+/** Identifies an object that the garbage collector watches. `key` is the object's key in `monitor.informer`. */
 export interface Item {
   readonly monitor: Monitor;
   readonly key: string;
@@ -57,7 +57,7 @@ export class OwnerGraph {
   }
 }
 
-/** `apps/v1/statefulsets n/web`: the key of an item in the work queue. */
+/** Returns the item's key in the work queue, such as `apps/v1/statefulsets default/web`. */
 export function identify({ monitor, key }: Item): string {
   return `${resourceKey(monitor.entry)} ${key}`;
 }

@@ -25,7 +25,7 @@ interface Sample {
   readonly value: number;
 }
 
-/** A selector as Go prints it in messages. */
+/** Formats a selector as Go prints the struct, so that our messages match upstream's. */
 function goSelector(selector: LabelSelector | undefined): string {
   if (selector === undefined) return 'nil';
   const labels = Object.entries(selector.matchLabels ?? {})

@@ -59,7 +59,7 @@ interface Metrics {
   /** The result of the metric that calls for the most replicas, or null if too few metrics are available to scale. */
   readonly best: Answer | null;
   readonly statuses: readonly object[];
-  /** The first metric error and the number of failed metrics. */
+  /** A message that gives the number of failed metrics and the first error, or null if no metric failed. */
   readonly error: string | null;
 }
 
@@ -227,7 +227,8 @@ class HorizontalPodAutoscaler {
       first === undefined
         ? null
         : `invalid metrics (${failures.length} invalid out of ${metrics.length}), first error is: ${first.whole}`;
-    // If a metric is missing, scaling up is still allowed but scaling down is not.
+    // A metric that could not be read might call for more replicas than the others do. So if any metric failed, scaling
+    // up is still allowed but scaling down is not.
     if (best === null || (first !== undefined && best.replicas < currentReplicas)) {
       const message = `the HPA was unable to compute the replica count: ${first?.message}`;
       report.say('ScalingActive', false, { reason: first?.reason ?? '', message });

@@ -1,6 +1,9 @@
 import type { ScalingRules } from './types.ts';
 
-/** Default scale-down stabilization window: how long the highest recommendation applies, unless `behavior` overrides it. */
+/**
+ * The default scale-down stabilization window. The autoscaler does not scale below the highest replica count that it
+ * recommended within this time. An autoscaler can override the window in `spec.behavior`.
+ */
 const DOWN_WINDOW_MS = 300_000;
 const FASTEST_GROWTH = 2;
 const ALWAYS_ALLOWED = 4;
@@ -140,7 +143,7 @@ export function bound(request: ScaleRequest, memory: Memory): Bounded {
   return { replicas, able: stable === request.desired ? READY : held, limited: verdict };
 }
 
-/** The maximum length of any stabilization window or policy period. */
+/** History older than this is dropped, because no stabilization window or policy period can be longer. */
 const FORGOTTEN_MS = 3_600_000;
 
 export function remember(memory: Memory, now: number, what: keyof Memory, replicas: number): Memory {

@@ -9,7 +9,7 @@ const CPU_INITIALIZATION_MS = 300_000;
  */
 const INITIAL_READINESS_MS = 30_000;
 
-/** One pod's usage, in thousandths of the unit. */
+/** One pod's value for a metric, in thousandths of the metric's unit (millicores for CPU). */
 export interface PodMetric {
   readonly value: number;
   /** End of the measurement window. */

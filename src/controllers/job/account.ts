@@ -46,7 +46,10 @@ function withJobCondition(conditions: readonly Condition[] = [], condition: Text
   return same ? conditions : conditions.with(at, next);
 }
 
-/** Omits zero and empty fields as the API server does, except those that a client may wait for. */
+/**
+ * Omits zero and empty fields from the status, as the API server does. Fields such as `ready` and `terminating` are
+ * kept even at zero, because a client may be waiting for that value.
+ */
 function tidy(status: JobStatus): JobStatus {
   const { conditions = [], active, succeeded, failed, completedIndexes, uncountedTerminatedPods, ...rest } = status;
   const { succeeded: good = [], failed: bad = [] } = uncountedTerminatedPods ?? {};
@@ -144,7 +147,10 @@ export function account(
   return { status, release, whole: newIndexes + succeeded.size + failed.size < NOTED_AT_ONCE };
 }
 
-/** Adds the terminal condition once every pod is counted and none is terminating. Returns null until then. */
+/**
+ * Returns the status with the Complete or Failed condition added. Returns null if it is too early for that, because a
+ * pod is still uncounted or terminating.
+ */
 export function ended(status: JobStatus, { succeeded, reason, message }: Verdict, now: number): JobStatus | null {
   const { succeeded: good = [], failed: bad = [] } = status.uncountedTerminatedPods ?? {};
   if (good.length + bad.length > 0 || (status.terminating ?? 0) > 0) return null;

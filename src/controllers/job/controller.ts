@@ -43,8 +43,9 @@ const OPEN = 'job-open-pods';
 const CONTROLLER_UID = 'batch.kubernetes.io/controller-uid';
 
 /**
- * Indexes a pod by its Job's UID. A finished pod leaves the index once it loses its tracking finalizer. The exception
- * is a pod whose controller-uid label does not match, because the Job might have to release that pod.
+ * Indexes a pod by its Job's UID. A finished pod leaves the index once it loses its tracking finalizer, unless its
+ * controller-uid label differs from the Job's UID. Such a pod may no longer match the Job's selector, in which case the
+ * controller still has to remove the pod's owner reference.
  */
 function openPodIndex(pod: Pod): readonly string[] {
   const owner = controllerOf(pod);
@@ -263,8 +264,9 @@ class JobController {
   }
 
   /**
-   * Records terminated pods, removes their finalizers, then counts them. In this order, a crash neither loses a pod nor counts it
-   * twice (KEP-2307). Returns the delay if the status write was deferred.
+   * Counts terminated pods in three steps: list them in status.uncountedTerminatedPods, remove their finalizers, then
+   * add them to status.succeeded or status.failed. In this order, a crash neither loses a pod nor counts it twice
+   * (KEP-2307). If the status write was deferred, returns the milliseconds until it is due. Otherwise returns null.
    */
   async #settle(
     known: Survey,

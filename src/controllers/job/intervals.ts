@@ -18,7 +18,7 @@ export function parseIntervals(text: string | undefined, completions: number): I
   return found;
 }
 
-/** Writes two consecutive indexes as a list, and three or more as a range. */
+/** Formats intervals for a Job's status. Two consecutive indexes become `1,2`, and three or more become `1-3`. */
 export const formatIntervals = (intervals: Intervals): string =>
   intervals
     .map(([first, last]) => (first === last ? `${first}` : `${first}${last === first + 1 ? ',' : '-'}${last}`))

@@ -5,7 +5,10 @@ import { judgeFailure } from './failure-policy.ts';
 import { overlap, parseIntervals, sizeOf } from './intervals.ts';
 import { type IndexSurvey, isFailed, type Survey } from './survey.ts';
 
-/** A Job's outcome, as soon as it is certain. The terminal condition is set once all pods are counted and none is terminating. */
+/**
+ * Whether a Job succeeded or failed, and why. The verdict can be known while pods are still running. The Job gets its
+ * Complete or Failed condition only once all its pods are counted and none is terminating.
+ */
 export interface Verdict {
   readonly succeeded: boolean;
   readonly reason: string;
@@ -19,7 +22,7 @@ const known = ({ reason = '', message = '' }: Condition, succeeded: boolean): Ve
   message,
 });
 
-/** With restartPolicy OnFailure, container restarts count toward backoffLimit. */
+/** Whether container restarts have reached the Job's backoffLimit. Restarts count only with restartPolicy OnFailure. */
 function restartedTooOften({ spec }: Job, pods: readonly Pod[]): boolean {
   if (spec.template.spec.restartPolicy !== 'OnFailure') return false;
   let restarts = 0;
@@ -58,7 +61,10 @@ function ofIndexes({ spec }: Job, { completions, succeeded, failed }: IndexSurve
   return { succeeded: true, reason: 'SuccessPolicy', message: `Matched rules at index ${met}` };
 }
 
-/** Returns the Job's outcome if it is decided. An earlier pass's verdict is final. The checks are in upstream's order (syncJob). */
+/**
+ * Returns the Job's verdict, or null if there is none yet. A verdict that is already recorded in the Job's conditions
+ * is final. The checks are in upstream's order (syncJob).
+ */
 export function verdictOf({ job, pods, failed, indexes }: Survey, now: number): Verdict | null {
   const success = jobCondition(job, 'SuccessCriteriaMet');
   if (success !== undefined) return known(success, true);

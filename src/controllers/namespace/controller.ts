@@ -12,7 +12,7 @@ import { type Remaining, terminationConditions } from './conditions.ts';
 const WORKERS = 10;
 /**
  * The initial delay before a namespace's remaining content is checked again. The delay doubles up to RECHECK_CAP_MS. As
- * in upstream, that cap is half the default grace period.
+ * in upstream, that cap is half of a pod's default termination grace period.
  */
 const RECHECK_MS = 250;
 const RECHECK_CAP_MS = 15_000;

@@ -215,7 +215,10 @@ class NodeLifecycle implements Controller {
     return this.#client.update<Node>(NODES, { ...node, spec: { ...node.spec, taints } });
   }
 
-  /** Changes only the Ready condition. The rest of the status stays as the kubelet last reported it. */
+  /**
+   * Sets the Ready condition of the node's pods to False. The rest of each pod's status stays as the kubelet last
+   * reported it.
+   */
   async #markPodsNotReady(nodeName: string, now: string): Promise<void> {
     for (const pod of this.#pods.byIndex(BY_NODE, nodeName)) {
       if (conditionOf(pod, 'Ready')?.status !== 'True' || this.#marked.has(pod.metadata.uid)) continue;

@@ -17,10 +17,12 @@ const NODE_LEASES = { ...LEASES, namespace: 'kube-node-lease' };
 const BY_NODE = 'node';
 
 /**
- * Waits until a self-fencing node has been unresponsive for longer than the deadline in its lease. Then deletes the
- * node's StatefulSet pods, so that they can run elsewhere. If the node and a controller race, the first write to the
- * lease wins. The protocol needs no synchronized clocks, and is safe with any number of controller instances. See
- * docs/self-fencing.md.
+ * Replaces the StatefulSet pods of an unresponsive self-fencing node. Such a node declares a deadline in its Lease, and
+ * guarantees that those pods have stopped by then unless it has renewed the Lease. This controller waits until the
+ * deadline has passed, annotates the Lease with GIVEN_UP, and deletes the pods so that they can run elsewhere.
+ *
+ * If the node's renewal races with the annotation, the first write to the Lease wins. The protocol needs no
+ * synchronized clocks, and is safe with any number of controller instances. See docs/self-fencing.md.
  */
 export function createNodeGiveUpController(options: ControllerOptions): Controller {
   const { client, informers, clock, events, hooks } = options;
@@ -60,13 +62,13 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
     // Check the deadline again, because the requeue timer may fire a fraction of a millisecond early.
     const leftMs = silent.at - clock.monotonic();
     if (leftMs > 0) return { requeueAfterMs: Math.max(1, leftMs) };
-    // If no node is Ready, assume that the control plane was unreachable, not the nodes.
+    // If no node is Ready, assume that the fault is in the control plane rather than in the nodes, and keep the pods.
     if (!nodes.list().some((other) => readyStatus(other) === 'True')) return { requeueAfterMs: RECHECK_MS };
     const annotations = { ...lease.metadata.annotations, [GIVEN_UP]: rfc3339(clock.now()) };
     try {
       await client.update(NODE_LEASES, { ...lease, metadata: { ...lease.metadata, annotations } });
     } catch (error) {
-      // Another write to the lease came first.
+      // The Lease changed after it was read, for example because the node renewed it. Do not delete any pods.
       if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return undefined;
       throw error;
     }
@@ -96,11 +98,11 @@ export function createNodeGiveUpController(options: ControllerOptions): Controll
   }
 
   /**
-   * Force-deletes a pod of a fenced node, in three steps: read the pod, check that the node's Lease still says that its
-   * pods are being replaced, and delete exactly the pod version that was read.
+   * Force-deletes a pod of a fenced node, in three steps: read the pod, check that the node's Lease still has the
+   * GIVEN_UP annotation, and delete the pod with the resourceVersion that was read as a precondition.
    *
-   * This is safe even if the node returns between the check and the delete. A returning node starts only pods that were
-   * written after its return, and such a write would make the delete's precondition fail.
+   * This is safe even if the node returns between the check and the delete. A returning node starts a pod only if the
+   * Pod object was written after the node's return, and such a write would make the precondition fail.
    */
   async function remove({ metadata }: Pod, node: string): Promise<void> {
     const target = { ...PODS, namespace: metadata.namespace! };

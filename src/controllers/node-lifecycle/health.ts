@@ -1,6 +1,6 @@
 import type { Condition, Node, Taint } from '../framework/objects.ts';
 
-/** Taints that this controller manages (pkg/controller/nodelifecycle). */
+/** Well-known node taints (upstream: pkg/controller/nodelifecycle). */
 export const NOT_READY = 'node.kubernetes.io/not-ready';
 export const UNREACHABLE = 'node.kubernetes.io/unreachable';
 export const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';

@@ -15,8 +15,9 @@ const WORKERS = 8;
 /** A remaining wait shorter than this counts as zero, because timers may fire slightly early by the monotonic clock. */
 const MOMENT_MS = 1;
 /**
- * The pause between evictions of pods with the same name. Until the scheduler sees the taint, it can bind each
- * replacement to the same node. Without the pause, that would cause a tight loop.
+ * The pause between evictions of pods with the same name, such as a StatefulSet pod and its replacement. Until the
+ * scheduler sees the taint, it can bind each replacement to the same node. Without the pause, the pod would be evicted
+ * and recreated in a tight loop.
  */
 const PAUSE_MS = 250;
 

@@ -135,7 +135,10 @@ export function createPersistentVolumeController({
     }
   }
 
-  /** Confirms with the API server that the claim is gone. Releasing may destroy data, so a stale cache must not trigger it. */
+  /**
+   * Throws unless the API server confirms that the volume's claim is gone or bound to another volume. Releasing a
+   * volume may destroy its data, so that decision must not rest on a cache that could be stale.
+   */
   async function confirmGone({ spec: { claimRef }, metadata }: PersistentVolume): Promise<void> {
     const target = { ...PERSISTENT_VOLUME_CLAIMS, namespace: claimRef?.namespace ?? '' };
     try {

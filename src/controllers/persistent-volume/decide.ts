@@ -136,7 +136,10 @@ type VolumeDecision =
   /** The volume references the claim, but their volume modes are incompatible. */
   | { readonly kind: 'mismatch'; readonly message: string };
 
-/** Decides the next action for a volume. `claim` is looked up by the name in claimRef, so its UID may differ. */
+/**
+ * Decides the next action for a volume. The caller looks up `claim` by the name in the volume's claimRef, so it may be
+ * a different claim that has the same name but another UID.
+ */
 export function decideVolume(volume: PersistentVolume, claim: PersistentVolumeClaim | undefined): VolumeDecision {
   const ref = volume.spec.claimRef;
   if (ref?.uid === undefined || ref.uid === '') return { kind: 'phase', phase: 'Available' };

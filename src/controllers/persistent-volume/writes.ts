@@ -24,7 +24,10 @@ export class VolumeWriter {
     this.#clock = clock;
   }
 
-  /** Writes in upstream's order: claimRef, volume phase, volumeName, claim phase. After a crash, the next sync resumes. */
+  /**
+   * Binds a volume to a claim with four writes, in upstream's order: the volume's claimRef, the volume's phase, the
+   * claim's volumeName, and the claim's phase. After a crash, the next call makes only the writes that are missing.
+   */
   async bind(volume: PersistentVolume, claim: PersistentVolumeClaim): Promise<void> {
     const claimed = await this.#claimVolume(volume, claim);
     await this.setVolumePhase(claimed, 'Bound');

@@ -67,7 +67,7 @@ class Provisioner {
   /**
    * The storage requested from the backend for each claim that is not bound yet. If the claim disappears, this
    * controller deletes the storage, unless `known` is true. That flag means that a PersistentVolume may already exist
-   * for the storage, in which case the PersistentVolume decides whether the storage is deleted.
+   * for the storage, in which case the volume's reclaim policy decides whether the storage is deleted.
    */
   readonly #requested = new Map<string, { readonly name: string; known: boolean }>();
 
@@ -185,7 +185,7 @@ class Provisioner {
     this.#recorder.event(claim, 'Warning', 'ProvisioningFailed', message);
   }
 
-  /** Warns that a class naming another provisioner gets a local volume instead. */
+  /** If the claim's StorageClass names another provisioner, warns that the claim gets a local volume instead. */
   #warnOfAlias(claim: PersistentVolumeClaim, { metadata, provisioner, parameters = {} }: StorageClass): void {
     if (isOurs(provisioner)) return;
     const ignored = Object.keys(parameters).filter((parameter) => !OUR_PARAMETERS.includes(parameter));

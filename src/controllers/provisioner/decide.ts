@@ -157,7 +157,9 @@ type ReclaimDecision =
   | { readonly kind: 'delete' }
   /** The volume is still attached to a node. */
   | { readonly kind: 'attached'; readonly node: string }
-  /** Adds or removes the finalizer, which is present only if the reclaim policy is Delete. */
+  /**
+   * Replace the volume's finalizers. They should include PROVISIONER_FINALIZER only if the reclaim policy is Delete.
+   */
   | { readonly kind: 'finalizers'; readonly finalizers: readonly string[] };
 
 /** Decides how to reclaim a volume that we provisioned (pkg/controller/volume/persistentvolume). Pure. */

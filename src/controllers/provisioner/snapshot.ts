@@ -17,7 +17,10 @@ async function getOrNull<T extends KubeObject>(client: Client, target: Target, n
   }
 }
 
-/** Reads a snapshot and its content from the API server. There are no informers, because the CRDs may not be installed. */
+/**
+ * Reads a VolumeSnapshot and its VolumeSnapshotContent from the API server. The provisioner does not cache these kinds
+ * with informers, because their CRDs may not be installed.
+ */
 export async function readSnapshot(
   client: Client,
   namespace: string,

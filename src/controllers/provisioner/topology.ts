@@ -50,8 +50,8 @@ function allowedTerms(topologies: readonly TopologyTerm[]): readonly NodeTerm[] 
 }
 
 /**
- * Picks a node or zone for a claim that is bound before its pod is scheduled. A StatefulSet's claims are assigned round-robin by
- * ordinal, which spreads its pods.
+ * Picks a node or zone for a claim that is bound before its pod is scheduled. A StatefulSet's claims are assigned
+ * round-robin by the ordinal in their names. Each pod must run where its volume is, so this also spreads the pods.
  */
 function pick<T>(places: readonly T[], claimName: string): T | undefined {
   const ordinal = /^(.*)-(\d{1,9})$/.exec(claimName);

@@ -13,7 +13,10 @@ const SIZE_LIMIT = 'perdure.dev/size-limit';
 
 export const volumeNameOf = (claim: PersistentVolumeClaim): string => `pvc-${claim.metadata.uid}`;
 
-/** Node-scoped volumes are hostPath directories. Zone- and cluster-scoped ones must be attached, so they use the CSI driver. */
+/**
+ * Returns the volume source for a PersistentVolume's spec. A node-scoped volume is a hostPath directory. A zone- or
+ * cluster-scoped volume must be attached to a node before use, so it is a CSI volume.
+ */
 function sourceOf(scope: 'node' | 'zone' | 'cluster', name: string, path: string): object {
   if (scope === 'node') return { hostPath: { path, type: 'DirectoryOrCreate' } };
   return { csi: { driver: DRIVER, volumeHandle: name, volumeAttributes: { path } } };

@@ -17,7 +17,7 @@ interface ResourceQuota extends KubeObject {
   readonly status?: { readonly hard?: Usage; readonly used?: Usage };
 }
 
-/** Objects are often deleted in bulk, so recalculation is debounced. */
+/** The delay before a quota's usage is recalculated, so that one recalculation covers a bulk deletion. */
 const GATHER_MS = 200;
 /**
  * The interval at which usage is recalculated even without an event. A terminating pod on a lost node stops counting

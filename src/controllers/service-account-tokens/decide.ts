@@ -11,9 +11,9 @@ export interface Secret extends KubeObject {
 }
 
 export type Decision =
-  /** The ServiceAccount was deleted or recreated. */
+  /** Delete the Secret, because its ServiceAccount was deleted or recreated. */
   | { readonly kind: 'remove' }
-  /** If `needsToken` is set, the caller must sign a token and add it to `data`. */
+  /** Write `secret`. If `needsToken` is true, the caller must first sign a token and add it to `secret.data`. */
   | { readonly kind: 'fill'; readonly secret: Secret; readonly needsToken: boolean };
 
 /** Key (`NAMESPACE/NAME`) of the token's ServiceAccount, or null for other Secrets. */

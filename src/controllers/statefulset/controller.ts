@@ -161,8 +161,8 @@ class StatefulSetController {
   }
 
   /**
-   * Whether the update can be ignored. The update must come from this controller's own status write, and must change
-   * nothing that a pass reads.
+   * Whether an update of the set needs no new pass. That is the case if the update arrives while this controller is
+   * writing the set's status, and changes nothing that a pass reads.
    */
   #isOwnStatusWrite(set: StatefulSet, previous: StatefulSet): boolean {
     if (!this.#writingStatus.has(keyOfSet(set))) return false;

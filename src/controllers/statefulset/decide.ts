@@ -144,7 +144,8 @@ function chooseUpdates(observed: Observed, replicas: readonly Slot[], now: numbe
 }
 
 /**
- * Groups the units into batches of 1, 2, 4 ... 500, so that an invalid template fails once instead of once per replica.
+ * Groups the units (each holds the actions for one pod) into batches of 1, 2, 4 ... 500. A failed batch ends the pass,
+ * so an invalid template fails once instead of once per replica.
  */
 function slowStart(units: readonly Unit[]): Unit[][] {
   const batches: Unit[][] = [];

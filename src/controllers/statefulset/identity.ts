@@ -32,7 +32,10 @@ export function claimsOf(set: StatefulSet, ordinal: number): PersistentVolumeCla
   });
 }
 
-/** Volumes from volumeClaimTemplates replace pod template volumes of the same name. */
+/**
+ * Returns a pod's volumes: one for each volumeClaimTemplate, followed by the pod's own `volumes`. If both have a volume
+ * of the same name, the volumeClaimTemplate wins.
+ */
 function withClaimVolumes(set: StatefulSet, ordinal: number, volumes: readonly Volume[] | undefined): Volume[] {
   const templates = set.spec.volumeClaimTemplates ?? [];
   const names = new Set(templates.map((template) => template.metadata.name ?? ''));
@@ -101,7 +104,10 @@ export function storageMatches(set: StatefulSet, pod: Pod): boolean {
   });
 }
 
-/** Returns the pod with corrected name, labels and volumes. The API server rejects volume changes; that error is passed on. */
+/**
+ * Returns the pod with the name, labels and volumes that its ordinal requires. A pod's volumes are immutable, so if
+ * they had to be corrected, the caller's update will be rejected by the API server.
+ */
 export function repairedPod(set: StatefulSet, pod: Pod): Pod {
   const ordinal = ordinalOf(pod);
   const identity = identityMatches(set, pod);

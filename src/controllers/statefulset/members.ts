@@ -69,7 +69,10 @@ export function claimsOfPod({ set, claim }: Observed, pod: Pod): PersistentVolum
   );
 }
 
-/** Whether a missing pod must wait for the PVC of its predecessor to be deleted. */
+/**
+ * Whether a missing pod cannot be created yet, because a deleted pod of the same name still owns one of its PVCs. That
+ * happens after a scale-down with `whenScaled: Delete`, until the garbage collector has deleted the PVC.
+ */
 export function isHeldBack(observed: Observed, { pod, exists }: Slot): boolean {
   return !exists && claimsOfPod(observed, pod).some((claim) => isClaimStale(claim, observed.set, pod));
 }

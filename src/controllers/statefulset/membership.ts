@@ -4,7 +4,10 @@ import { selects } from '../framework/selector.ts';
 import { memberOf } from './names.ts';
 import type { StatefulSet } from './types.ts';
 
-/** The set claims pods that match its selector and are named `<set>-<ordinal>` (upstream: getPodsForStatefulSet). */
+/**
+ * Decides which pods the set keeps, adopts or releases. A pod belongs to the set if it matches the selector and is
+ * named `<set>-<ordinal>` (upstream: getPodsForStatefulSet).
+ */
 export function decideMembership(set: StatefulSet, candidates: readonly Pod[]): Claims<Pod> {
   return decideClaims(
     set,

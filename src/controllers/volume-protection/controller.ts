@@ -24,7 +24,10 @@ export function createClaimProtectionController({ client, informers, clock, hook
   const pods = informers.informer<Pod>(PODS);
   addClaimIndex(pods);
   const hasNode = (pod: Pod): boolean => (pod.spec.nodeName ?? '') !== '';
-  /** Deletion is irreversible, so if the cache shows no pod using the PVC, confirm with the API server. */
+  /**
+   * Whether a scheduled pod uses the PVC. If the cache shows no such pod, this function confirms that with the API
+   * server, because deleting the PVC is irreversible.
+   */
   const inUse = async (key: string, namespace: string): Promise<boolean> => {
     if (pods.byIndex(BY_CLAIM, key).some(hasNode)) return true;
     const live = await client.list<Pod>({ ...PODS, namespace });

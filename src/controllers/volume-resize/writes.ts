@@ -30,7 +30,7 @@ export class ResizeWriter {
     return this.#status(claim, atNewSize(claim.status, size, rfc3339(this.#clock.now())));
   }
 
-  /** A volume never shrinks, even if the PVC's request was lowered later. */
+  /** Raises the volume's capacity to `storage`. A larger capacity is kept, even if the PVC's request was lowered. */
   async setCapacity(volume: PersistentVolume, storage: string): Promise<void> {
     if (compareQuantity(volume.spec.capacity?.storage ?? '0', storage) >= 0) return;
     const capacity = { ...volume.spec.capacity, storage };

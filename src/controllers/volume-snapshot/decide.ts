@@ -153,11 +153,14 @@ type ContentStep =
   | { readonly kind: 'nothing' }
   /** Take a snapshot of the volume and name it `handle`. */
   | { readonly kind: 'cut'; readonly volumeHandle: string; readonly handle: string }
-  /** The snapshot is pre-provisioned. */
+  /** The snapshot is pre-provisioned, so none has to be taken. Mark the VolumeSnapshotContent as ready. */
   | { readonly kind: 'take-over'; readonly handle: string }
   | { readonly kind: 'delete'; readonly handle: string | null };
 
-/** Decides the next step for a VolumeSnapshotContent. `snapshot` is looked up by name, so its UID may differ. Pure. */
+/**
+ * Decides the next step for a VolumeSnapshotContent. The caller looks up `snapshot` by the name in volumeSnapshotRef,
+ * so it may be a different VolumeSnapshot that has the same name but another UID. Pure.
+ */
 export function decideContent(content: VolumeSnapshotContent, snapshot: VolumeSnapshot | undefined): ContentStep {
   const { spec, status, metadata } = content;
   if (spec.driver !== DRIVER) return { kind: 'nothing' };
@@ -173,5 +176,5 @@ export function decideContent(content: VolumeSnapshotContent, snapshot: VolumeSn
   return { kind: 'cut', volumeHandle: spec.source.volumeHandle ?? '', handle };
 }
 
-/** Converts an RFC 3339 time to a content's creationTime. */
+/** Converts an RFC 3339 time to nanoseconds since the epoch, for a VolumeSnapshotContent's creationTime. */
 export const nanoseconds = (time: string): number => parseTime(time) * NANOSECONDS;

@@ -4,7 +4,10 @@ import type { DrillReport, Result, RoundReport } from '../report.ts';
 import { isFailure } from '../verdict.ts';
 import { detailsOf, figuresOf, otherSettings } from './summary.ts';
 
-/** An inconclusive round is an error, not a skip: CI systems show skips as success. */
+/**
+ * Returns the content of a round's <testcase> element. An inconclusive round is reported as an error rather than as
+ * skipped, because CI systems show a skipped test as a success.
+ */
 function bodyOf(round: RoundReport): string {
   const text = xml([...(round.measured ? [figuresOf(round.measured)] : []), ...detailsOf(round)].join('\n'));
   const finding = round.findings.find(isFailure) ?? round.findings[0];
@@ -13,7 +16,7 @@ function bodyOf(round: RoundReport): string {
   return `<${tag} type="${finding.reason}" message="${xml(finding.message)}">${text}</${tag}>`;
 }
 
-/** One test case for each round. */
+/** Formats the report as JUnit XML, with one test case for each round. */
 export function printJunit(report: DrillReport): string {
   const { database, rounds, durationMs } = report;
   const settings = otherSettings(report).join('\n');

@@ -1,4 +1,4 @@
-// The sentences that all formats share.
+// Builds the sentences that all output formats of a drill report share.
 import { formatGoDuration } from '../../base/time.ts';
 import { counted, listed } from '../../operations/base/text.ts';
 import { lengthOf } from '../check-timing.ts';

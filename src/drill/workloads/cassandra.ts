@@ -16,8 +16,8 @@ const TABLE = 'perdure_drill.writes';
 const MAX_REPLICAS = 3;
 
 /**
- * Finds the CQL port and credentials, because the DataPolicy has only the JMX port and credentials. A server without
- * authentication ignores the credentials.
+ * A script that finds the CQL port and credentials in a member's environment. The DataPolicy cannot supply them,
+ * because its port and credentials are for JMX. A server without authentication ignores the credentials.
  */
 const LOGIN = `secret CASSANDRA_PASSWORD
 user=\${CASSANDRA_USER:-cassandra} secret=\${secret:-cassandra} port=\${CASSANDRA_CQL_PORT_NUMBER:-9042}

@@ -29,7 +29,7 @@ const FIELDS: Readonly<Record<keyof WorkloadFile, readonly [expected: string, is
     dataDirectory: ['an absolute path', (value) => typeof value === 'string' && value.startsWith('/')],
   };
 
-/** Throws OperationError. */
+/** Validates the parsed content of a --workload file. Throws OperationError if it is invalid. */
 export function readWorkloadFile(value: unknown, source: string): WorkloadFile {
   if (!isRecord(value) || value.write === undefined)
     throw new OperationError(`${source}: a workload must have a "write" command.`);

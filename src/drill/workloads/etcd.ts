@@ -10,12 +10,15 @@ import type { Workload } from './workload.ts';
 
 const PREFIX = 'perdure-drill/';
 /**
- * A variable that only the drill uses. It holds the etcdctl flags for connecting to a member: the scheme and the TLS
- * files.
+ * The key in `login.env` under which `prepare` passes etcdctl's connection flags (the endpoint and the TLS files) to
+ * `client`, as JSON. etcdctl itself does not read this variable.
  */
 const FLAGS = 'PERDURE_ETCDCTL_FLAGS';
 
-/** Reads the etcd user name and password in a member. Only this step needs a shell; etcdctl itself runs without one. */
+/**
+ * Reads the etcd user name and password in a member. That needs a shell, so an image without a shell yields no
+ * credentials. This is not an error, because etcdctl itself runs without a shell.
+ */
 const loginOf = (session: Session, member: Peer) =>
   session
     .exec(

@@ -11,7 +11,10 @@ import { elasticsearch, opensearch } from './search.ts';
 import type { Workload } from './workload.ts';
 import { zookeeper } from './zookeeper.ts';
 
-/** Keyed by profile name. Sentinels hold no data: `redis-sentinel` is drilled through the StatefulSet that they monitor. */
+/**
+ * The built-in workloads, by profile name. `redis-sentinel` has no entry, because Sentinels hold no data. The drill
+ * writes to the Redis StatefulSet that they monitor instead.
+ */
 export const WORKLOADS: ReadonlyMap<string, Workload> = new Map([
   ['cassandra', cassandra],
   ['elasticsearch', elasticsearch],

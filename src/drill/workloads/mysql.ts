@@ -136,7 +136,8 @@ function workload(flavor: Flavor): Workload {
         SLOW,
       );
       const settings = variablesIn(output.replace(/^(\w+)\t/gm, '@$1='));
-      // The semi-sync and group replication variables exist only if their plugins are loaded.
+      // The semi-sync and group replication variables exist only if their plugins are loaded. If neither is loaded, add
+      // a placeholder value, so that the rule that asks for semisynchronous replication still applies.
       const hasPlugin = Object.keys(settings).some((name) => /^(rpl_semi_sync|group_replication)_/.test(name));
       return hasPlugin ? settings : { ...settings, rpl_semi_sync_source_enabled: 'not installed' };
     },

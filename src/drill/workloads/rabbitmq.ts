@@ -1,4 +1,5 @@
-// RabbitMQ has no command-line client for AMQP, but every server has Erlang and the amqp_client library.
+// The drill's workload for RabbitMQ. Its client is an Erlang script, because RabbitMQ has no command-line client for
+// AMQP, but every server has Erlang and the amqp_client library.
 import type { Peer, Session } from '../../operations/databases/driver.ts';
 import { shell } from '../../operations/databases/shell/script.ts';
 import SCRIPT from './rabbitmq.erl?raw' with { type: 'text' };
@@ -18,7 +19,7 @@ const run = (session: Session, member: Peer, login: Login, part: string) =>
   runClient(session, member, login, ERL, SCRIPT, part);
 
 export const rabbitmq: Workload = {
-  // Every node forwards a message to the queue's leader.
+  // Any member can acknowledge a write, because it forwards the message to the queue's leader.
   singleLeader: false,
   writesPerSecond: 12,
   startMs: 10_000,

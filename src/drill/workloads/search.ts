@@ -1,4 +1,4 @@
-// Elasticsearch and OpenSearch.
+// The drill's workloads for Elasticsearch and OpenSearch.
 import { sender } from '../../operations/databases/elasticsearch/client.ts';
 import REQUEST from '../../operations/databases/elasticsearch/request.sh?raw' with { type: 'text' };
 import { CREDENTIALS, shell } from '../../operations/databases/shell/script.ts';
@@ -27,7 +27,7 @@ const unless =
 function workload(user: string): Workload {
   const send = (session: Parameters<typeof sender>[0]) => sender(session, user);
   return {
-    // Every node forwards a write to the primary shard.
+    // Any member can acknowledge a write, because it forwards the write to the primary shard.
     singleLeader: false,
     writesPerSecond: 10,
     startMs: 5000,

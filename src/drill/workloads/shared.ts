@@ -56,8 +56,8 @@ export const variablesIn = (output: string): Settings =>
 const linesOf = (output: string): readonly string[] => output.split('\n').flatMap((line) => line.trim() || []);
 
 /**
- * Parses output that has one number per line. Anything else is an error message, and must not be taken for an empty
- * database.
+ * Parses output that has one number per line, after an optional prefix. Throws on any other line, so that a client's
+ * error message is not mistaken for an empty database.
  */
 export function numbersIn(output: string, prefix = ''): readonly number[] {
   return linesOf(output).map((line) => {

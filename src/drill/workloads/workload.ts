@@ -12,7 +12,7 @@ export interface Login {
 export interface Endpoint {
   readonly host: string;
   readonly port: number;
-  /** Every host of the route, for clients that find the leader themselves. */
+  /** All hosts that the client may connect to, for clients that find the leader themselves. */
   readonly hosts: readonly string[];
   /** True if the client runs inside `member`. Such a client must write to that member only. */
   readonly isBeside: boolean;
@@ -42,7 +42,7 @@ export interface DialogClient {
   readonly reconnects?: boolean;
 }
 
-/** A client that is started for each write. Success is an acknowledgement, and failure an unknown outcome. */
+/** A client that runs once per write. If it succeeds, the write is acknowledged. Otherwise the outcome is unknown. */
 export interface CommandClient {
   readonly kind: 'command';
   readonly command: (value: number) => readonly string[];
@@ -51,7 +51,7 @@ export interface CommandClient {
 /** A client that numbers its writes from 0, paces them itself, and prints their outcomes. */
 export interface StreamClient {
   readonly kind: 'stream';
-  /** `batch` is unique to this run of the client. */
+  /** Builds the client's command. `batch` differs for each run, which keeps the values unique (see BATCH_SIZE). */
   readonly command: (batch: number, writesPerSecond: number) => readonly string[];
   readonly reply: (line: string) => (Reply & { readonly index: number }) | undefined;
 }
@@ -66,7 +66,10 @@ export type Settings = Readonly<Record<string, string>>;
 /** A setting under which the database acknowledges a write that it can still lose. */
 export interface SettingRule {
   readonly setting: string;
-  /** `crash`: the write is not yet on disk. `failover`: it is not yet on another member. */
+  /**
+   * The event that can lose the write: a `crash` before the write is on disk, or a `failover` before it has reached
+   * another member.
+   */
   readonly risk: 'crash' | 'failover';
   readonly isUnsafe: (value: string, settings: Settings) => boolean;
   readonly fix: string;

@@ -6,8 +6,8 @@ import type { Exchange, Login, Workload } from './workload.ts';
 const ROOT = '/perdure-drill';
 
 /**
- * Clears the JVM options that are meant for the server. With those options, the client would reserve as much heap as
- * the server, and would try to open the ports of the server's Java agents.
+ * Runs zkCli without the JVM options that are meant for the server. With those options, the client would reserve as
+ * much heap as the server, and would try to open the ports of the server's Java agents.
  */
 const CLI = `JVMFLAGS='' CLIENT_JVMFLAGS='-Xmx64m -XX:+UseSerialGC -XX:TieredStopAtLevel=1' ZOO_LOG_DIR=/tmp zkCli.sh -server "$PERDURE_HOST:$PERDURE_PORT" "$@" 2>&1`;
 
@@ -27,8 +27,8 @@ const settings = async (session: Session, member: Peer) =>
   variablesIn(await session.exec(member, shell([SETTINGS]), SLOW));
 
 /**
- * Runs zkCli. Its exit status is the same for a missing znode and a lost connection, so only its output tells the two
- * apart.
+ * Runs zkCli and returns its output, even if it fails. The exit status is the same for a missing znode and a lost
+ * connection, so the caller has to tell them apart by the output.
  */
 const run = (session: Session, member: Peer, login: Login, ...words: readonly string[]): Promise<string> =>
   runClient(session, member, login, `${CLI} || :`, ...words);

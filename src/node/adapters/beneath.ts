@@ -8,13 +8,16 @@ import { chmod, chown, type FileHandle, lchown, mkdir, open, readdir, readlink }
 
 const DIRECTORY = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /**
- * O_PATH from open(2), which Node.js does not export. This flag opens a path even without read permission, as is needed
- * for a container user's directory.
+ * O_PATH from open(2), which Node.js does not export. This flag opens a path even without read permission, which this
+ * process may lack for a directory that belongs to a container's user.
  */
 const O_PATH = 0o10000000;
 const PATH_ONLY = O_PATH | constants.O_NOFOLLOW;
 const MOST_LINKS = 40;
-/** The size limit for env files and similar, so that a pod cannot exhaust this process's memory. */
+/**
+ * The largest file that `readBeneath` reads. Pods write these files (env files, for example), so without a limit a pod
+ * could exhaust this process's memory.
+ */
 const LARGEST_FILE = 1 << 20;
 const SETGID = 0o2000;
 

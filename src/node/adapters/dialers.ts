@@ -63,7 +63,7 @@ function headersFor(call: HttpRequest): Record<string, string | string[]> {
   );
 }
 
-/** HealthCheckRequest{service = 1} in a gRPC frame. */
+/** Encodes a HealthCheckRequest as a gRPC frame. `service` is field 1 of the protobuf message. */
 function healthRequest(service: string): Buffer {
   const name = Buffer.from(service);
   const message = name.length === 0 ? Buffer.alloc(0) : Buffer.concat([Buffer.from([0x0a, name.length]), name]);
@@ -72,7 +72,7 @@ function healthRequest(service: string): Buffer {
   return Buffer.concat([head, message]);
 }
 
-/** Reads HealthCheckResponse{status = 1} from a gRPC frame. */
+/** Decodes the status from a gRPC frame with a HealthCheckResponse. `status` is field 1 of the protobuf message. */
 function healthStatus(frame: Buffer): string {
   const message = frame.subarray(5);
   return STATUS_NAMES[message.length >= 2 && message[0] === 0x08 ? message[1]! : 0] ?? 'UNKNOWN';

@@ -19,7 +19,7 @@ export class ImageCatalog {
     this.#userFile = userFile;
   }
 
-  /** Throws RuntimeError InvalidImageName or ErrImagePull. */
+  /** Finds the catalog entry for an image. Throws a RuntimeError with the reason InvalidImageName or ErrImagePull. */
   resolve(reference: string): CatalogImage {
     const found = this.find(parseReference(reference));
     if (found === null) throw this.missing(parseReference(reference));
@@ -56,7 +56,7 @@ export class ImageCatalog {
   }
 }
 
-/** Throws RuntimeError InvalidImageName. */
+/** Parses an image reference. Throws a RuntimeError with the reason InvalidImageName if it is invalid. */
 export function parseReference(reference: string): ImageReference {
   try {
     return parseImageReference(reference);

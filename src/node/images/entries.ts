@@ -14,11 +14,11 @@ export interface ImageEntry {
   readonly path?: readonly string[];
   /** Host directories mounted read-only at the same path in the container. */
   readonly expose?: readonly string[];
-  /** Files to create in the container: their text by path. */
+  /** Files to create in the container, as a map from path to content. */
   readonly files?: Readonly<Record<string, string>>;
   /** Empty, world-writable directories to create in the container. */
   readonly directories?: readonly string[];
-  /** Users to add to /etc/passwd and /etc/group: their ID by name. */
+  /** Users to add to /etc/passwd and /etc/group, as a map from name to numeric ID. */
   readonly accounts?: Readonly<Record<string, number>>;
   /** Recorded as a Warning event when a container starts from this image. */
   readonly notice?: ImageNotice;

@@ -41,7 +41,7 @@ export class ImageSource {
     this.#registries = registries;
   }
 
-  /** Throws RuntimeError with upstream's reason. */
+  /** Finds or pulls the image named `text`. Throws a RuntimeError with the kubelet's reason, such as ErrImagePull. */
   async resolve(text: string, policy: PullPolicy, request?: PullRequest): Promise<ResolvedImage> {
     const reference = parseReference(text);
     const known = this.#catalog.find(reference);
@@ -92,7 +92,10 @@ export class ImageSource {
     };
   }
 
-  /** The layer directories, top first. overlayfs accepts each directory only once, so only a layer's top occurrence is kept. */
+  /**
+   * Returns the directories of the layers, top layer first. An image can list a layer twice, but overlayfs rejects a
+   * repeated directory, so only the topmost occurrence is kept.
+   */
   paths(layers: readonly string[]): string[] {
     const store = this.#store;
     return store === null ? [] : uppermostFirst(layers).map((layer) => store.layerFiles(layer));
@@ -126,7 +129,11 @@ export class ImageSource {
     };
   }
 
-  /** The directories that an overlay of these layers would show with the wrong owner or mode. The result is cached. */
+  /**
+   * Returns the directories that an overlay of these layers would show with the wrong owner or mode. That happens if a
+   * layer's archive has a file but no entry for its parent directory. The directory is then created with default
+   * attributes, which hide those from a lower layer. The result is cached.
+   */
   owners(layers: readonly string[]): readonly FolderOwner[] {
     const key = layers.join();
     let found = this.#owners.get(key);

@@ -7,7 +7,7 @@ import { isClaimStale } from '../retention.ts';
 import { isMonotonic, REVISION_LABEL } from '../types.ts';
 import { failuresWith } from './ordinal-backoff.ts';
 
-/** Why a set is not making progress. `message` starts with the ordinal. */
+/** Why a set is not making progress. `message` starts with the blocking pod's ordinal, as in `ordinal 2: ...`. */
 export interface Blockage {
   readonly reason: string;
   readonly message: string;
@@ -29,7 +29,11 @@ export function blockageOf(observed: Observed, members: Members, plan: Plan, now
   return highest === undefined ? null : describePod(observed, highest);
 }
 
-/** OrderedReady sets wait for their lowest unhealthy pod. Parallel sets in a rollout wait for their highest unavailable new pod. */
+/**
+ * Returns the index of the replica that the set is waiting for, or -1 if all are healthy. This is normally the lowest
+ * unhealthy replica. During a rolling update of a Parallel set, it is the highest replica that has been updated but is
+ * not available yet.
+ */
 function waitingIndex({ set, update }: Observed, replicas: readonly Slot[], now: number): number {
   const isHealthy = ({ pod, exists }: Slot) => exists && !isTerminating(pod) && isRunningAndAvailable(set, pod, now);
   const isOld = ({ pod }: Slot) => pod.metadata.labels?.[REVISION_LABEL] !== update.name;

@@ -24,7 +24,10 @@ interface ClaimGrowerOptions {
 
 /** Retry delay after a write conflict on the PVC. */
 const CONFLICT_RETRY_MS = 1_000;
-/** Retry delay after a rejection, which persists until the StorageClass, a quota or the PVC changes. */
+/**
+ * Retry delay after the API server rejects an expansion. The delay is long, because retries keep failing until the
+ * StorageClass, a quota or the PVC changes.
+ */
 const REFUSED_RETRY_MS = 60_000;
 
 /** Expands the PVCs of a set (opt-in claim-template-growth). */
@@ -38,7 +41,7 @@ export class ClaimGrower {
     options.claims.on({ update: (claim) => this.#claimChanged(claim) });
   }
 
-  /** Must be called whenever a set is added or updated. */
+  /** Records whether the set has opted in to claim growth. Must be called whenever a set is added or updated. */
   note(set: StatefulSet): void {
     if (optInsOf(set).claimGrowth.size > 0) this.#sets.set(keyOf(set), set);
     else if (this.#sets.size > 0) this.#sets.delete(keyOf(set));

@@ -12,7 +12,7 @@ import { isComplete, type Reached } from './progress.ts';
 /** Feature gate that enables conditions for all sets. Without it, a set opts in with `perdure.dev/conditions: "true"`. */
 export const CONDITIONS_GATE = 'StatefulSetConditions';
 const TYPES: ReadonlySet<string> = new Set(['Available', 'Progressing', 'Blocked']);
-/** Maximum number of ordinals listed in a message. For the remaining ordinals, the message gives only their number. */
+/** Maximum number of ordinals listed in a message. The rest are summarized, as in "and 3 more". */
 const NAMED_ORDINALS = 5;
 
 type Verdict = Pick<Condition, 'type' | 'status'> & { readonly reason: string; readonly message: string };

@@ -6,15 +6,18 @@ import type { StatefulSet } from '../types.ts';
 
 /**
  * `perdure.dev/ordinal-backoff` recreates a repeatedly failing pod with exponential backoff (Kubernetes issue 89067).
- * The failed pod is kept for inspection until then, and its timestamps determine the deadline. The failure count is
- * stored in an annotation on the replacement pod, so a controller restart loses the count only for a pod that is being
- * replaced at that moment.
+ * The backoff runs from the time at which the pod failed, and the failed pod is kept for inspection until it expires.
+ * The failure count is stored in an annotation on the replacement pod. A controller restart therefore loses the count
+ * only if the failed pod has been deleted and its replacement does not exist yet.
  */
 
 /** Number of consecutive failures at this ordinal before the pod was created. Absent if zero. */
 export const FAILURES_ANNOTATION = 'perdure.dev/ordinal-failures';
 
-/** Consecutive failures at the pod's ordinal, including its own. A pod that ran for twice the maximum delay resets the count. */
+/**
+ * Returns the number of consecutive failures at a failed pod's ordinal, including this pod's failure. If the pod ran
+ * for at least twice the maximum backoff, earlier failures are forgotten and the result is 1.
+ */
 export function failuresWith(set: StatefulSet, pod: Pod): number {
   const longest = optInsOf(set).ordinalBackoff?.maxMs ?? 0;
   const createdAt = parseTime(pod.metadata.creationTimestamp);

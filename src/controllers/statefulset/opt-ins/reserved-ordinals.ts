@@ -2,9 +2,9 @@ import { optInsOf } from '../../../api/apps/stateful-set-opt-ins.ts';
 import { type StatefulSet, startOf } from '../types.ts';
 
 /**
- * A set's ordinals begin at `ordinals.start` and skip those in `perdure.dev/reserved-ordinals`. A pod's index is its position in
- * that sequence. `partition` and `replicas` count indexes, so a partition of N keeps N pods at the current revision regardless of
- * gaps.
+ * A set's ordinals begin at `ordinals.start` and skip those in `perdure.dev/reserved-ordinals`. A pod's index is its
+ * position in that sequence. For example, if ordinal 1 is reserved, ordinals 0, 2 and 3 have indexes 0, 1 and 2.
+ * `partition` and `replicas` count indexes, so a partition of N keeps N pods at the current revision despite any gaps.
  */
 
 /** The index of an ordinal, or -1 if it is reserved or below the start. May be `replicas` or higher. */

@@ -18,11 +18,12 @@ export interface BudgetMember {
 /**
  * Returns the indexes of the pods to replace now, highest first. `allowed` is the maxUnavailable limit (KEP-961).
  *
- * Upstream counts every unavailable pod against the budget. As a result, broken old pods can use up the budget and
- * block a rollout forever (Kubernetes issue 137409). Upstream also counts a broken pod twice when replacing it. Here, a
- * pod marked `free` is replaced without using the budget for healthy pods. Both methods keep two invariants. No healthy
- * pod is deleted while the number of unavailable pods is at the limit. The number of pods being updated stays within
- * the same limit.
+ * Upstream counts every unavailable pod against the limit. As a result, broken old pods can use up the limit and block
+ * a rollout forever (Kubernetes issue 137409). Upstream also counts a broken pod twice: once for being unavailable, and
+ * again for being replaced. Here, a pod marked `free` can be replaced even if the limit is used up by broken pods.
+ *
+ * Two invariants hold with or without `free` pods. No healthy pod is deleted while `allowed` pods are unavailable, and
+ * no more than `allowed` pods are being updated at once.
  */
 export function chooseWithinBudget(members: readonly BudgetMember[], allowed: number): number[] {
   let healthyRoom = allowed - members.filter((member) => member.unavailable).length;

@@ -10,10 +10,10 @@ const COMMANDS = '/usr/local/bin';
 interface AssembleOptions {
   /** The base image, which must have Node.js on its PATH. */
   readonly base: SourceImage;
-  /** The result of `packageArchive`. */
+  /** A tar archive of the Perdure package and its dependencies, from `packageArchive`. */
   readonly archive: Buffer;
   readonly version: string;
-  /** An image to copy restic from. Without it, Jobs cannot use `restic:` stores. */
+  /** An image to copy the restic binary from. If omitted, backup Jobs cannot use `restic:` stores. */
   readonly restic?: SourceImage | undefined;
   /**
    * The architectures to build, each of which must be in the base image. By default, amd64 and arm64 are built if the

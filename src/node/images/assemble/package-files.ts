@@ -22,7 +22,7 @@ interface Placed {
   readonly paths: readonly string[];
 }
 
-/** Relative paths with slashes, sorted, without nested packages. */
+/** Lists the files below `directory` as sorted relative paths with slashes. Skips node_modules and dotfiles. */
 const filesIn = (directory: string, prefix = ''): readonly string[] =>
   readdirSync(directory)
     .filter((name) => name !== 'node_modules' && !name.startsWith('.'))

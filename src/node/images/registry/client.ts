@@ -159,7 +159,10 @@ export class RepositoryClient {
     }
   }
 
-  /** `path` is relative to the repository, or a URL from the registry. Credentials are never sent to another host. */
+  /**
+   * Sends a request, and authenticates and repeats it if the registry responds with 401. `path` is either relative to
+   * the repository or a full URL that the registry supplied. If that URL is on another host, no credentials are sent.
+   */
   async #send(path: string, { headers, body, ...init }: Request): Promise<Response> {
     const url = new URL(path, `${this.#endpoint}/v2/${this.#repository}/`);
     const isOwn = url.origin === new URL(this.#endpoint).origin;

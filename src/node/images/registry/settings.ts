@@ -8,7 +8,7 @@ interface RegistrySetting {
   readonly http?: boolean;
 }
 
-/** Settings by host and port. `*` matches all other hosts. */
+/** Settings by registry, such as `docker.io` or `127.0.0.1:5000`. The key `*` matches all other registries. */
 export type RegistrySettings = Readonly<Record<string, RegistrySetting>>;
 
 const DOCKER_HUB = 'registry-1.docker.io';
