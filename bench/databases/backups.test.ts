@@ -145,7 +145,7 @@ it.each(Object.entries(SUBJECTS))('backup of %s', async (name, subjectOf) => {
   await db.writer.startIdle({ adapter: join(import.meta.dirname, 'fill.mjs'), packages });
   await until('it is Ready', async () => (await db.changing()).length === 0);
   await db.exec(`${name}-0`, ['bash', '-ec', prepare]);
-  await retry('it is filled', () => db.writer.call(fill, COUNT, `${name}-0.${spec.serviceName}`), 30_000);
+  await retry('it is filled', () => db.writer.call('once', fill, COUNT, `${name}-0.${spec.serviceName}`), 600_000);
   await compare(db, tool, flags);
 });
 
@@ -153,6 +153,7 @@ it('backup of sharded MongoDB', async () => {
   const image = mongoImage('8.0.23');
   const db = await databaseFor('router', image);
   await startSharded(db, image.match);
-  await db.writer.call('addBallast', COUNT);
+  await db.writer.call('shardBallast', COUNT);
+  for (let first = 0; first < COUNT; first += 500) await db.writer.call('addBallast', first, 500);
   await compare(db, 'mongodump --archive --quiet -u root -p "$MONGO_INITDB_ROOT_PASSWORD"', [], ['router-0']);
 });

@@ -13,19 +13,19 @@ async function inBatches(count, store) {
 const oneByOne = (count, store) => inBatches(count, (rows) => Promise.all(rows.map((row) => store(...row))));
 const driver = async (name) => (await import(name)).default;
 
-export async function redis(count, host) {
+async function redis(count, host) {
   const client = new (await driver('ioredis')).Cluster([{ host }], { redisOptions: { password: 'change-me' } });
   await oneByOne(count, (n, value) => client.set(`${n}`, value));
 }
 
-export async function zookeeper(count, host) {
+async function zookeeper(count, host) {
   const client = (await driver('node-zookeeper-client')).createClient(host);
   client.connect();
   await oneByOne(count, (n, value) => promisify(client.create).call(client, `/${n}`, Buffer.from(value)));
   client.close();
 }
 
-export async function mysql(count, host) {
+async function mysql(count, host) {
   const client = await (await driver('mysql2/promise')).createConnection({
     host,
     user: 'root',
@@ -40,7 +40,7 @@ export async function mysql(count, host) {
   await inBatches(count, (rows) => client.query('REPLACE INTO bench.filler VALUES ?', [rows.flatMap(halves)]));
 }
 
-export async function search(count, host) {
+async function search(count, host) {
   async function send(method, path, ...lines) {
     const body = lines.map((line) => `${JSON.stringify(line)}\n`).join('');
     const response = await fetch(`http://${host}:9200/${path}`, {
@@ -59,7 +59,7 @@ export async function search(count, host) {
   await send('POST', 'filler/_flush');
 }
 
-export async function kafka(count, host) {
+async function kafka(count, host) {
   const sasl = { mechanism: 'plain', username: 'admin', password: 'change-me' };
   const client = new (await driver('kafkajs')).Kafka({ brokers: [`${host}:9092`], sasl });
   const [admin, producer] = [client.admin(), client.producer()];
@@ -68,7 +68,7 @@ export async function kafka(count, host) {
   await inBatches(count, (rows) => producer.send({ topic: 'filler', messages: rows.map(([, value]) => ({ value })) }));
 }
 
-export async function cassandra(count, host) {
+async function cassandra(count, host) {
   const client = new (await driver('cassandra-driver')).Client({ contactPoints: [host], localDataCenter: 'dc1' });
   await client.execute(
     "CREATE KEYSPACE IF NOT EXISTS bench WITH replication = {'class': 'NetworkTopologyStrategy', 'dc1': 1}",
@@ -78,4 +78,15 @@ export async function cassandra(count, host) {
   );
   const insert = 'INSERT INTO bench.filler (n, value) VALUES (?, ?)';
   await oneByOne(count, (...row) => client.execute(insert, row, { prepare: true, isIdempotent: true }));
+}
+
+let running;
+
+/** Runs one of the functions above. A request times out after a minute, so a repeated request waits for the same run. */
+export function once(name, ...args) {
+  running ??= { redis, zookeeper, mysql, search, kafka, cassandra }[name](...args).catch((error) => {
+    running = undefined;
+    throw error;
+  });
+  return running;
 }

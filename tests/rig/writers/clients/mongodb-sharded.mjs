@@ -108,14 +108,15 @@ export async function fill() {
   await router.db('config').collection('settings').insertOne({ _id: 'chunksize', value: 99 });
 }
 
-/** Stores values of 10 kB that compress to half. The first shard gets a tenth of them, because its volumes are small. */
-export async function addBallast(count) {
+/** The first shard gets only a tenth of the ballast, because its volumes are small. */
+export async function shardBallast(count) {
   await shardAt('trial.ballast', { _id: count / 10 });
   await admin({ balancerStop: 1 });
-  const ballast = router.db('trial').collection('ballast');
-  for (let first = 0; first < count; first += 500)
-    await ballast.insertMany(many(500, (n) => ({ _id: first + n, value: randomBytes(5000).toString('hex') })));
 }
+
+/** Stores values of 10 kB that compress to half. */
+export const addBallast = (first, count) =>
+  router.db('trial').collection('ballast').insertMany(many(count, (n) => ({ _id: first + n, value: randomBytes(5000).toString('hex') })));
 
 async function describeCollection(client, database, { name, type, options, info }) {
   const [collection, config] = [client.db(database).collection(name), client.db('config')];
