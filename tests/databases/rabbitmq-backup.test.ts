@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
+import { IMPORT } from '../../src/operations/databases/rabbitmq/backup/driver.ts';
 import { perdure } from '../rig/cli.ts';
 import { kubectl } from '../rig/cluster.ts';
 import type { Database } from '../rig/database.ts';
@@ -67,7 +68,7 @@ describe.skipIf(!kubectl || !image)('the backup of RabbitMQ', () => {
     await source.kube.ok(['delete', 'datapolicy', '--all']);
     await soon(() => source.changing()).toEqual([]);
     await ctl(source, 'eval', declaration('numbers', 'quorum'));
-    await ctl(source, 'import_definitions', JSON.stringify(SEED));
+    await source.exec('rabbitmq-1', IMPORT, JSON.stringify(SEED));
     expected = await definitions(source);
     const env = { PASSWORD: 'change-me', NO_STREAM: 'true' };
     await source.writer.start({ adapter: adapterOf('rabbitmq'), packages: ['amqplib@0.10.9'], env });

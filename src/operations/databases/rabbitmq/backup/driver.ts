@@ -13,6 +13,14 @@ const JOIN_MS = 5 * 60_000;
 const IMPORT_MS = 60 * 60_000;
 
 const EXPORT = shell([TOOL], 'rabbitmqctl', '--silent', 'export_definitions', '-');
+/** Imports definitions from stdin. They go through a file, because rabbitmqctl 3.13 hangs if it has to read stdin. */
+export const IMPORT = shell([
+  `file=$(mktemp 2>/dev/null || mktemp -p /dev/shm) || exit 1
+trap 'rm -f "$file"' EXIT
+cat >"$file" || exit 1
+set -- rabbitmqctl import_definitions "$file"`,
+  TOOL,
+]);
 /**
  * Prints where the data is. The data directory is normally BASE/NODE-NAME, and BASE is printed. If the directory is not
  * named after the node, it is printed as it is.
@@ -79,7 +87,7 @@ const restore: Driver['restore'] = async (access) => {
   await access.until('the members form a separate cluster', () => checkCluster(access).then(Boolean), JOIN_MS);
   const session = await access.session();
   const [member, wanted] = [session.members[0]!, restorable(definitionsIn(access.index))];
-  await session.exec(member, shell([TOOL], 'rabbitmqctl', 'import_definitions'), {
+  await session.exec(member, IMPORT, {
     input: JSON.stringify(wanted),
     timeoutMs: IMPORT_MS,
   });
