@@ -28,7 +28,7 @@ interface Place {
 const ROOT: Place = { struct: '', goPath: '', path: '' };
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
-/** Aborts a walk with the error of a type that has a custom decoder. */
+/** Thrown to abort a `Walk` at an invalid value whose Go type has a custom decoder, such as a quantity or a time. */
 class Ended extends Error {
   readonly why: Mismatch | RangeError;
   readonly place: Place;
@@ -40,8 +40,10 @@ class Ended extends Error {
 }
 
 /**
- * The slow path for error reporting: walks a body in source order, as Go does, to find the error that Go would report and the paths of
- * unknown fields. The first type error is saved and the walk continues; errors of types with custom decoders (quantities, times) abort it.
+ * Walks a request body in source order, as Go's decoder does, to find the error that Go would report and the paths of
+ * unknown fields. This is the slow path, used only for error reporting. After an ordinary type mismatch, the walk
+ * continues and only the first error is kept. An error in a type with a custom decoder, such as a quantity or a time,
+ * aborts the walk.
  */
 class Walk {
   readonly unknown: string[] = [];
@@ -87,8 +89,9 @@ class Walk {
   }
 
   /**
-   * Checks a union value (see decode-unions.ts) in a nested walk. The first error in the union also aborts the outer
-   * walk. The error names the outer struct, and its path continues into the union.
+   * Checks a union in a nested walk. A union is a CRD schema field that holds either a schema or another type of value
+   * (see decode-unions.ts). The first error in the union also aborts the outer walk. The error names the struct that
+   * contains the union, and its field path continues into the union.
    */
   private union(go: string, value: unknown, place: Place): void {
     const inner = new Walk([]);

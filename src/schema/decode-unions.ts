@@ -34,7 +34,10 @@ export function unionForm(go: string, value: unknown): 'schema' | 'schemas' | 's
   return 'value';
 }
 
-/** Returns the decoder for a union. A value of neither form becomes null, except that JSONSchemaPropsOrBool rejects it. */
+/**
+ * Returns the decoder for the union with the Go type name `go`. A value that is neither a schema nor the union's
+ * alternative is decoded as null. The exception is JSONSchemaPropsOrBool, whose decoder throws.
+ */
 export function unionDecoder(
   go: string,
   structDecoder: (struct: StructInfo) => (value: unknown) => unknown,

@@ -72,7 +72,7 @@ function listDecoder(type: Extract<TypeRef, { kind: 'list' }>): Decoder {
   };
 }
 
-/** Rounds resource quantities up to milli precision. */
+/** Wraps a quantity decoder so that it rounds up to whole thousandths. For example, `100u` becomes `1m`. */
 const roundedUp =
   (decode: Decoder): Decoder =>
   (value) => {
@@ -147,7 +147,7 @@ function planOf(field: FieldInfo, keepsEmpty: boolean): FieldPlan {
 interface StructPlan {
   readonly indexes: ReadonlyMap<string, number>;
   readonly fields: readonly FieldPlan[];
-  /** Indexes of the fields that are written even when the input has none. */
+  /** The indexes of the fields that are always in the output. If the input omits one, it gets its zero value. */
   readonly always: readonly number[];
 }
 
@@ -238,9 +238,10 @@ export interface Decoded {
 }
 
 /**
- * Decodes a JSON body as Go's decoder would, and returns what Go's encoder would then write: canonical quantities, UTC times in whole
- * seconds, and zero values for non-optional fields. Decoding is idempotent. With `forms` (from `parseBody`), integers written as `1.0` are
- * rejected, as in Go.
+ * Decodes a JSON body as Go's decoder would, and returns what Go's encoder would then write: canonical quantities, UTC
+ * times in whole seconds, and zero values for non-optional fields. Decoding is idempotent.
+ * `forms` (from `parseBody`) has the source text of numbers such as `1.0`, which look like integers once parsed. If the
+ * caller passes it, such numbers are rejected in integer fields, as in Go.
  * @throws DecodeError with Go's message (`json: cannot unmarshal string into Go struct field …`)
  */
 export function decodeObject(struct: StructInfo, json: unknown, forms: readonly NumberForm[] = []): Decoded {

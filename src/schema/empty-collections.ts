@@ -59,9 +59,10 @@ function isEmpty(value: object): boolean {
 }
 
 /**
- * Replaces empty lists and maps with null in fields without omitempty, because storage does not distinguish empty from
- * absent. This cannot be done during decoding, because field management needs the distinction: an empty list is owned,
- * and null is not. Modifies the draft in place. Frozen parts come from storage and are already normalized.
+ * Replaces empty lists and maps with null in the fields that have no `omitempty` tag in Go, because storage does not
+ * distinguish empty from absent. This cannot be done during decoding, because managed fields need the distinction: a
+ * manager that sends an empty list owns the field, and one that sends null does not.
+ * Modifies `object` in place. Frozen parts are skipped, because they come from storage and are already normalized.
  */
 export function emptyToNull(struct: StructInfo, object: JsonRecord): void {
   if (Object.isFrozen(object)) return;

@@ -105,7 +105,8 @@ function quantityText(text: string): string {
     `{i:(resource.int64Amount){value:(int64)${value} scale:(resource.Scale)${exponent}} ` +
     `d:(resource.infDecAmount){Dec:(*inf.Dec)${decimal}} s:(string)${kept} Format:(resource.Format)${format}}`;
   const binary = format === 'BinarySI';
-  // Each power of 1024 adds about three decimal digits.
+  // Work out how many digits fit in the int64 form. A binary suffix leaves less room, because each power of 1024 adds
+  // about three decimal digits.
   const powers = binary ? ['Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'].indexOf(suffix) + 1 : 0;
   const room = binary ? INT64_DIGITS - 4 - powers * 3 : INT64_DIGITS;
   if (digits.length <= room) {

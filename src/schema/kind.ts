@@ -5,7 +5,10 @@ import type { GatedFields } from './gated-fields.ts';
 import type { KubeObject } from './object.ts';
 import type { StructInfo } from './types.ts';
 
-/** A mutable working copy. Strategies modify it in place, and the server freezes it when it is stored. */
+/**
+ * A mutable working copy of an API object. A kind's strategy (its hooks for creates and updates) modifies the draft in
+ * place, and the server freezes it when it is stored.
+ */
 // biome-ignore lint/suspicious/noExplicitAny: bodies are structurally checked before a strategy sees them
 export type Draft = { apiVersion: string; kind: string; metadata: any; [field: string]: any };
 
@@ -86,7 +89,10 @@ export interface CreateStrategy {
   warnings?(object: KubeObject, context: StrategyContext): readonly string[];
 }
 
-/** The same stored object served under a second group-version (HPA v1/v2, events). */
+/**
+ * Describes a kind that is served under its own group-version but stored under another, and converts between the two.
+ * HorizontalPodAutoscaler (v1 and v2) and Event are served this way.
+ */
 interface SecondVersion {
   /** `group/version/plural` of the definition that stores it. */
   readonly storedAs: string;
@@ -168,8 +174,9 @@ export interface KindDefinition {
   /** The field selector keys besides metadata.name and metadata.namespace, with their accessors. */
   readonly selectableFields?: Readonly<Record<string, (object: KubeObject) => string>>;
   /**
-   * The paths that each endpoint never owns in managedFields, such as [`status`] or [`metadata`, `labels`]. By default, the main endpoint
-   * never owns status, and the status endpoint never owns spec.
+   * For each endpoint, the paths that a write through it never claims in managedFields, such as `['status']` or
+   * `['metadata', 'labels']`. By default, a write to the main resource never claims status, and a write to `/status`
+   * never claims spec.
    */
   readonly resetFields?: Readonly<Record<string, readonly (readonly string[])[]>>;
   readonly secondVersion?: SecondVersion;

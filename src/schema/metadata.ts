@@ -12,8 +12,8 @@ const IMMUTABLE = 'field is immutable';
 type Texts = Readonly<Record<string, string>>;
 
 /**
- * A trailing dash is valid in a generateName prefix but not in a name. As upstream does, replace such an ending with a
- * letter before validation.
+ * Replaces the end of a generateName prefix with a letter if it ends in a dash, as upstream does. A prefix may end in a
+ * dash but a name may not, so this lets the rules for names validate the prefix.
  */
 function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, Math.max(0, name.length - 2))}a` : name;
@@ -90,7 +90,7 @@ function validateFinalizers(finalizers: readonly string[] | undefined, field: st
   }
 }
 
-/** On built-in kinds, only the standard finalizers may omit a domain prefix. */
+/** Rejects finalizers that have no domain prefix, except for the standard ones. This rule is for built-in kinds. */
 function validateUnqualifiedFinalizers(object: KubeObject, errors: FieldErrors): void {
   object.metadata.finalizers?.forEach((finalizer, i) => {
     if (finalizer.includes('/') || STANDARD_FINALIZERS.has(finalizer)) return;
@@ -126,8 +126,8 @@ function validateEntry(entry: ManagedFieldsEntry, at: string, errors: FieldError
 }
 
 /**
- * Validates the managedFields entries. Managers that already appear in `old` are skipped, because earlier Perdure
- * releases did not validate manager names.
+ * Validates the managedFields entries, skipping managers that already appear in `old`. Earlier Perdure releases did not
+ * validate manager names, so a stored object may have an invalid one, which must not block updates.
  */
 function validateManagedFields({ metadata }: KubeObject, old: KubeObject | null, errors: FieldErrors): void {
   if (metadata.managedFields === undefined || metadata.managedFields === old?.metadata.managedFields) return;
@@ -232,9 +232,10 @@ function suspicious(object: KubeObject, old: KubeObject, kind: MetadataRules): b
 }
 
 /**
- * Validates updated metadata against the stored object. The generic create and update checks run first, and then the
- * kind repeats them (`metadataOnUpdate`). An error that is found more than once appears only once in the Status
- * message, but every occurrence is listed in the causes. resourceVersion is checked where the update is committed.
+ * Validates updated metadata against the stored object. The create and update checks that all kinds share run first,
+ * and then those that `metadataOnUpdate` lists run again. The same error can therefore be found more than once. It
+ * appears only once in the Status message, but every occurrence is listed in the causes.
+ * resourceVersion is not checked here, but when the update is committed.
  */
 export function validateMetadataUpdate(
   object: KubeObject,

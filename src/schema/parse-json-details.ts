@@ -81,7 +81,7 @@ class DetailReader {
   }
 }
 
-/** Duplicate keys and number forms of valid JSON text. */
+/** Finds the duplicate keys in valid JSON text, and the numbers written with a fraction or an exponent. */
 export function jsonDetails(text: string): JsonDetails {
   const reader = new DetailReader(text);
   reader.value();

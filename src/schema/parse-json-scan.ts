@@ -11,7 +11,7 @@ interface JsonScan {
   readonly numberForms: boolean;
 }
 
-/** Counts members and looks for unusual numbers; `bytes` must be valid JSON. */
+/** Counts object members, and detects numbers with a fraction or an exponent. `bytes` must be valid JSON. */
 export function scanJson(bytes: Uint8Array): JsonScan {
   let members = 0;
   let numberForms = false;

@@ -126,7 +126,10 @@ function duplicateKeys(yaml: YamlModule, document: Document, lineOf: (offset: nu
   return duplicates;
 }
 
-/** Rejects values that JSON cannot represent, such as NaN, and excessive nesting. `toJS` has already made map keys strings. */
+/**
+ * Rejects excessive nesting, and values that JSON cannot represent, such as NaN. Map keys are not checked, because the
+ * library's `toJS` has already converted them to strings.
+ */
 function checkJson(value: unknown, depth = 0): void {
   if (depth > MAX_DEPTH) fail(new TooDeep().message);
   if (typeof value === 'number' && !Number.isFinite(value)) {

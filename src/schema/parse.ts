@@ -38,11 +38,11 @@ export interface ParsedBody {
   readonly apiVersion: string;
   readonly kind: string;
   /**
-   * The errors for strict decoding and warnings, such as `duplicate field "spec.x"` or
-   * `line 5: key "x" already set in map`.
+   * Problems that fail the request under strict field validation, and can otherwise be sent as warnings. Examples:
+   * `duplicate field "spec.x"` and `line 5: key "x" already set in map`.
    */
   readonly strictErrors: readonly string[];
-  /** Numbers written with a fraction or exponent, for `decodeObject`. */
+  /** Numbers written with a fraction or an exponent, such as `1.0`. `decodeObject` rejects them in integer fields. */
   readonly forms: readonly NumberForm[];
 }
 

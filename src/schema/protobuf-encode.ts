@@ -26,7 +26,10 @@ function writeTime(out: ProtobufWriter, number: number, value: unknown): void {
   });
 }
 
-/** Writes a JSON schema union: field 1 is the boolean or the schema, and field 2 is the alternative form. */
+/**
+ * Writes a CRD schema value that is either a schema or an alternative. In JSONSchemaPropsOrBool, protobuf field 1 is
+ * the boolean and field 2 is the schema. In the other union types, field 1 is the schema and field 2 is the list.
+ */
 function writeUnion(out: ProtobufWriter, number: number, value: unknown, go: string): void {
   const schema = (at: number, inner: unknown): void => {
     if (isRecord(inner)) out.message(at, () => writeFields(planOf(schemaStruct()), out, inner));

@@ -71,7 +71,7 @@ export class ProtobufReader {
     return value;
   }
 
-  /** End of a length-delimited value that starts at `position`. */
+  /** Reads the length prefix of a length-delimited value, and returns the offset at which the value ends. */
   private limit(): number {
     const length = this.varint();
     this.need(length);

@@ -5,7 +5,10 @@ import type { Scalar, StructInfo } from './types.ts';
 
 type MessageReader = (struct: StructInfo, reader: ProtobufReader) => unknown;
 
-/** Reads the fields of a small message by number: varints as numbers, others as readers. For a repeated scalar, the last value wins. */
+/**
+ * Reads all fields of a small message into a map from field number to occurrences. Each occurrence is a varint
+ * (`number`) or a reader for its bytes (`inner`). If a scalar field occurs more than once, callers use the last value.
+ */
 function fieldsOf(reader: ProtobufReader): Map<number, { readonly number: number; readonly inner: ProtobufReader }[]> {
   const fields = new Map<number, { number: number; inner: ProtobufReader }[]>();
   while (!reader.done) {
@@ -42,7 +45,10 @@ function timeText(reader: ProtobufReader, micro: boolean): string | null {
   return `${seconds.slice(0, 19)}.${digits}Z`;
 }
 
-/** Reads a JSON schema union: field 1 is the boolean or the schema, and field 2 is the alternative form. */
+/**
+ * Reads a CRD schema value that is either a schema or an alternative. In JSONSchemaPropsOrBool, protobuf field 1 is the
+ * boolean and field 2 is the schema. In the other union types, field 1 is the schema and field 2 is the list.
+ */
 function union(go: string, fields: Fields, read: MessageReader): unknown {
   const schemas = (number: number): unknown[] =>
     (fields.get(number) ?? []).map(({ inner }) => read(schemaStruct(), inner));

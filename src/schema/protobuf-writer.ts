@@ -132,7 +132,10 @@ export class ProtobufWriter {
     return this;
   }
 
-  /** Writes a nested message whose fields `build` writes. Reserves one byte for the length, because most messages are short. */
+  /**
+   * Writes a nested message whose fields `build` writes. The length prefix is not known until `build` returns, so one
+   * byte is reserved for it, which is enough for most messages. A longer message is moved to make room.
+   */
   message(field: number, build: () => void): this {
     this.varint(field * 8 + 2);
     this.reserve(1);

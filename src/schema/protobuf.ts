@@ -173,7 +173,8 @@ function readMessage(struct: StructInfo, reader: ProtobufReader): JsonRecord {
 
 /**
  * Decodes a message (without the envelope) to the JSON form of its Go type, using field numbers from the generated type
- * descriptions. The result is not canonical: `decodeObject` drops the zero values that protobuf includes.
+ * descriptions. The result still has the zero values that protobuf includes and JSON omits. Pass it to `decodeObject`
+ * to drop them.
  * @throws ProtobufError
  */
 export function readProtobuf(struct: StructInfo, bytes: Uint8Array): JsonRecord {

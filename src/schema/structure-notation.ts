@@ -99,7 +99,7 @@ function capitalized(name: string): string {
   return name.charAt(0).toUpperCase() + name.slice(1);
 }
 
-/** `json type flags+number [g=GoName] [e=embedded] [E=EmbeddedGoName] [s=strategy] [k=mergeKey] [l=listType] [d=default]`. */
+/** Parses one field, written as `json type flags+number [options]`. The top of this file describes the notation. */
 export function fieldOf(text: string, structs: StructSource): FieldInfo {
   const [name, type, numbered, ...rest] = text.split(' ');
   const extra: Record<string, string> = {};

@@ -122,8 +122,8 @@ function tableRow(
 }
 
 /**
- * Builds a Table (apimachinery metav1.Table). For a list, pass the list's metadata. For a single object, the metadata
- * holds only the object's resourceVersion and can be omitted.
+ * Builds a Table (apimachinery metav1.Table). For a list, pass the list's metadata. For a single object, `metadata` can
+ * be omitted, and the Table then gets the object's resourceVersion.
  */
 export function toTable(
   kind: TableKind,

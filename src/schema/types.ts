@@ -54,7 +54,10 @@ export interface FieldInfo {
   readonly pointer: boolean;
   /** Protobuf field number, 0 when the field has none. */
   readonly number: number;
-  /** Protobuf numbers of the embedded messages around the field, outermost first; JSON inlines them (`VolumeSource`). */
+  /**
+   * The protobuf field numbers of the embedded Go structs that contain this field, outermost first. An embedded struct,
+   * such as `VolumeSource` in `Volume`, is a nested message in protobuf, whereas JSON inlines its fields.
+   */
   readonly embedded: readonly number[];
   /** Go names of the embedded structs around the field (decoding errors name them). */
   readonly embeddedGo: readonly string[];

@@ -173,7 +173,8 @@ class Checker {
     }
     const prefix = qualifiedName(target);
     const qualified = prefix === null ? undefined : this.#functions(`${prefix}.${name}`);
-    // `ip.isCanonical(x)` is a global function, whereas `ip.family()` is a method call on a variable named `ip`.
+    // If the text before the dot completes the name of a global function, as in `ip.isCanonical(x)`, call that
+    // function. Otherwise it is a receiver: `ip.family()` calls a method on a variable named `ip`.
     if (qualified?.some(({ member }) => !member) === true) {
       node.global = true;
       return this.#resolve(node, `${prefix}.${name}`, qualified, types, false);

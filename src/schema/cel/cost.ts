@@ -17,8 +17,8 @@ interface Known {
   readonly item?: Size;
   readonly entry?: { readonly list: boolean; readonly key: Size; readonly value: Size };
   /**
-   * The declaration of a value that is read from a variable, such as `self.spec`, or null if that value has none. For
-   * all other values, this field is undefined.
+   * The type and size bounds that the schema declares for a value that is read from a variable, such as `self.spec`.
+   * Null if the schema does not declare the value. Undefined if the value is not read from a variable.
    */
   readonly place?: Declaration | null;
 }
@@ -263,7 +263,10 @@ function selector(text: Part): Estimate {
 /** Kubernetes library types whose values are compared in constant time. */
 const special = (type: CelType): boolean => /^(net\.|kubernetes\.(?!URL|NamedFormat))/.test(type.name);
 
-/** The estimate for a variable that is bound to an expression. */
+/**
+ * Returns the estimate for a local variable that holds the value of `part`. The value's size moves from `size` to
+ * `item`, so it is used only if no other size is known.
+ */
 function carriedBy(part: Part): Known {
   const { size: _size, ...known } = part.known;
   return { ...known, ...itemIf(sizeOf(part)) };
@@ -360,8 +363,9 @@ class Estimator {
   }
 
   /**
-   * Returns the declaration of a child value. If the parent value does not come from a variable, returns the root
-   * declaration instead. Upstream does the same, and its cost estimates depend on that behaviour.
+   * Returns the declaration of a field or element, given its parent's declaration `from` and its own declaration `to`.
+   * If the parent is not read from a variable (`from` is undefined), returns the root declaration instead. Upstream
+   * does the same, and its cost estimates depend on that behaviour.
    */
   #below(from: Declaration | null | undefined, to: Declaration | undefined): Declaration | null {
     return from === undefined ? this.#root : (to ?? null);

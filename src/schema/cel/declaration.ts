@@ -47,7 +47,8 @@ function declareText(schema: Schema): Declaration {
   if (format === 'duration') return scalar(DURATION, 3, 32);
   if (format === 'date') return scalar(TIMESTAMP, 12, 12);
   if (format === 'date-time') return scalar(TIMESTAMP, 21, 32);
-  // `maxLength` counts characters, and a character takes up to four bytes in UTF-8.
+  // Multiply by four to get a size in bytes: `maxLength` counts characters, and a character takes up to four bytes in
+  // UTF-8.
   if (maxLength !== undefined) return scalar(STRING, 2, most * 4);
   const { enum: values = [] } = schema;
   if (values.length === 0) return scalar(STRING, 2, most);

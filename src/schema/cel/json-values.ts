@@ -64,7 +64,10 @@ function listValue(items: readonly unknown[], schema: Schema | null): unknown[] 
   return KeyedList.from2(result, kind === 'set' ? null : (schema!['x-kubernetes-list-map-keys'] ?? []));
 }
 
-/** Converts JSON to a CEL value. The schema distinguishes ints from doubles, and timestamps, durations and bytes from strings. */
+/**
+ * Converts JSON to a CEL value. The schema determines whether a number becomes an int or a double, and whether a string
+ * becomes a timestamp, a duration or bytes.
+ */
 export function valueOfJson(json: unknown, schema: Schema | null): unknown {
   if (typeof json === 'string') return schema?.type === 'string' ? textValue(json, schema.format) : json;
   if (typeof json === 'number') return schema?.type !== 'number' && Number.isInteger(json) ? BigInt(json) : json;

@@ -76,7 +76,10 @@ function checkAggregates(node: Node, issues: Issue[]): void {
   for (const child of children(node)) checkAggregates(child, issues);
 }
 
-/** Checks literals: homogeneous lists and maps, and valid durations, timestamps, regular expressions and format strings. */
+/**
+ * Checks the literals in an expression, and adds errors to `issues`. Lists and maps must not mix types. Durations,
+ * timestamps, regular expressions and format strings must be valid.
+ */
 export function checkLiterals(node: Node, issues: Issue[]): void {
   checkAggregates(node, issues);
   for (const call of calls(node)) {

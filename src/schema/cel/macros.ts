@@ -114,7 +114,10 @@ const transformMapEntry: Macro = (at, target, args) => {
   return collect(at, target, variables(args, 2), emptyMap(at), add, args.length === 4 ? args[2] : undefined);
 };
 
-/** Binds `name` to `value` within `result`. */
+/**
+ * Builds an expression that evaluates `result` with a local variable `name` set to `value`. The expression is a loop
+ * over an empty list, with that variable as its accumulator.
+ */
 function bind(at: number, name: string, value: Node, result: Node): Node {
   const parts = { start: value, condition: literal(at, false), step: ident(at, name), result };
   return { ...loop(at, list(at, []), { variable: '#unused', second: null }, parts), accumulator: name };

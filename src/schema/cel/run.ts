@@ -55,8 +55,8 @@ function fits(type: CelType, value: unknown): boolean {
 }
 
 /**
- * Selects the overload. If the types are known, the choice is made at compile time. Otherwise each call uses the first
- * overload that accepts its values.
+ * Returns the function that implements a call. If the argument types are known, the overload is chosen now, at compile
+ * time. Otherwise each evaluation uses the first overload that accepts the argument values.
  */
 function functionOf(node: Call, args: readonly Node[]): (values: readonly unknown[]) => unknown {
   const overloads = node.overloads!;
@@ -241,7 +241,10 @@ class Compiler {
   }
 }
 
-/** The accumulator's value after an iteration failed. A later iteration may still determine the result. */
+/**
+ * Wraps the error of a failed loop iteration. The loop stores it in the accumulator instead of throwing, because in
+ * `all` and `exists` a later iteration may still determine the result.
+ */
 class Failure {
   readonly error: CelError;
   constructor(error: CelError) {

@@ -100,7 +100,10 @@ export function tokensOf(text: string, issues: Issue[]): readonly Token[] {
   return tokens;
 }
 
-/** In a bytes literal, `\\x` and octal escapes denote bytes, not characters. */
+/**
+ * Decodes the text between the quotes of a bytes literal, or returns null if an escape is invalid. A hexadecimal (`\x`)
+ * or octal escape denotes one byte. Everything else is encoded as UTF-8.
+ */
 function bytesOf(inner: string, raw: boolean): Uint8Array | null {
   if (raw) return new TextEncoder().encode(inner);
   const out: number[] = [];

@@ -71,7 +71,7 @@ export function sameType(a: CelType, b: CelType): boolean {
 /** The bindings of type parameters inferred so far. */
 export class Bindings {
   readonly #known = new Map<string, CelType>();
-  /** The parameter names in binding order, for rollback. */
+  /** The parameter names in the order they were bound, so that `accept` can undo the bindings of a failed match. */
   readonly #order: string[] = [];
   #count = 0;
 
@@ -140,7 +140,10 @@ export class Bindings {
     return true;
   }
 
-  /** The occurs check: a parameter cannot be bound to a type that contains it. */
+  /**
+   * Whether `type` contains the type parameter `name` (the "occurs check"). A parameter cannot be bound to a type that
+   * contains it, as in `A = list(A)`.
+   */
   #holds(type: CelType, name: string): boolean {
     const found = this.#follow(type);
     return found.kind === 'parameter' ? found.name === name : found.of.some((part) => this.#holds(part, name));

@@ -139,7 +139,10 @@ export class LiteralMap extends MapValue {
   }
 }
 
-/** An unordered list: x-kubernetes-list-type `set`, or `map` with items identified by their keys. */
+/**
+ * A list whose order is ignored in comparisons, because its x-kubernetes-list-type is `set` or `map`. The items of a
+ * `map` list are identified by their key fields.
+ */
 export class KeyedList extends Array<unknown> {
   static override get [Symbol.species](): ArrayConstructor {
     return Array;
@@ -201,7 +204,10 @@ function compareBytes(a: Uint8Array, b: Uint8Array): number {
   return Buffer.compare(a, b);
 }
 
-/** Compares by code point, as Go does. UTF-16 order differs outside the Basic Multilingual Plane. */
+/**
+ * Compares strings by code point, as Go does. JavaScript's `<` compares UTF-16 code units, which can give a different
+ * order for characters outside the Basic Multilingual Plane.
+ */
 function compareText(a: string, b: string): number {
   if (a === b) return 0;
   // biome-ignore lint/suspicious/noControlCharactersInRegex: below the surrogates, both orders are the same

@@ -91,7 +91,10 @@ function compareMaps(
   return pair.build(false);
 }
 
-/** Groups list items by path element. Duplicates are kept together, because they are compared as a whole. */
+/**
+ * Groups list items by their managedFields path element, such as `k:{"name":"app"}`. Items with the same element cannot
+ * be told apart, so they are compared as one group.
+ */
 function itemsByElement(type: ListType, list: readonly unknown[] | null | undefined): Map<string, unknown[]> {
   const items = new Map<string, unknown[]>();
   if (list === null || list === undefined) return items;

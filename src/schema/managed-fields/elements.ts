@@ -3,7 +3,7 @@ import type { FieldInfo, StructInfo, TypeRef } from '../types.ts';
 
 export type ListType = Extract<TypeRef, { kind: 'list' }>;
 
-/** A struct field together with its path element. Lists of these fields are sorted by path element. */
+/** A struct field and its path element, which is the key that names it in managedFields, such as `f:replicas`. */
 interface OrderedField {
   readonly name: string;
   readonly element: string;
@@ -28,7 +28,10 @@ interface KeyField {
   /** `"name":` as it appears in the path element. */
   readonly prefix: string;
   readonly default: unknown;
-  /** Caches path elements by key value for single-key lists, because the same few conditions and containers recur. */
+  /**
+   * Caches the path element for each value of this key, if it is the list's only key. The same few values, such as
+   * condition types and container names, occur again and again.
+   */
   readonly known: Map<string, string>;
 }
 
@@ -130,7 +133,7 @@ export function isAtomic(type: TypeRef): boolean {
   }
 }
 
-/** Whether a value is null, absent or empty. Such values are leaves regardless of their type. */
+/** Whether a value is null, absent or empty. Field management treats such a value as a leaf, regardless of its type. */
 export function isVoid(value: unknown): boolean {
   if (value === undefined || value === null) return true;
   if (typeof value !== 'object') return false;

@@ -54,7 +54,7 @@ export function isUpdateBy(entry: ManagedFieldsEntry, manager: string, version: 
   );
 }
 
-/** Whether a request's managedFields ask for a reset: `[]`, or one empty entry. */
+/** Whether a request asks to clear managedFields, by setting them to `[]` or `[{}]`. */
 export function isReset(requested: unknown): boolean {
   if (!Array.isArray(requested)) return false;
   return requested.length === 0 || (requested.length === 1 && deepEqual(requested[0], {}));
@@ -111,7 +111,10 @@ export function inOrder(entries: Entries): Entries {
   return entries;
 }
 
-/** Merges the oldest Update entries of one version into `ancient-changes` until at most ten are left. */
+/**
+ * Limits the number of Update entries to ten. The oldest entries are merged into one entry per apiVersion, whose
+ * manager is `ancient-changes`.
+ */
 export function capped(entries: Entries): Entries {
   const updates = entries.filter((entry) => entry.operation === 'Update');
   let excess = updates.length - MAX_UPDATE_ENTRIES;

@@ -2,9 +2,11 @@ import { compareText } from '../../base/json.ts';
 import { firstState, type NodeState } from './shared-nodes.ts';
 
 /**
- * A set of field paths in FieldsV1 form (KEP-555). Set operations work directly on this form, so nothing is parsed or encoded and unchanged
- * parts are shared. A node is a member if it has no keys or has the key `.`; every other key leads to a child path. The root is never a
- * member, and the empty set is `{}`. Nodes are immutable.
+ * A set of field paths, stored as a tree in FieldsV1 form (KEP-555). For example, `{"f:spec": {"f:replicas": {}}}`
+ * contains only the path `.spec.replicas`. A node is a "member", meaning that its own path is in the set, if it has no
+ * keys or has the key `.`. Every other key leads to a child. The root is never a member, so `{}` is the empty set.
+ * Nodes are immutable. Set operations work directly on the tree, so nothing is parsed or encoded, and results share
+ * unchanged parts with their inputs.
  */
 export interface FieldSet {
   readonly [element: string]: FieldSet;
@@ -101,7 +103,10 @@ export function union(a: FieldSet, b: FieldSet): FieldSet {
   return unionNodes(a, b, true);
 }
 
-/** Rebuilds `a` with the given membership and children. Returns `a` itself if nothing changes, or null if nothing remains. */
+/**
+ * Rebuilds node `a`, replacing each child with `childOf(key)` or dropping it if that is null. `member` says whether the
+ * node's own path is in the result. Returns `a` itself if nothing changes, or null if nothing remains.
+ */
 function filtered(a: FieldSet, member: boolean, childOf: (key: string) => FieldSet | null): FieldSet | null {
   let out: Record<string, FieldSet> | null = null;
   let same = true;
@@ -125,7 +130,10 @@ function differenceNodes(a: FieldSet, b: FieldSet): FieldSet | null {
   return filtered(a, member, (key) => (b[key] === undefined ? a[key]! : differenceNodes(a[key]!, b[key]!)));
 }
 
-/** The paths of `a` that are not in `b`; descendants of paths in `b` are kept. Returns `a` itself if nothing is removed. */
+/**
+ * Returns the paths of `a` that are not in `b`, or `a` itself if nothing is removed. Only exact matches are removed:
+ * `.spec` in `b` does not remove `.spec.replicas`.
+ */
 export function difference(a: FieldSet, b: FieldSet): FieldSet {
   return rootOf(a, (key) => (b[key] === undefined ? a[key]! : differenceNodes(a[key]!, b[key]!)));
 }
@@ -166,7 +174,7 @@ function rootOf(a: FieldSet, childOf: (key: string) => FieldSet | null): FieldSe
   return same ? a : (out ?? EMPTY);
 }
 
-/** Builds a set from paths of field names, the form in which reset fields are declared. */
+/** Builds a set from paths that are given as lists of field names, such as `[['status'], ['metadata', 'labels']]`. */
 export function setOfPaths(paths: readonly (readonly string[])[]): FieldSet {
   let set: FieldSet = EMPTY;
   for (const path of paths) {

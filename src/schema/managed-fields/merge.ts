@@ -29,8 +29,9 @@ function itemsOf(type: ListType, list: readonly unknown[]): Items {
 }
 
 /**
- * Merges associative lists. Live items and applied items each keep their relative order. An item that is in both lists
- * follows the applied order, and an item that is in only one list is placed before the next shared item.
+ * Merges two lists item by item, matching items by key or by value. Items that are in both lists follow the order of
+ * the applied configuration. Items that are in only one list keep their relative order, and are placed before the next
+ * shared item.
  */
 function mergeLists(type: ListType, live: readonly unknown[], config: readonly unknown[]): unknown[] {
   const left = itemsOf(type, live);

@@ -16,10 +16,12 @@ export function prune(struct: StructInfo, merged: JsonRecord, last: FieldSet, ow
   const lastMembers = members(last);
   const present = members(fieldSetOf(struct, merged));
   const afterLast = members(fieldSetOf(struct, removePaths(struct, merged, lastMembers)));
-  // Restore the paths that some manager still owns.
+  // `afterLast` is what would remain if everything applied last time were removed. Add back the paths that some manager
+  // still owns.
   const keep = union(afterLast, members(owned));
   const withOwned = removePaths(struct, merged, difference(present, keep));
-  // Also restore the paths that this manager never applied, which were only removed together with their parent.
+  // Of the paths that are missing from `withOwned`, remove only those that this manager applied last time. The others
+  // went missing only together with their parent.
   const remaining = members(fieldSetOf(struct, withOwned));
   return removePaths(struct, merged, intersection(difference(present, remaining), lastMembers));
 }

@@ -84,7 +84,10 @@ function withoutManagedFields(object: KubeObject): JsonRecord {
   return { ...object, metadata };
 }
 
-/** The entries before this apply. For an untracked object, all existing fields are first assigned to `before-first-apply`. */
+/**
+ * Returns the managedFields entries before this apply. If the live object has none, all of its fields are first
+ * assigned to the manager `before-first-apply`.
+ */
 function startingEntries({ live, struct, apiVersion, subresource, now, reset }: ApplyRequest): Entries {
   const entries = live?.metadata.managedFields ?? NO_ENTRIES;
   if (live === null || entries.length > 0) return entries;

@@ -6,8 +6,8 @@ import type { FieldSet } from './field-set.ts';
 const MOST = 8_192;
 
 /**
- * A partially built node, which consists of the most recently added child and the previous state. Nodes that begin with
- * the same children share the same states.
+ * A partially built FieldSet node, stored as the most recently added child plus the state before it. Each state caches
+ * its successors, so nodes that begin with the same children share the same states.
  */
 export class NodeState {
   readonly #before: NodeState | null;

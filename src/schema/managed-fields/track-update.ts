@@ -16,7 +16,10 @@ import {
 } from './entries.ts';
 import { difference, type FieldSet, isEmpty, recursiveDifference, setOfPaths, union } from './field-set.ts';
 
-/** The field paths that an endpoint never owns: `[['status']]`, `[['metadata', 'labels']]`. */
+/**
+ * The field paths that a write through a given endpoint never claims in managedFields. For example, a write to the main
+ * resource does not claim `[['status']]`.
+ */
 export type ResetPaths = readonly (readonly string[])[];
 
 interface ManagedObject {
@@ -37,7 +40,10 @@ interface UpdateTracking {
   /** The current time in RFC 3339 format, in whole seconds. */
   readonly now: string;
   readonly reset: ResetPaths;
-  /** The raw managedFields of the request. A client resets them by sending an empty list, which decoding drops. */
+  /**
+   * The managedFields of the request before decoding. A client clears managedFields by sending an empty list. Decoding
+   * drops empty lists, so `after` cannot show that.
+   */
   readonly requested?: unknown;
 }
 
@@ -55,7 +61,7 @@ export function resetSet(paths: ResetPaths): FieldSet {
 const record = (object: ManagedObject): Readonly<Record<string, unknown>> =>
   object as unknown as Readonly<Record<string, unknown>>;
 
-/** Compares the live and the new object, excluding the paths that this endpoint never owns. */
+/** Compares the live and the new object, excluding the paths in `reset`, which this write cannot claim. */
 export function ownableChanges(
   struct: StructInfo,
   before: ManagedObject | null,
@@ -132,9 +138,10 @@ export function booked(
 }
 
 /**
- * Computes managedFields after a create, update or patch (KEP-555). The manager's Update entry gains the added and changed paths, other
- * entries lose them, and all entries lose the removed paths. Untracked objects stay untracked. Unchanged subtrees are detected by identity
- * first, and unaffected entries are returned as the same objects.
+ * Computes managedFields after a create, update or patch (KEP-555). The manager's Update entry gains the added and
+ * changed paths, other entries lose them, and all entries lose the removed paths. An existing object that has no
+ * managedFields does not get any. Unaffected entries are returned as the same objects.
+ * Subtrees that `before` and `after` share by reference are skipped without a deep comparison.
  */
 export function trackUpdate(tracking: UpdateTracking): Entries {
   const requested = startingEntries(tracking);

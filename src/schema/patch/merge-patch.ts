@@ -28,8 +28,8 @@ function merged(current: JsonRecord, patch: JsonRecord): JsonRecord {
 }
 
 /**
- * Applies a JSON merge patch (RFC 7386). The input is not modified, and untouched parts are shared with the result. Modified objects have
- * sorted keys, as in upstream's error messages.
+ * Applies a JSON merge patch (RFC 7386). The input is not modified, and untouched parts are shared with the result. The
+ * keys of modified objects are sorted, so that an error message that quotes the result matches upstream's.
  * @throws StatusError 400 if the patch is not an object
  */
 export function applyMergePatch(document: object, patch: unknown): JsonRecord {

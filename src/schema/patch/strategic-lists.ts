@@ -120,7 +120,10 @@ function applyElementDirectives(original: List, patch: readonly JsonRecord[], me
   return { original: gone.size === 0 ? original : kept, patch: plain };
 }
 
-/** Merges lists of the strategy `merge`: objects by merge key, scalars as a union. */
+/**
+ * Merges a patch into a list whose patch strategy is `merge`. Objects are matched by `mergeKey`. For scalars, the
+ * result is the union of both lists, unless `isDeletion` is set, which removes the patch's values instead.
+ */
 export function mergeLists(
   original: List,
   patch: List,

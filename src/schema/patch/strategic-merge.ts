@@ -50,7 +50,7 @@ function added(value: unknown): unknown {
 const isOrderKey = (key: string): boolean => key.startsWith(SET_ORDER);
 const isDeletionKey = (key: string): boolean => key.startsWith(DELETE_FROM_LIST);
 
-/** The name of the list in a `$directive/list` key. */
+/** Returns the name of the list that a directive refers to: `containers` for `$setElementOrder/containers`. */
 function listName(key: string, prefix: string): string {
   if (!key.startsWith(`${prefix}/`))
     throw badPatchFormat(prefix === SET_ORDER ? 'setElementOrder list' : 'primitive list');

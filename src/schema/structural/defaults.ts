@@ -19,7 +19,7 @@ function judge(value: unknown, schema: Schema): readonly FieldError[] {
   return errors.list;
 }
 
-/** Every default in a schema must be a value that the schema accepts. */
+/** Checks that every `default` in a schema is a value that the schema accepts, and adds failures to `errors`. */
 export function validateDefaults(schema: Schema, field: string, errors: FieldErrors, root = true): void {
   const { default: value } = schema;
   if (value !== undefined && value !== null) {

@@ -54,7 +54,10 @@ export function at(path: string, step: string | number): string {
 /** The path of a map key, as opposed to a field: `spec.labels[app]`. */
 export const atKey = (path: string, key: string): string => `${path}[${key}]`;
 
-/** The schema of a declared field. Checks own properties only, so that names such as `constructor` work. */
+/**
+ * Returns the schema of a declared field, or undefined. Only own properties count, so that a key such as `constructor`
+ * does not match what every JavaScript object inherits.
+ */
 export const fieldSchema = (schema: Schema | null, key: string): Schema | undefined =>
   schema?.properties !== undefined && Object.hasOwn(schema.properties, key) ? schema.properties[key] : undefined;
 

@@ -21,7 +21,7 @@ const nowhere = (errors: FieldErrors, message: string): void => errors.invalid('
 
 /**
  * Validates a string. Of the length and pattern checks, only the first failure is reported. The format is always
- * checked. Returns the number of checks performed.
+ * checked. Returns the number of checks performed, which `closest` uses to rank `anyOf` and `oneOf` alternatives.
  */
 function checkString(value: string, schema: Schema, path: string, errors: FieldErrors): number {
   const length = schema.maxLength === undefined && schema.minLength === undefined ? 0 : [...value].length;
@@ -122,7 +122,7 @@ function checkList(value: readonly unknown[], schema: Schema, path: string, erro
   return checks;
 }
 
-/** An embedded resource must have an apiVersion and a kind. */
+/** Checks that an embedded resource has an apiVersion and a kind. */
 function checkEmbedded(value: Record<string, unknown>, path: string, errors: FieldErrors): void {
   for (const name of ['apiVersion', 'kind']) {
     const text = value[name];
@@ -265,9 +265,10 @@ function checkEnum(value: unknown, schema: Schema, path: string, errors: FieldEr
 }
 
 /**
- * Validates a pruned and defaulted value against its schema, with upstream's messages. Values unchanged from `old` always pass (ratcheting,
- * KEP-4008). Returns the number of checks, which upstream uses to pick the intended schema among alternatives (k8s.io/kube-openapi
- * pkg/validation/validate).
+ * Validates a pruned and defaulted value against its schema, with upstream's messages. Values unchanged from `old`
+ * always pass (ratcheting, KEP-4008).
+ * Returns the number of checks that ran. If all alternatives of an `anyOf` or `oneOf` fail, the errors of the one with
+ * the most checks are reported, as upstream does (k8s.io/kube-openapi pkg/validation/validate).
  */
 export function validateSchema(
   value: unknown,

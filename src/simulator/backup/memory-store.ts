@@ -1,6 +1,9 @@
 import { type BackupStore, DESCRIPTION, type Draft } from '../../operations/backup/stores/store.ts';
 
-/** An in-memory backup store. As in an object store, the files of a draft are visible as soon as they are written. */
+/**
+ * An in-memory backup store. As in an object store, the files of an unfinished backup (a `Draft`) are visible as soon
+ * as they are written.
+ */
 export class MemoryBackupStore implements BackupStore {
   /** Compression is turned off. It would run on other threads, and virtual time does not wait for those threads. */
   readonly prefersPlain = true;

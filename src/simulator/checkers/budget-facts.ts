@@ -9,8 +9,9 @@ function resolved(value: number | string, of: number): number {
 }
 
 /**
- * A budget's expectedPods and desiredHealthy (pkg/controller/disruption), given the number of selected pods and their sets' total
- * replicas. Only an integer `minAvailable` uses the number of pods.
+ * Computes a PodDisruptionBudget's expectedPods and desiredHealthy, as pkg/controller/disruption does. With an integer
+ * `minAvailable`, expectedPods is `pods`, the number of selected pods. Otherwise it is `scale`, the total replicas of
+ * the sets that own those pods.
  */
 export function wantedOf(
   { spec: { minAvailable, maxUnavailable } }: KubeObject,

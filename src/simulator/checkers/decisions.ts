@@ -18,7 +18,10 @@ export interface Pass {
   readonly storeRevision: number;
   /** Names of the pods that the pass has tried to delete. */
   readonly deleted: Set<string>;
-  /** Adopted pods by name, with the revision of the response. From then on, the pass uses the pod from that response. */
+  /**
+   * The pods that this pass adopted. Maps each pod's name to its revision in the response to the adoption patch. For
+   * the rest of the pass, the controller uses the pod from that response instead of the cached one.
+   */
   readonly adopted: Map<string, number>;
 }
 
@@ -45,9 +48,12 @@ export interface Decision {
 export class Decisions {
   readonly #history: ObjectHistory;
   readonly #passes = new Map<string, Pass>();
-  /** Names of all pods that ever existed, by the `namespace/set` derived from the name. */
+  /** The names of all pods that ever existed, by `namespace/set`. The set is derived from the pod's name. */
   readonly #podNames = new Map<string, Set<string>>();
-  /** All ControllerRevisions that ever existed, by the `namespace/set` derived from the name, then by name. */
+  /**
+   * All ControllerRevisions that ever existed, by `namespace/set` and then by name. The set is derived from the
+   * ControllerRevision's name.
+   */
   readonly #revisions = new Map<string, Map<string, KubeObject>>();
   readonly #arrived = new WeakSet<Call>();
   /** True if the current call is a duplicate made by the simulated network. A duplicate is not a new decision. */

@@ -82,7 +82,10 @@ export const partitionOf = (set: KubeObject): number => set.spec.updateStrategy?
 export const annotationOf = (object: KubeObject, name: string): string | undefined =>
   object.metadata.annotations?.[name];
 
-/** The set's ordinals in index order: from `ordinals.start`, skipping reserved ones (opt-in). */
+/**
+ * Returns the set's desired ordinals in ascending order. They begin at `ordinals.start`, and skip those in the
+ * `perdure.dev/reserved-ordinals` annotation.
+ */
 export function ordinalsOf(set: KubeObject): readonly number[] {
   const reserved = reservedOrdinals(annotationOf(set, RESERVED) ?? '');
   const ordinals: number[] = [];
@@ -92,7 +95,7 @@ export function ordinalsOf(set: KubeObject): readonly number[] {
   return ordinals;
 }
 
-/** The index of an ordinal, or -1 if it is not one of the set's ordinals. */
+/** Returns the position of an ordinal in `ordinalsOf(set)`, or -1 if it is not one of the set's desired ordinals. */
 export const indexOf = (set: KubeObject, ordinal: number): number => ordinalsOf(set).indexOf(ordinal);
 
 /** Parses a list of reserved ordinals, such as `1,4-6`, into ranges. Invalid text gives no ranges. */

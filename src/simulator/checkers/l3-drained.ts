@@ -61,13 +61,17 @@ class Drained implements Checker {
     if (then > 0 && now > 0) violated(`the eviction of ${call.name} was refused, but its budget allows ${now}`);
   }
 
-  /** After a drain has run for minutes, only pods whose eviction was refused may remain on the node. */
+  /**
+   * Checks a node at the end of a drain. The drain has run for minutes by then, so a pod may remain only if it is
+   * terminating or its eviction was refused.
+   */
   #over(detail: string): void {
     const { history, evaluated, violated } = this.#context;
     const { node } = JSON.parse(detail) as { readonly node: string };
     evaluated();
     for (const pod of history.all('core/pods').values()) {
-      // Drains cover only StatefulSet pods. DaemonSet pods stay on a drained node.
+      // The simulated drain evicts only the StatefulSet pods, which are in this namespace. Other pods, such as those of
+      // DaemonSets, stay on the node.
       if (pod.metadata.namespace !== NAMESPACE) continue;
       if (pod.spec.nodeName !== node || isTerminating(pod) || this.#refused.has(pod.metadata.name ?? '')) continue;
       violated(`node ${node} was drained, but ${described(pod)} remains although its eviction was never refused`);
@@ -88,7 +92,7 @@ class Drained implements Checker {
     for (const budget of history.all('policy/poddisruptionbudgets').values()) this.#atRest(budget);
   }
 
-  /** In the steady state, disruptionsAllowed must be exact: too low a value would block drains. */
+  /** Checks that a budget's disruptionsAllowed is exact in the steady state. Too low a value would block drains. */
   #atRest(budget: KubeObject): void {
     const { history, evaluated, violated } = this.#context;
     evaluated();

@@ -53,7 +53,10 @@ class Owners implements Checker {
     }
   }
 
-  /** A later delete with a different propagation policy overrides the earlier one. */
+  /**
+   * Records the propagation policy of a user's delete request, which overrides that of any earlier delete of the same
+   * object.
+   */
   #onDelete({ call }: CallEntry): void {
     const way = call.options?.propagationPolicy;
     if (call.verb !== 'delete' || way === undefined) return;

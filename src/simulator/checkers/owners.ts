@@ -16,7 +16,10 @@ const RESOURCES: Readonly<Record<string, string>> = {
   Node: 'core/nodes',
 };
 
-/** The referenced owner if it exists with the same UID, otherwise null. An unknown kind gives `unknown` and is assumed to exist. */
+/**
+ * Returns the owner that `ref` names, or null if it does not exist with that UID. Returns 'unknown' for a kind that is
+ * not in RESOURCES. Such an owner cannot be looked up, and is assumed to exist.
+ */
 export function ownerOf(
   history: ObjectHistory,
   object: KubeObject,

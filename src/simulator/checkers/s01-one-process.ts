@@ -27,7 +27,7 @@ class OneProcess implements Checker {
     else if (entry.kind === 'call' && entry.call.part === 'pod-gc') this.#checkForceDelete(entry);
   }
 
-  /** In the steady state, every running container belongs to a pod in the API. */
+  /** Checks that, in the steady state, every running container belongs to a pod in the API. */
   settled(): void {
     for (const running of this.#running.values()) {
       for (const fact of running.values()) {
@@ -64,8 +64,8 @@ class OneProcess implements Checker {
     this.#context.evaluated();
     for (const other of running.values()) {
       const twice = other.podUid === fact.podUid && (other.container === fact.container || other.node !== fact.node);
-      // Exemptions apply only to pods on different nodes. On one node, a single kubelet sees both pods and must not run
-      // them together.
+      // Two pods of the same name may overlap if one is excused, for example because a user force-deleted it. That
+      // applies only on different nodes. On one node, a single kubelet sees both pods and must not run them together.
       const apart = other.node !== fact.node && (this.#excused(other) || this.#excused(fact));
       if (twice || (other.podUid !== fact.podUid && !apart)) {
         this.#context.violated(`${describe(fact)} started while ${describe(other)} ran`);

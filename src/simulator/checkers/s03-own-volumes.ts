@@ -155,7 +155,10 @@ class OwnVolumes implements Checker {
     return fits ? null : `which does not match its node affinity ${JSON.stringify(terms)}`;
   }
 
-  /** Checks only pods that the controller created. An adopted pod keeps the volumes that it had. */
+  /**
+   * Checks that a starting container's pod has all PVCs of its own ordinal, and none of another ordinal. Only pods that
+   * the StatefulSet controller created are checked, because an adopted pod keeps the volumes that it had.
+   */
   #started({ namespace, pod: name, podUid, claims, node }: ContainerFact): void {
     const { history, evaluated, violated } = this.#context;
     const member = memberName(name);

@@ -122,7 +122,10 @@ class DataKept implements Checker {
     }
   }
 
-  /** A new pod must not use a PVC that is owned by its deleted predecessor. */
+  /**
+   * Checks that a new pod uses no PVC that is still owned by a deleted pod of the same name. The garbage collector is
+   * about to delete such a PVC.
+   */
   #onPodCreated(entry: CallEntry): void {
     const { decisions, evaluated, violated } = this.#context;
     const decision = decisions.ofPod(entry);
@@ -143,7 +146,7 @@ class DataKept implements Checker {
     }
   }
 
-  /** A volume is released only when its claim is gone. */
+  /** Checks that a PersistentVolume becomes Released only after its PVC is gone. */
   #volumeWritten({ event }: WriteEntry): void {
     const { history, evaluated, violated } = this.#context;
     const volume = event.entry.value;

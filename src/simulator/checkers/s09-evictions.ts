@@ -20,9 +20,9 @@ const disruptedOf = (budget: KubeObject): Readonly<Record<string, string>> => bu
 const describe = ({ metadata }: KubeObject): string => `budget ${metadata.namespace}/${metadata.name}`;
 
 /**
- * Checks evictions against PodDisruptionBudgets. The controller must allow no more disruptions than its observations
- * justify. A healthy pod's eviction must be charged to its budget. Each charge must decrement disruptionsAllowed by
- * exactly one.
+ * Checks evictions against PodDisruptionBudgets. The disruption controller must allow no more disruptions than the pods
+ * in its cache justify. The eviction of a healthy pod must be recorded in its budget's `disruptedPods`, and must
+ * decrement `disruptionsAllowed` by exactly one.
  */
 export class Evictions implements Checker {
   readonly #context: CheckerContext;

@@ -45,7 +45,11 @@ class UpdateBudget implements Checker {
     else if (annotationOf(set, OPT_IN_STUCK) === undefined) this.#oneByOne(update, count);
   }
 
-  /** Whether an opted-in set is replacing a pod that is already unavailable, which costs no availability. O1 checks that case. */
+  /**
+   * Whether the deleted pod was already unavailable, and the set has an opt-in that allows replacing such pods
+   * (stuck-rollout or max-unavailable-counting). The delete then costs no availability, so maxUnavailable does not
+   * apply. For an OrderedReady set, invariant O1 (opt-ins/never-ready.ts) checks these deletes.
+   */
   #isStuck({ decision, name }: UpdateDelete): boolean {
     const { set, nowMs } = decision;
     const optIns = isOrdered(set) ? [OPT_IN_STUCK] : [OPT_IN_STUCK, OPT_IN_COUNTING];

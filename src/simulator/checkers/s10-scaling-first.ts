@@ -79,8 +79,8 @@ function unscaled(
     const name = `${set.metadata.name}-${ordinal}`;
     const pod = pods.get(name);
     if (pod !== undefined && mayBeMember(set, pod)) continue;
-    // A missing pod might be waiting for its predecessor's PVC to be deleted. Only a Parallel set is allowed to update
-    // other pods meanwhile.
+    // With `whenScaled: Delete`, the controller may be unable to create a missing pod until the PVC of an earlier pod
+    // of the same name has been deleted. Only a Parallel set may update other pods meanwhile.
     const heldBack = !isOrdered(set) && set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
     if (!created.has(name) && !heldBack) return `${name} is missing`;
   }

@@ -17,7 +17,10 @@ class RevisionHistory implements Checker {
   readonly #context: CheckerContext;
   /** The component that last requested deletion of each revision, by key. */
   readonly #deletedBy = new Map<string, string>();
-  /** Keys of all revisions that ever existed, by the `namespace/set` derived from the name. */
+  /**
+   * The keys of all ControllerRevisions that ever existed, by `namespace/set`. The set is derived from the
+   * ControllerRevision's name.
+   */
   readonly #keys = new Map<string, Set<string>>();
 
   constructor(context: CheckerContext) {
@@ -79,7 +82,7 @@ class RevisionHistory implements Checker {
     else if (verb === 'create' || verb === 'update') this.#numbered(decision, entry.call.body as KubeObject);
   }
 
-  /** Truncation must not delete a revision that the set or a pod uses. */
+  /** Checks that the controller, when it trims the revision history, deletes no revision that the set or a pod uses. */
   #truncated(decision: Decision, name: string): void {
     const { decisions, history, evaluated, violated } = this.#context;
     const { set } = decision;

@@ -157,8 +157,8 @@ function agrees(counts: Counts, least: Counts, most: Counts, { pass }: Decision)
     counts.updated === least.updated &&
     counts.available >= Math.min(least.available, most.available) &&
     counts.available <= Math.max(least.available, most.available) &&
-    // The controller subtracts each pod that it deletes for an update from `currentReplicas`, whatever the pod's
-    // revision.
+    // `currentReplicas` may be too low by the number of pods deleted in this pass. The controller subtracts each pod
+    // that it deletes for an update, whatever the pod's revision.
     counts.current <= least.current &&
     counts.current >= Math.max(0, least.current - pass.deleted.size)
   );

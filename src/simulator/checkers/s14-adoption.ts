@@ -57,7 +57,10 @@ class Adoption implements Checker {
       violated(`${what} although the set was deleted or terminating before the reconcile began`);
   }
 
-  /** The controller reads the live set before adopting, so the set must have been alive at some point since the pass began. */
+  /**
+   * Whether the set existed and was not terminating at some point since `sinceRevision`, when the reconcile pass began.
+   * Every adoption must meet this condition, because the controller first rereads the set from the API server.
+   */
   #wasAlive(set: KubeObject, sinceRevision: number): boolean {
     const { history } = this.#context;
     const key = setKey(set.metadata.namespace ?? '', set.metadata.name ?? '');

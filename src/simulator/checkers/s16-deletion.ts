@@ -110,7 +110,8 @@ class Deletion implements Checker {
     if (node === '' || pod.spec.terminationGracePeriodSeconds === 0) return true;
     if (forced.some((program) => program.startsWith(`kubelet/${node}#`) || program === 'administrator')) return true;
     if (forced.some((program) => program.startsWith('kcm-'))) {
-      // The pod's node fenced itself. The V3 checker verifies that none of the pod's containers is running.
+      // Accept a force delete if the pod's node fenced itself, that is, stopped its pods after it lost contact with the
+      // API server. v03-self-fencing.ts verifies that none of the pod's containers is running.
       if (this.#excuses.isFenced(pod.metadata.uid ?? '')) return true;
       return this.#excuses.nodeGivenUp(pod) !== undefined;
     }

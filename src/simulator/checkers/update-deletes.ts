@@ -13,9 +13,9 @@ export interface UpdateDelete {
 }
 
 /**
- * Recognizes a pod deletion that is part of a rolling update. Returns null for any other entry. Deleting a pod outside
- * the ordinal range is a scale-down. A pod that the controller might have seen as Failed or Succeeded is excluded too,
- * because such pods are replaced regardless of revision.
+ * Recognizes a pod deletion that is part of a rolling update. Returns null for any other entry, including two other
+ * kinds of pod deletion. A pod outside the ordinal range is deleted for a scale-down. A pod that the controller might
+ * have seen as Failed or Succeeded is replaced regardless of its revision.
  */
 export function updateDelete(decisions: Decisions, entry: JournalEntry): UpdateDelete | null {
   if (entry.kind !== 'call' || entry.call.verb !== 'delete' || entry.call.target.resource !== 'pods') return null;

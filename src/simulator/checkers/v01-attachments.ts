@@ -130,7 +130,10 @@ class Attachments implements Checker {
     }
   }
 
-  /** In the steady state, every attached volume is in use, and the VolumeAttachments match the storage system. */
+  /**
+   * Checks that, in the steady state, every attached volume is in use and the VolumeAttachments match the storage
+   * system.
+   */
   settled(): void {
     const { history, evaluated, violated } = this.#context;
     const known = new Set<string>();
@@ -159,7 +162,10 @@ class Attachments implements Checker {
   }
 }
 
-/** A scheduled pod needs its volumes until it has finished, or is terminating with no running container. */
+/**
+ * Whether the pod needs its volumes. A scheduled pod needs them unless it has finished or is terminating with no
+ * running container.
+ */
 function holds(pod: KubeObject): boolean {
   if ((pod.spec.nodeName ?? '') === '' || isFinished(pod)) return false;
   if (!isTerminating(pod)) return true;

@@ -77,7 +77,7 @@ class Snapshots implements Checker {
       violated(`${described(snapshot)} holds ${cut.base || 'nothing'}, which is not a state of ${claim}`);
   }
 
-  /** In the steady state, every possible snapshot has been taken and every deletion has completed. */
+  /** Checks that, in the steady state, every possible snapshot has been taken and every deletion has completed. */
   settled(): void {
     const { history, evaluated, violated } = this.#context;
     for (const claim of history.all(CLAIMS.slice(0, -1)).values()) {
@@ -144,7 +144,10 @@ class Snapshots implements Checker {
   }
 }
 
-/** Whether the content `base` was copied directly from this volume. A copy of a copy does not count. */
+/**
+ * Whether the content `base` was copied directly from this volume. Simulated content lists the sources it was copied
+ * through as `name:writes>name:writes>`, oldest first. Only the last source counts, so a copy of a copy does not match.
+ */
 function isCopyOf(base: string, volume: string): boolean {
   const last = base.split('>').at(-2) ?? '';
   return last.slice(0, last.lastIndexOf(':')) === volume;

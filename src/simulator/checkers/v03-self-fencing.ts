@@ -32,7 +32,10 @@ class SelfFencing implements Checker {
     return running;
   }
 
-  /** Once the lease is annotated, replacement pods may start on other nodes. */
+  /**
+   * Checks a node when its Lease gets the GIVEN_UP annotation, which declares the node fenced. Replacement pods may
+   * then start on other nodes, so every container that self-fencing covers must already have stopped.
+   */
   #leaseWritten({ event }: WriteEntry): void {
     const { evaluated, violated } = this.#context;
     const had = event.previous?.value.metadata.annotations?.[GIVEN_UP];

@@ -41,18 +41,22 @@ const isUnplaced = (pod: KubeObject | null): pod is KubeObject => pod !== null &
 /** Checks that preemption serves higher-priority pods, evicts the fewest, and respects budgets (pkg/scheduler/framework/preemption). */
 class Preemption implements Checker {
   readonly #context: CheckerContext;
-  /** The priority of each unscheduled pod, and when it was last unscheduled. */
+  /**
+   * For each pod that is or was waiting to be scheduled, its priority and the time at which it stopped waiting. The
+   * time is Infinity while the pod still waits.
+   */
   readonly #waiting = new Map<string, { priority: number; atMs: number }>();
   readonly #victims = new Map<string, Victim[]>();
   /**
-   * The scheduler's cache revisions at the time it marked each victim, keyed by victim. The victim was chosen no later
-   * than that.
+   * By pod key, the revisions of the scheduler's caches when it patched the pod to mark it as a victim. The scheduler
+   * chose the victim before that patch, so its choice cannot rest on anything newer.
    */
   readonly #marked = new Map<string, Seen>();
   /** Per node, the revision at which a pod other than a victim was last removed. */
   readonly #left = new Map<string, number>();
   /**
-   * When a binding request was last lost. The pod's resources stay reserved until the scheduler abandons the request.
+   * When one of the scheduler's binding requests was last lost. The scheduler keeps room reserved for that pod until it
+   * abandons the request, so a node may look fuller to it in the meantime.
    */
   #bindingLostMs = Number.NEGATIVE_INFINITY;
   /** The time of each pod write, in revision order. */

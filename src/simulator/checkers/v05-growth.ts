@@ -39,7 +39,10 @@ class Growth implements Checker {
     }
   }
 
-  /** In the steady state, the requested capacity is available or is waiting for a pod to mount the volume. */
+  /**
+   * Checks that, in the steady state, each PVC has its requested capacity, unless its expansion is infeasible or is
+   * waiting for a pod to mount the volume.
+   */
   settled(): void {
     const { history, evaluated, violated } = this.#context;
     const used = new Set<string>();

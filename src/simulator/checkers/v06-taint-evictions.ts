@@ -45,7 +45,10 @@ class TaintEvictions implements Checker {
       violated(`${described(pod)} was evicted from ${node}, whose taints it still tolerates: ${[...since.keys()]}`);
   }
 
-  /** A node's current and recent NoExecute taints, with the start of each continuous period. */
+  /**
+   * Maps the key of each current or recently removed NoExecute taint of a node to the time from which the node was
+   * tainted without interruption.
+   */
   #taintedSince(node: string, atMs: number): ReadonlyMap<string, number> {
     const began = new Map<string, number>();
     const ended = new Map<string, number>();

@@ -17,8 +17,8 @@ const COME_AGAIN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns an owner of the object, if one exists and is not terminating. The garbage collector must have seen such an
- * owner.
+ * Returns an owner of the object that exists and is not terminating, if there is one. The garbage collector is expected
+ * to find such an owner, and so must not delete the object.
  */
 function livingOwner({ history }: CheckerContext, object: KubeObject): KubeObject | undefined {
   for (const ref of object.metadata.ownerReferences ?? []) {
@@ -28,7 +28,10 @@ function livingOwner({ history }: CheckerContext, object: KubeObject): KubeObjec
   return undefined;
 }
 
-/** A garbage collector delete needs UID and resourceVersion preconditions, because the object may have gained an owner since. */
+/**
+ * Checks a delete by the garbage collector. The object must have no living owner. The request must also have UID and
+ * resourceVersion preconditions, because the object may have gained an owner since the collector read it.
+ */
 function collected(context: CheckerContext, { call }: CallEntry, object: KubeObject): void {
   const { uid, resourceVersion } = call.options?.preconditions ?? {};
   if (uid === undefined || resourceVersion === undefined) {

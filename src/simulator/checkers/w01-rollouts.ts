@@ -58,8 +58,8 @@ class Rollouts implements Checker {
       const then = history.at(key, seen.replicasets ?? 0);
       return then !== null && controllerRef(then)?.uid === deployment.metadata.uid ? [then] : [];
     });
-    // When the Deployment's replica count has changed, the controller scales the ReplicaSets proportionally instead of
-    // following the rolling update limits.
+    // The check is skipped if the Deployment's replica count has changed. The controller then scales the ReplicaSets
+    // proportionally instead of following the rolling update limits.
     const isScaled = sets.some(
       (one) => replicasOf(one) > 0 && annotationOf(one, DESIRED) !== String(replicasOf(deployment)),
     );

@@ -14,15 +14,17 @@ const REPEAT_MS = 600_000;
 type Explain = typeof explain;
 
 /**
- * Lists how a StatefulSet differs from its spec, without using the code of `perdure why`. A partition set by a
- * DataPolicy only delays an update, so the pods below it must still be updated eventually.
+ * Lists how a StatefulSet differs from its spec, without using the code of `perdure why`, which is under test here. If
+ * the set has a DataPolicy, outdated pods count even below the partition, because the policy uses the partition only to
+ * delay their update.
  */
 function differences(context: CheckerContext, set: KubeObject): readonly string[] {
   const { namespace = '', name = '' } = set.metadata;
   const policy = policyFor(namespace, name, [...context.history.all('perdure.dev/datapolicies').values()]);
   const found = shortcomings(context, set);
   if (policy === undefined) return found;
-  // The phase of a paused DataPolicy becomes Paused only after its current step has finished.
+  // A paused DataPolicy finishes its current step before its phase becomes Paused. Until then, the set counts as
+  // unsettled.
   const { phase = 'Settled' } = policy.status ?? {};
   if (policy.spec?.paused === true)
     return phase === 'Paused' || phase === 'Settled' ? found : [...found, `its DataPolicy is still ${phase}`];

@@ -44,7 +44,7 @@ interface Beginning {
   readonly lags: ReadonlyMap<string, number>;
 }
 
-/** The database's access to the API state of its set, and the callbacks that it reports to. */
+/** The callbacks through which the database reads the API state of its StatefulSet, and reports what happens. */
 export interface Surroundings {
   /** The software version in a pod, from its image tag. */
   versionOf(member: string, podUid: string): number;
@@ -75,7 +75,10 @@ export class Database {
   readonly #env: Surroundings;
   readonly #copies = new Map<string, Copy>();
   readonly #ids = new Map<string, string>();
-  /** `#written` counts the entries written up to `#sinceMs`. `#sinceMs` is null while nothing is being written. */
+  /**
+   * `#written` counts the log entries written up to the time `#sinceMs`. Later entries are computed from the elapsed
+   * time (see `#end`). `#sinceMs` is null while nothing is being written.
+   */
   #written = 0;
   #sinceMs: number | null = null;
   /** The time at which writes stopped. It is null while there is a leader. */
@@ -334,8 +337,8 @@ export class Database {
   }
 
   /**
-   * Called when a member's process exits. In-sync members have everything written so far, and receive nothing more from
-   * the member that exited.
+   * Called when a member's process exits. The member's log ends at its current position. In-sync members keep
+   * everything written so far, but receive nothing more from the member that exited.
    */
   ended(member: string, podUid: string): void {
     const copy = this.#copyOf(member);
@@ -386,7 +389,7 @@ export class Database {
     if (this.#sinceMs === null) this.#elect(running, now - (this.missedSinceMs ?? now));
     if (this.#sinceMs !== null) {
       for (const copy of running) {
-        // A member that was removed but is still within the set's replicas rejoins.
+        // A member that was removed from the voters rejoins if its ordinal is still below the set's replica count.
         if (Number(copy.name.split('-').at(-1)) < this.#env.replicas()) this.#join(copy);
         if (copy.lagsUntilMs > now) continue;
         copy.end = null;

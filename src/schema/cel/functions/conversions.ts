@@ -16,7 +16,7 @@ function showDouble(value: number): string {
   return `${digits}e${power < 0 ? '-' : '+'}${String(Math.abs(power)).padStart(2, '0')}`;
 }
 
-/** A value as text: `string(x)`, and `%s` in formats. */
+/** Converts a value to text, for CEL's `string(x)` and for `%s` in a format string. */
 export function toText(value: unknown): string {
   if (typeof value === 'string') return value;
   if (typeof value === 'number') return showDouble(value);

@@ -90,7 +90,10 @@ export const typeNamed = (text: string): CelType => readTypes(text)[0]!;
 export type Functions = Map<string, Overload[]>;
 export type Run = (...args: never[]) => unknown;
 
-/** The index of the dot after the receiver type: the first one outside parentheses. */
+/**
+ * Returns the index of the dot that ends the receiver type in a signature such as `list(A).size() int`. That is the
+ * first dot outside parentheses.
+ */
 function endOfTarget(text: string): number {
   let depth = 0;
   for (let i = 0; i < text.length; i++) {
@@ -110,7 +113,10 @@ function add(into: Functions, text: string, target: string | null, signature: st
   else known.push(overload);
 }
 
-/** Declares member functions, each prefixed with its receiver type: `string.indexOf(string, int) int`. */
+/**
+ * Declares member functions. `table` maps signatures to implementations, and each signature starts with the receiver
+ * type, as in `string.indexOf(string, int) int`.
+ */
 export function declareMembers(into: Functions, table: Readonly<Record<string, Run>>): void {
   for (const [text, run] of Object.entries(table)) {
     const dot = endOfTarget(text);
@@ -118,7 +124,7 @@ export function declareMembers(into: Functions, table: Readonly<Record<string, R
   }
 }
 
-/** Declares global functions: `strings.quote(string) string`. */
+/** Declares global functions. `table` maps signatures, such as `strings.quote(string) string`, to implementations. */
 export function declareGlobals(into: Functions, table: Readonly<Record<string, Run>>): void {
   for (const [text, run] of Object.entries(table)) add(into, text, null, text, run);
 }

@@ -66,7 +66,11 @@ class Version implements Value {
 
 const order = (a: bigint | number | string, b: bigint | number | string): bigint => (a < b ? -1n : a > b ? 1n : 0n);
 
-/** Compares pre-release identifiers (semver.org, item 11): numeric ones sort first. A release sorts after its pre-releases. */
+/**
+ * Compares two pre-release identifiers, such as the `rc` or the `1` of `1.0.0-rc.1`. Numeric identifiers sort before
+ * all others (semver.org, item 11). That item also sorts a release after its pre-releases, which `compareVersions`
+ * handles.
+ */
 function comparePart(a: string, b: string): bigint {
   const [left, right] = [/^\d+$/.test(a), /^\d+$/.test(b)];
   if (left && right) return order(BigInt(a), BigInt(b));
@@ -101,8 +105,8 @@ function parseVersion(text: string): Version | null {
 }
 
 /**
- * Normalizes a version, for example `v01.2` to `1.2.0`. A version with fewer than three numbers is invalid if it has
- * pre-release or build metadata.
+ * Normalizes a version, for example `v01.2` to `1.2.0`. A version such as `1.2-rc`, which has fewer than three numbers
+ * but has pre-release or build metadata, is invalid. The result is then an empty string.
  */
 function normalized(text: string): string {
   const [major = '', minor, ...rest] = text.replace(/^v/, '').split('.');

@@ -22,7 +22,7 @@ const uint = (value: bigint): Uint => {
   return new Uint(value);
 };
 
-/** Applies an operation to two numbers of the same type; returns null for other operands. */
+/** Applies `whole` to two ints or two uints, or `real` to two doubles. Returns null for any other operands. */
 function arithmetic(
   a: unknown,
   b: unknown,

@@ -1,4 +1,5 @@
-// Invariants for a sharded database, whose profile has verdicts and long-running actions.
+// Invariants for the simulated sharded database. Its DataProfile reports whether each member may be stopped, and
+// defines long-running actions, such as draining a member before its removal.
 import type { ShardedDatabase } from '../../database/sharded.ts';
 import { revisionOf } from '../at-rest.ts';
 import type { CheckerContext, CheckerDefinition } from '../checker.ts';
@@ -6,8 +7,8 @@ import { isMember } from '../facts.ts';
 import { JUDGED_WITHIN_MS, POLICY_KEY, type Stop, Stops } from './stops.ts';
 
 /**
- * The longest allowed delay between the controller's decision and the resulting action on a member. In between, the
- * controller may wait for several unresponsive members in turn.
+ * The longest allowed delay between the DataPolicy controller's decision and the resulting action on a member. It is
+ * long because the controller may wait for several unresponsive members in turn before it acts.
  */
 const STEP_WITHIN_MS = 60_000;
 

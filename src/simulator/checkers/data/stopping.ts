@@ -3,7 +3,10 @@ import { JUDGED_WITHIN_MS, type Stop, Stops } from './stops.ts';
 
 const NONE: Checker = {};
 
-/** Builds a checker that runs whenever a member is stopped. `judge` yields a violation message, or null if the invariant holds. */
+/**
+ * Builds a checker that runs whenever a healthy database member is voluntarily stopped. `judge` creates the function
+ * that checks each stop. That function returns a violation message, or null if the invariant holds.
+ */
 const whenStopped = (
   id: string,
   title: string,
@@ -65,7 +68,8 @@ export const D3 = whenStopped(
   ({ clock }) =>
     ({ name, leaves }, { database }) => {
       if (!leaves) return null;
-      // Exempt a member that has just rejoined. The last probe might have missed it.
+      // Exempt a member that has just rejoined the database's membership. The probe on which its stop was approved may
+      // have run before it rejoined.
       if (clock.monotonic() - (database.rejoinedMs(name) ?? Number.NEGATIVE_INFINITY) <= JUDGED_WITHIN_MS) return null;
       if (database.dialect.votes)
         return database.voters.has(database.idOf(name)) ? 'it is still a voting member' : null;

@@ -8,12 +8,14 @@ import { isReady, isTerminating, ordinalOf, replicasOf, setKey } from '../facts.
 
 /**
  * A decision to stop a member may rest on facts that are up to this old. The facts are never fully current, because the
- * controller first probes the members, then stores the permit, and only then stops the member.
+ * DataPolicy controller first probes the members, then records its approval (the "permit") in the policy's status, and
+ * only then stops the member.
  */
 export const JUDGED_WITHIN_MS = 20_000;
 /**
- * The maximum duration of a pod delete request. It is long because an unresponsive member is probed again after each
- * write conflict.
+ * The maximum duration of a pod delete request. Before the DataPolicy's admission guard allows a delete, it probes the
+ * members and writes a permit to the policy's status. If that write conflicts, the guard starts over. The limit is long
+ * because each attempt may have to wait for an unresponsive member.
  */
 const REQUEST_MS = 60_000;
 const PODS = 'core/pods/default/';
@@ -31,7 +33,10 @@ export interface Stop {
   readonly forgotten: boolean;
 }
 
-/** Reports voluntary stops of members by any client. Excludes members that failed and stops that a user overrode. */
+/**
+ * Watches the journal, and calls `onStop` when any client voluntarily stops a database member. Ignores members that had
+ * already failed, and stops that a user allowed with the override annotation `perdure.dev/let-go`.
+ */
 export class Stops<D extends Pick<Database, 'isMember'> = Database> {
   readonly database: D;
   readonly #context: CheckerContext;
@@ -69,8 +74,8 @@ export class Stops<D extends Pick<Database, 'isMember'> = Database> {
   }
 
   /**
-   * Whether the member became Ready or left the set since `ms`. A member added later under the same name is a different
-   * member.
+   * Whether the member became Ready, or was removed by a scale-down, since `ms`. A removal still counts if a later
+   * scale-up reuses the name, because that pod is a different member.
    */
   isBackSince(member: string, ms: number): boolean {
     return Math.max(this.#lastReadyMs.get(member) ?? 0, this.#leftMs.get(member) ?? 0) >= ms;

@@ -25,7 +25,10 @@ function endOf(pod: KubeObject): number {
   return Math.max(Number.NEGATIVE_INFINITY, ...ends.filter((end: number) => !Number.isNaN(end)));
 }
 
-/** Opt-in ordinal-backoff: a pod that fails repeatedly is not deleted before its backoff expires. */
+/**
+ * Checks the `perdure.dev/ordinal-backoff` opt-in: the controller must not delete a repeatedly failing pod, in order to
+ * recreate it, before its backoff expires.
+ */
 export const BACKOFF: CheckerDefinition = {
   id: 'O3',
   title: 'a member that fails repeatedly is not recreated before its backoff ends',
@@ -44,8 +47,8 @@ export const BACKOFF: CheckerDefinition = {
         const before = Number(annotationOf(pod, FAILURES) ?? 0);
         const end = endOf(pod);
         const lived = end - parseTime(pod.metadata.creationTimestamp);
-        // No backoff applies if the pod is at another revision, if this is its first failure, if its failure count was
-        // reset, or if its timestamps are unusable.
+        // Skip a pod below the partition, a pod that is not at the update revision, or a first failure. Also skip a pod
+        // whose timestamps are unusable, or that ran for twice the maximum delay, which resets its failure count.
         if (index < partitionOf(set) || !isWanted || before < 1 || !(lived < 2 * range[1])) return;
         const delay = Math.min(range[1], range[0] * 2 ** (before - 1));
         const early = end + delay - nowMs;

@@ -7,7 +7,7 @@ const requestOf = (claim: KubeObject): string => claim.spec?.resources?.requests
 const capacityOf = (claim: KubeObject): string => claim.status?.capacity?.storage ?? '0';
 const mayGrow = (claim: KubeObject): boolean => claim.status?.phase === 'Bound' && !isTerminating(claim);
 
-/** Parses the annotation into sizes by template name. */
+/** Parses the set's claim-template-growth annotation, such as `data=20Gi`, into sizes by claim template name. */
 function sizesOf(set: KubeObject): ReadonlyMap<string, string> {
   const parts = (annotationOf(set, OPT_IN_GROWTH) ?? '')
     .split(',')

@@ -31,7 +31,8 @@ export const RESERVED: CheckerDefinition = {
       settled() {
         for (const set of history.all('apps/statefulsets').values()) {
           if (annotationOf(set, OPT_IN_RESERVED) === undefined || isTerminating(set)) continue;
-          // An OrderedReady set keeps its surplus pods while any desired pod is unavailable.
+          // Skip a set that has an unavailable pod. An OrderedReady set deletes no surplus pods in that state, so a pod
+          // may legitimately remain at a reserved ordinal.
           if ((set.status?.availableReplicas ?? 0) < replicasOf(set)) continue;
           evaluated();
           for (const pod of history.all('core/pods').values()) {
