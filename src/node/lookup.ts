@@ -20,7 +20,10 @@ export interface Lookup {
   volume(name: string): KubeObject | undefined;
   storageClass(name: string): KubeObject | undefined;
   services(namespace: string): readonly KubeObject[];
-  /** Whether a missing object counts as present (see `AssumedObjects`). If omitted, none does. */
+  /**
+   * Whether to treat this object as present although it does not exist (see `AssumedObjects`). If the method is
+   * omitted, no object is treated that way.
+   */
   isAssumed?(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): boolean;
 }
 

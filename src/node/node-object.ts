@@ -161,8 +161,8 @@ function extendedResources(capacity: Readonly<Record<string, string>> = {}): Rea
 }
 
 /**
- * Builds the Node status (pkg/kubelet/nodestatus), keeping the fields of `previous` that the agent does not manage. If
- * `adopted` is set, the Node's creator controls what is allocatable.
+ * Builds the Node status (pkg/kubelet/nodestatus), keeping the fields of `previous` that the agent does not manage.
+ * `adopted` means that an API client created the Node, not the agent. That client then controls what is allocatable.
  */
 export function nodeStatus(
   profile: NodeProfile,

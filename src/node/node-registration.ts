@@ -87,7 +87,7 @@ export class NodeRegistration {
     }
   }
 
-  /** A node that is shutting down reports NotReady. */
+  /** Records whether the node is shutting down, and reports its status. The node is NotReady during a shutdown. */
   shuttingDown(value: boolean): Promise<void> {
     this.#shuttingDown = value;
     return this.report();

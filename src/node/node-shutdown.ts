@@ -42,8 +42,9 @@ export function shutdownOf(node: KubeObject): ShutdownGrace | null {
 }
 
 /**
- * Terminates pods for a node shutdown: regular pods first, then critical ones. Each pod gets its own grace period, up
- * to the node's shutdown grace period. `ended` must resolve when the given workers are cleaned up.
+ * Terminates pods for a node shutdown: regular pods first, then critical ones. Each pod gets its own grace period,
+ * capped at its group's share of the shutdown grace period. The `ended` callback must resolve once the workers passed
+ * to it are cleaned up.
  */
 export async function endPods(
   workers: Iterable<PodWorker>,

@@ -5,13 +5,14 @@ import type { KubeObject } from '../schema/object.ts';
 import type { LeaseTerms } from './heartbeats.ts';
 import type { Runtime } from './runtimes/runtime.ts';
 
-/** The default Lease duration. */
+/** The default time for which one renewal of the node's Lease lets stateful pods run. */
 const LEASE_MS = 40_000;
 /** After the Lease expires, stateful pods get this fraction of its duration to stop. The runtime then kills them. */
 const STOP_PART = 0.25;
 /**
- * In its Lease, the node promises that its stateful pods will have stopped this many Lease durations after the last
- * renewal. That covers the Lease itself, the pods' grace period (STOP_PART), and time for the runtime to kill them.
+ * The fencing deadline, in Lease durations after the last renewal. The node advertises this deadline in its Lease, as a
+ * promise that its stateful pods will have stopped by then. It covers the Lease duration itself, the pods' grace period
+ * (STOP_PART), and time for the runtime to kill them.
  */
 const PROMISE_LEASES = 1.5;
 

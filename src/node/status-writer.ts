@@ -8,9 +8,10 @@ import { standInStatus } from './status/stand-in-status.ts';
 const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 30_000;
 /**
- * The minimum time before an externally requested deletion is confirmed. `kubectl delete` deletes the pod, then lists
- * it and waits for it to disappear. If the pod is replaced under the same name before kubectl lists it, kubectl waits
- * forever for the new pod to disappear. This race occurs only when a pod stops almost instantly.
+ * When an external client deletes a pod, the agent waits this long (at most the grace period) before it confirms the
+ * deletion, which removes the pod from the API. The reason is that `kubectl delete` deletes the pod, then lists it and
+ * waits for it to disappear. If the pod is replaced under the same name before kubectl lists it, kubectl waits forever
+ * for the new pod to disappear. This race occurs only when a pod stops almost instantly.
  */
 const DELETE_CONFIRM_DELAY_MS = 500;
 
@@ -39,15 +40,16 @@ function isLongOver({ pod, records, verdict }: PodState): boolean {
 }
 
 /**
- * Writes pod status to the API. The changes of one turn become one write, with one write in flight per pod. Confirms a
- * deletion once the pod is cleaned up (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go).
+ * Writes pod status to the API. A pod's changes within one event loop turn become one write, and each pod has at most
+ * one write in flight. Once a deleted pod is cleaned up, this class confirms the deletion by deleting the pod with a
+ * grace period of 0 (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go).
  */
 export class StatusWriter {
   readonly #client: Client;
   readonly #clock: Clock;
   /**
-   * Whether a deleted pod gets a final status. A simulated pod gets a final status only if it has a finalizer, whose
-   * controller may read that status.
+   * Whether to always write a deleted pod's final status before removing the pod. If false, as for simulated pods, that
+   * status is written only if the pod has a finalizer, whose controller may read it.
    */
   readonly #writesFinalStatus: boolean;
   readonly #standIn: boolean;
@@ -80,14 +82,20 @@ export class StatusWriter {
     });
   }
 
-  /** Call when a newer version of the pod arrives, since it may have overwritten the written status. */
+  /**
+   * Call when a newer version of the pod arrives. If another client wrote that version, it may have changed the status,
+   * so the record of what this agent last wrote is dropped.
+   */
   seen(worker: PodState): void {
     const entry = this.#entries.get(worker);
     if (entry === undefined || entry.writing || entry.written === null) return;
     if (entry.revision !== worker.pod.metadata.resourceVersion) entry.written = null;
   }
 
-  /** Delays the confirmation of an imminent deletion, because the client may look for the pod right afterwards. */
+  /**
+   * Notes that an external client is about to delete the pod. The confirmation of that deletion will be delayed,
+   * because the client may look for the pod right afterwards (see `DELETE_CONFIRM_DELAY_MS`).
+   */
   deletionRequested(worker: PodState): void {
     this.#entry(worker).stay = 'asked';
   }

@@ -23,8 +23,8 @@ export interface Sysctl {
 }
 
 /**
- * Converts a sysctl name to its dot-separated form. As in sysctl(8), the input may use slashes as separators, in which
- * case its dots are part of the components.
+ * Converts a sysctl name to its dot-separated form. As in sysctl(8), the input may use slashes as separators. Dots and
+ * slashes are then swapped: `net/ipv4/conf/eth0.1/forwarding` becomes `net.ipv4.conf.eth0/1.forwarding`.
  */
 function dotted(name: string): string {
   const first = /[./]/.exec(name)?.[0];

@@ -30,7 +30,10 @@ interface SlicePort {
 const names = (hints: readonly { readonly name: string }[] | undefined): readonly string[] | null =>
   hints === undefined || hints.length === 0 ? null : hints.map(({ name }) => name);
 
-/** Unset conditions default as in discovery.k8s.io/v1: ready is true, serving equals ready, terminating is false. */
+/**
+ * Converts an EndpointSlice entry to an `Endpoint`. Unset conditions default as in discovery.k8s.io/v1: ready is true,
+ * serving equals ready, and terminating is false.
+ */
 function endpointOf(from: SliceEndpoint, port: number): Endpoint {
   const { ready = true, terminating = false, serving = ready } = from.conditions ?? {};
   return {

@@ -5,7 +5,10 @@ import type { Endpoint } from './endpoints.ts';
 import type { ListenerPlan } from './plan.ts';
 import type { Listener, Sockets } from './sockets.ts';
 
-/** A listener that was just closed may hold its port this long, so the first EADDRINUSE is retried without being reported. */
+/**
+ * The delay before the retry after the first EADDRINUSE. That first error is not reported, because a listener that was
+ * just closed may still hold the port for this long.
+ */
 const QUIET_RETRY_MS = 50;
 /** A port that another process holds is retried with exponential backoff. */
 const FIRST_RETRY_MS = 1000;

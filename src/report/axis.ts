@@ -1,7 +1,7 @@
 import { durationText, wallParts } from './format.ts';
 import type { Span, Timeline } from './model.ts';
 
-/** A period and its place in the plot, in percent of the width. */
+/** A panel, which shows one period of a timeline. `left` and `width` are percentages of the plot's width. */
 export interface PlacedPanel extends Span {
   readonly title: string;
   readonly left: number;

@@ -1,12 +1,13 @@
 import { isRecord } from '../base/json.ts';
 import { neutralised } from '../operations/base/quote.ts';
 
-/** A saved file runs no script and loads nothing. */
+/** The Content-Security-Policy of a saved HTML report. It forbids scripts and the loading of any resource. */
 const SAVED_FILE_POLICY = "default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'";
 
 function printable(_: string, value: unknown): unknown {
   if (typeof value === 'string') return neutralised(value);
-  // Sanitize object keys in the same way as string values, so that a value that names a key still matches that key.
+  // Sanitize object keys in the same way as string values. A string elsewhere in the data may refer to a key, and the
+  // two must still match afterwards.
   return isRecord(value) && Object.keys(value).some((key) => neutralised(key) !== key)
     ? Object.fromEntries(Object.entries(value).map(([key, each]) => [neutralised(key), each]))
     : value;
@@ -15,7 +16,7 @@ function printable(_: string, value: unknown): unknown {
 /** Serializes a value as JSON. A visible mark replaces each control character and each character that reorders text. */
 export const printableJson = (value: unknown): string => JSON.stringify(value, printable);
 
-/** A self-contained file. `title` and `main` are HTML elements. */
+/** Builds a self-contained HTML document. `title` and `main` must be complete HTML elements, and are not escaped. */
 export const htmlFile = (title: string, css: string, main: string): string => `<!doctype html>
 <html lang="en">
 <head>

@@ -1,12 +1,12 @@
 import type { Lane, Span } from './model.ts';
 
 const MAX_UNFOLDED = 50;
-/** Two lanes count as equal if they differ by less than this fraction of the plot's width. */
+/** When lanes are compared, their interval times are rounded to this fraction of the plot's width. */
 const RESOLUTION = 0.01;
 
 /**
- * If there are more than 50 lanes, merges adjacent lanes that look the same. A merged lane is named after its first and
- * last member.
+ * Shortens a timeline of more than 50 lanes (one row per member) by merging adjacent lanes that look the same. A merged
+ * lane is named after its first and last member, such as `db-3 … db-60`.
  */
 export function foldLanes(lanes: readonly Lane[], { fromMs, toMs }: Span): readonly Lane[] {
   if (lanes.length <= MAX_UNFOLDED) return lanes;

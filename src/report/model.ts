@@ -13,12 +13,12 @@ export interface Span {
   readonly toMs: number;
 }
 
-/** `unknown`: the pod existed, but its state was not observed. */
+/** A member's state in a timeline. `unknown` means that the pod existed, but its state was not observed. */
 export type LaneState = MemberState | 'unknown';
 
 export interface LaneInterval extends Span {
   readonly state: LaneState;
-  /** A change of `node` or `pod` is drawn as a notch, labelled with the node. */
+  /** The pod's node. Where `node` or `pod` changes, the lane shows a notch labelled with the node. */
   readonly node?: string | undefined;
   /** An ID, such as the UID, that distinguishes this pod from an earlier pod of the same name. The ID is not shown. */
   readonly pod?: string | undefined;

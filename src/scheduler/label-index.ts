@@ -43,7 +43,7 @@ export class LabelIndex {
 const sizeOf = (bucket: PodInfo | Set<PodInfo> | undefined): number =>
   bucket === undefined ? 0 : bucket instanceof Set ? bucket.size : 1;
 
-/** A newline is a safe separator, because neither namespaces nor labels can contain one. */
+/** Builds a label's index key. The separator is a newline, which neither namespaces nor labels can contain. */
 const labelKey = (namespace: string, name: string, value: string): string => `${namespace}\n${name}\n${value}`;
 
 function keysOf(pod: PodInfo): string[] {

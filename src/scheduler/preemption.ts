@@ -24,8 +24,8 @@ const startOf = (pod: PodInfo): number =>
 const byImportance = (a: PodInfo, b: PodInfo): number => b.priority - a.priority || startOf(a) - startOf(b);
 
 /**
- * Yields a copy of each affinity term, with the pods in `gone` removed from its carriers. All of those pods must be on
- * `node`.
+ * Yields a copy of each affinity term, with the pods in `gone` removed from its `carriers` (the pods that have the
+ * term). All pods in `gone` must be on `node`.
  */
 function* stayingTerms(
   terms: Iterable<PlacedTerm>,

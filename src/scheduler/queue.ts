@@ -130,7 +130,10 @@ export class SchedulingQueue {
     this.#parked.delete(item);
   }
 
-  /** Returns the next pod to try. The caller must then call `done` or `failed`. Backoff is cut short if no pod is active. */
+  /**
+   * Returns the next pod to try. The caller must then call `done` or `failed`. If no pod is active, a pod in backoff is
+   * returned early, unless its last attempt failed with an error.
+   */
   pop(): Queued | undefined {
     for (let item = this.#active.pop(); item !== undefined; item = this.#active.pop()) {
       if (item.place === 'active' && this.#pods.get(item.info.key) === item) return this.#take(item);

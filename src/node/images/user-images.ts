@@ -15,7 +15,10 @@ const FIELDS = new Set([
   'stopSignal',
 ]);
 
-/** Parses images.yaml: the host binaries that run as images, and the allowed registries. Either section may be omitted. */
+/**
+ * Parses images.yaml. Its `images` section lists host binaries to run in place of images, and its `registries` section
+ * lists the allowed registries. Either section may be omitted.
+ */
 export function parseImagesFile(
   text: string,
   fileName: string,

@@ -1,8 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
 /**
- * The timer never sleeps longer than this, which is the longest restart backoff. A jump of the wall clock can make a
- * wake-up seem much further away. The clock may jump back, so wake up after this time and check again.
+ * The longest time that the timer sleeps, equal to the longest restart backoff. Wake-up times are wall clock times, so
+ * a clock that jumps backwards makes them seem much further away. The clock may be corrected later, so the worker wakes
+ * after this time and checks again.
  */
 const LONGEST_SLEEP_MS = 300_000;
 

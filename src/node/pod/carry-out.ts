@@ -6,7 +6,7 @@ import type { PodState } from './pod-state.ts';
 import { restartAll } from './replace-containers.ts';
 import { runContainer } from './run-container.ts';
 
-/** Starts the actions in a pod's plan. Returns true if the pod is complete and must be terminated. */
+/** Starts the actions in a pod's plan. Returns true if the pod is complete. The caller must then terminate it. */
 export function carryOut(host: PodHost, worker: PodState, plan: Plan, wake: (at: number) => void): boolean {
   if (plan.restartAll) {
     void restartAll(host, worker);

@@ -15,7 +15,10 @@ export interface Terminated {
   readonly containerId: string;
 }
 
-/** The agent's state for one container of a pod: its latest instance and its restart history. */
+/**
+ * The agent's state for one container of a pod: its latest instance and its restart history. An instance is one run of
+ * the container, so each restart creates a new instance.
+ */
 export interface ContainerRecord {
   readonly name: string;
   readonly role: Role;

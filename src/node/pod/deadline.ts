@@ -33,7 +33,7 @@ export class Deadline {
     this.#shortened.push(listener);
   }
 
-  /** Resolves with `work`, or at the deadline if that is sooner. */
+  /** Waits until `work` finishes or the deadline passes, whichever comes first. */
   async race(work: Promise<unknown>): Promise<void> {
     const expired = new Promise<void>((resolve) => {
       this.#waiters.push(resolve);

@@ -26,7 +26,7 @@ export function deletionGraceOf(pod: KubeObject): number {
   return given === undefined ? graceOf(pod) : given * 1000;
 }
 
-/** `startTime` and `now` are wall clock milliseconds. */
+/** Decides whether a pod must terminate now. `startTime` and `now` are wall clock milliseconds. */
 export function dueOf(pod: KubeObject, startTime: number, now: number): Due {
   if (pod.metadata.deletionTimestamp !== undefined) return { kind: 'end', graceMs: deletionGraceOf(pod) };
   if (isFinished(pod)) return { kind: 'end', graceMs: 0 };

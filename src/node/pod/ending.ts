@@ -35,7 +35,7 @@ export async function hurry(host: PodHost, worker: PodState, longestMs: number):
   );
 }
 
-/** For a node that is stopping: stops the containers within `graceMs` and releases the network. The pod is kept. */
+/** Stops a pod's containers within `graceMs` and releases its network when the node stops. The pod is kept. */
 export async function haltContainers(
   host: PodHost,
   worker: PodState,

@@ -5,8 +5,8 @@ import type { PodState } from './pod-state.ts';
 import { terminationMessage } from './termination-message.ts';
 
 /**
- * Handles a container exit from the runtime, which may arrive before the start call has returned. Resolves once the
- * exit is recorded. Returns null if the exit is not that of the worker's current instance.
+ * Records a container exit that the runtime reported. The report may arrive before the call that starts the container
+ * has returned. Resolves once the exit is recorded. Returns null if the exit is not from the container's current run.
  */
 export function containerExited(host: PodHost, worker: PodState, state: ContainerState): Promise<void> | null {
   const record = worker.record(state.name);

@@ -29,7 +29,8 @@ export interface PodHost {
   allocatable(): Readonly<Record<string, string>>;
   sandboxSpec(pod: KubeObject): SandboxSpec;
   /**
-   * Admits the pod's new requests. Returns null if they fit. Otherwise returns the reason, `Deferred` or `Infeasible`.
+   * Checks whether the pod's resized resource requests fit on the node, and admits them if they do. Returns null in
+   * that case, and otherwise the reason, `Deferred` or `Infeasible`.
    */
   admitResize(pod: KubeObject): { readonly reason: string; readonly message: string } | null;
   logDirectory(pod: KubeObject): string;

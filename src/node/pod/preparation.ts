@@ -16,7 +16,7 @@ export class Preparation {
   readonly #alarm: Alarm;
   #sandbox: Sandbox | null = null;
   #hadSandbox = false;
-  /** Whether the pod was adopted, in which case an earlier agent may have set up its volumes. */
+  /** Whether this agent took the pod over after a restart. If so, the previous agent may have set up its volumes. */
   #adopted = false;
   /** Pending while the sandbox is being created. */
   #creatingSandbox: Promise<void> | null = null;
@@ -50,7 +50,10 @@ export class Preparation {
     this.#retryAt = 0;
   }
 
-  /** Returns true if volumes and sandbox are ready. Otherwise starts the next step and kicks the worker when it finishes. */
+  /**
+   * Returns true if the volumes and the sandbox are ready. Otherwise starts the next setup step. When that step
+   * finishes, the worker reconciles the pod again.
+   */
   advance(): boolean {
     const now = this.#host.clock.now();
     if (this.#retryAt > now) this.#alarm.atLatest(this.#retryAt);
@@ -148,7 +151,10 @@ export class Preparation {
     }
   }
 
-  /** Releases the network of a halted pod. Returns whether a network was released. */
+  /**
+   * Releases the network of a halted pod, that is, a pod whose containers the node stopped without terminating it.
+   * Returns whether a network was released.
+   */
   async releaseSandbox(): Promise<boolean> {
     const { runtime } = this.#host;
     await this.#creatingSandbox;

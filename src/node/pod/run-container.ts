@@ -30,7 +30,7 @@ async function launch(host: PodHost, worker: PodState, spec: ContainerSpec): Pro
 
 /**
  * Resolves the image and builds the container's spec. Then starts the container, runs postStart and starts the probes.
- * Kicks the worker at the end. Never rejects.
+ * Finally makes the worker reconcile the pod again. Never rejects.
  */
 export async function runContainer(host: PodHost, worker: PodState, record: ContainerRecord): Promise<void> {
   const { runtime, clock } = host;
@@ -57,7 +57,7 @@ export async function runContainer(host: PodHost, worker: PodState, record: Cont
     // If the container has already exited and that exit was recorded, do not overwrite it with the older state.
     if (record.state?.id !== state.id) record.state = state;
     host.stuck(worker, false);
-    // The node halted its pods while this container was starting.
+    // If the node stopped the pod's containers while this container was still starting, stop this container too.
     if (worker.halted) await runtime.stopContainer(state.id, 0).catch(() => undefined);
     if (isRunning(record)) await afterStart(host, worker, record);
   } catch (error) {

@@ -40,7 +40,7 @@ export class PodWorker implements PodState {
   resize: ResizeState | null = null;
   /** Whether a resize is in progress. */
   resizing = false;
-  /** `holds` counts all pauses so far; `#held` counts those still in effect. */
+  /** `holds` counts how often the pod has been paused (see `hold`). `#held` counts the pauses still in effect. */
   holds = 0;
   #held = 0;
   /** Whether all containers are being stopped for a restart. Nothing is started meanwhile. */
@@ -267,8 +267,8 @@ export class PodWorker implements PodState {
   }
 
   /**
-   * For a node that is stopping: stops the containers within their grace period or `longestMs`, whichever is shorter,
-   * and releases the network. The pod is kept, so that the next agent can restart its containers.
+   * Stops the containers and releases the pod's network when the node stops. The containers get their grace period or
+   * `longestMs`, whichever is shorter. The pod is kept, so that the next agent can restart its containers.
    */
   async halt(longestMs: number): Promise<void> {
     this.#alarm.cancel();

@@ -39,8 +39,8 @@ const REASONS: Readonly<Record<PressureType, readonly [bad: string, good: string
 };
 
 /**
- * Evicts pods before the node runs out of memory or disk (pkg/kubelet/eviction), one pod at a time. It has no timer,
- * and runs on each node heartbeat (every ten seconds by default).
+ * Evicts pods before the node runs out of memory or disk (pkg/kubelet/eviction), one pod at a time. This class has no
+ * timer. Instead, `look` is called on each node heartbeat (every ten seconds by default).
  */
 export class NodePressure {
   readonly #options: NodePressureOptions;

@@ -85,7 +85,7 @@ function dialText(error: unknown, host: string, port: number): string {
 
 class TimedOut extends Error {}
 
-/** Runs `work` with an abort signal that fires after `timeoutMs`, and then rejects with TimedOut. */
+/** Runs `work` with a timeout. After `timeoutMs`, aborts the signal passed to `work` and rejects with TimedOut. */
 async function within<T>(clock: Clock, timeoutMs: number, work: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const abort = new AbortController();
   let expire: () => void = () => {};

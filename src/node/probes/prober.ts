@@ -116,7 +116,7 @@ export function createProbes(options: ProbesOptions): ContainerProbes {
     if (template.livenessProbe && !ending) {
       begin('liveness', (success, prober) => {
         if (success) return;
-        // Stop probing until the next instance, so that the container is killed only once.
+        // Stop this probe, so that the container is killed only once. The restarted container gets new probes.
         prober.stop();
         listener.failed('liveness', template.livenessProbe.terminationGracePeriodSeconds);
       });

@@ -191,7 +191,10 @@ export interface Runtime {
   ): Promise<void>;
   /** All sandboxes and containers, running or exited. A restarted agent adopts these. */
   list(): Promise<{ readonly sandboxes: readonly Sandbox[]; readonly containers: readonly ContainerState[] }>;
-  /** Throws RuntimeError ErrImagePull, InvalidImageName, ErrImageNeverPull. */
+  /**
+   * Resolves an image, pulling it if the policy calls for that. Throws a RuntimeError with the reason ErrImagePull,
+   * InvalidImageName or ErrImageNeverPull.
+   */
   pullImage(
     reference: string,
     policy: 'Always' | 'IfNotPresent' | 'Never',

@@ -23,7 +23,10 @@ export { type Behaviour, behaviourOf, SIMULATE } from './simulated/behaviour.ts'
 
 /** Name resolution for simulated scripts that wait for other services. */
 export interface Names {
-  /** Whether a name resolves from a pod in the namespace (`name`), or also has a ready endpoint (`connection`). */
+  /**
+   * Whether a pod in `namespace` can resolve `name`. If `need` is 'connection', the name must also have a ready
+   * endpoint.
+   */
   resolves(name: string, namespace: string, need: 'name' | 'connection'): boolean;
   /** Calls the listener after any change that may affect name resolution. */
   onChange(listener: () => void): () => void;
@@ -80,7 +83,7 @@ const IMAGE_BYTES = 10_000_000;
 const TAG = /:[^/:@]+$/;
 const REFERENCE = /^[a-zA-Z0-9][\w.:/@-]*$/;
 
-/** Normalised as a container engine would: registry, library and tag filled in. */
+/** Fills in an image reference's default registry, `library/` prefix and tag, as a container engine does. */
 function normalised(reference: string): string {
   const first = reference.split('/')[0] ?? '';
   const hosted = reference.includes('/') && (first.includes('.') || first.includes(':') || first === 'localhost');

@@ -18,7 +18,7 @@ function standing(record: ContainerRecord): { kind: 'running' } | { kind: 'stopp
   return { kind: 'none' };
 }
 
-/** Phase of a pod from its containers (getPhase in pkg/kubelet/kubelet_pods.go, the decision table in its order). */
+/** Computes a pod's phase from its containers. The checks follow getPhase in pkg/kubelet/kubelet_pods.go, in order. */
 export function podPhase({ init, apps, restartPolicy, ended }: PhaseInput): Phase {
   const appEver = apps.some((record) => record.state !== null || record.last !== null);
   let pendingInit = false;
@@ -31,7 +31,8 @@ export function podPhase({ init, apps, restartPolicy, ended }: PhaseInput): Phas
       if (now.kind === 'none' || (now.kind === 'running' && !record.startedUp)) pendingInit ||= !appEver;
       continue;
     }
-    // Init containers are not run again once app containers have started.
+    // Once app containers have started, init containers are not run again. An init container with no recorded run
+    // therefore does not keep the pod Pending.
     if (appEver && now.kind === 'none') continue;
     if (now.kind !== 'stopped') pendingInit = true;
     else if (now.code !== 0) {

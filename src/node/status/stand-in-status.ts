@@ -17,8 +17,9 @@ function bareCondition(condition: Json): Json {
 const LISTS = ['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'];
 
 /**
- * Reduces a pod status for a client-created fake Node. It keeps phase and readiness, and drops the details of
- * containers, images and sandboxes that do not exist. This matches what simulators such as KWOK report.
+ * Trims the status of a pod on a fake Node that an API client created. The pod has no real containers, images or
+ * sandbox, so their details are dropped. Phase and readiness are kept. This matches what simulators such as KWOK
+ * report.
  */
 export function standInStatus(status: Json): Json {
   const { observedGeneration: _, ...out } = status;

@@ -190,7 +190,10 @@ export class ClaimVolumes implements VolumeManager {
     if (freed) this.#options.freed();
   }
 
-  /** Marks the volumes of an adopted pod as in use, even if the pod is about to be terminated. */
+  /**
+   * Takes over a pod that was already running when the agent started. Its volumes are marked as in use, even if the pod
+   * is about to be terminated.
+   */
   adopt(pod: KubeObject): void {
     const { lookup, attachments } = this.#options;
     const claims = claimNamesOf(pod).flatMap((names): ClaimOfPod[] => {
@@ -216,7 +219,8 @@ export class ClaimVolumes implements VolumeManager {
   claimSeen(namespace: string, name: string): void {
     const now = this.#options.lookup.claim(namespace, name);
     if (now === undefined) return;
-    // Compare revisions as well as UIDs, because the cached claim may be older than the claim that the pod uses.
+    // Compare revisions as well as UIDs. A different UID alone does not prove that the pod's claim was replaced,
+    // because the cache may still hold an earlier claim of the same name.
     const isStale = ({ claim: { metadata } }: ClaimOfPod): boolean =>
       metadata.namespace === namespace &&
       metadata.name === name &&

@@ -17,8 +17,8 @@ const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 120_000;
 
 /**
- * Grows a mounted volume's file system to a size in bytes. An error of `kind` `infeasible` is permanent. `in-use` means
- * that the volume must be remounted first.
+ * Grows a mounted volume's file system to a size in bytes. If it rejects, the error's `kind` may be `infeasible` (the
+ * failure is permanent) or `in-use` (the volume must be remounted first).
  */
 export type GrowFileSystem = (volume: string, sizeBytes: number, node: string) => Promise<void>;
 
@@ -46,7 +46,7 @@ interface Growing {
   work: Promise<void>;
 }
 
-/** The node's step of volume expansion (KEP-1790). */
+/** Grows the file systems of mounted claims, which is the node's part of volume expansion (KEP-1790). */
 export class FileSystemGrowth {
   readonly #options: FileSystemGrowthOptions;
   /** Keyed by claim UID. */
@@ -56,7 +56,10 @@ export class FileSystemGrowth {
     this.#options = options;
   }
 
-  /** Resolves when the resize has finished or been abandoned, and never rejects. Only one resize runs per claim. */
+  /**
+   * Grows a claim's file system, or joins the resize that is already running for that claim. Resolves when the resize
+   * has finished or been abandoned, and never rejects.
+   */
   run(pod: KubeObject, claim: KubeObject, volume: KubeObject, mounted: () => boolean): Promise<void> {
     const key = claim.metadata.uid ?? '';
     const busy = this.#busy.get(key);

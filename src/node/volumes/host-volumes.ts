@@ -304,7 +304,10 @@ class HostVolumes implements VolumeManager {
     this.#tokens.stop();
   }
 
-  /** Rewrites a pod's API-backed volumes, one pass at a time. A volume whose source is unavailable is left unchanged. */
+  /**
+   * Rewrites a pod's configMap, secret, downwardAPI and projected volumes. A call during a rewrite queues one more
+   * rewrite. A volume whose source is unavailable is left unchanged.
+   */
   #refresh(uid: string): Promise<void> {
     if (this.#refreshing.has(uid)) {
       this.#refreshAgain.add(uid);

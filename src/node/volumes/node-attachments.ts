@@ -34,7 +34,7 @@ export class NodeAttachments {
     this.#node = node;
   }
 
-  /** Call once all adopted pods have registered their volumes. */
+  /** Call once all pods that were already running when the agent started have registered their volumes with `use`. */
   adoptionDone(): void {
     if (this.#inherited.size === 0) return;
     this.#inherited = new Set();

@@ -17,8 +17,9 @@ interface Relay {
 }
 
 /**
- * Tracks the proxy's TCP connections and the injected network partitions (barriers) that apply to them. The proxy dials
- * from the host's address, so the network alone cannot tell which pod a connection comes from.
+ * Tracks the proxy's TCP connections and the injected network partitions (barriers) that apply to them. The proxy
+ * connects to endpoints from the host's address, so dropping packets between two pod IPs would miss traffic that goes
+ * through a Service. Only the proxy knows which pod such a connection comes from.
  */
 export class Relays {
   readonly #open = new Set<Relay>();
@@ -72,7 +73,7 @@ export class Relays {
 
   /**
    * Returns the flows that the network must drop for each open connection that crosses the barrier. The flows cover
-   * both sides of the proxy.
+   * both legs of the connection: between client and proxy, and between proxy and endpoint.
    */
   crossing(barrier: Barrier): Flow[][] {
     return [...this.#open].flatMap(({ client, upstream, endpoint }) => {

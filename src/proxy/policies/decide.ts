@@ -151,8 +151,9 @@ function egressRules(
 }
 
 /**
- * Lets policies select cluster DNS as if it were the usual CoreDNS pods. Such a rule opens only port 53. Opening other
- * ports would expose the host, which has the same address as cluster DNS.
+ * Returns the traffic to cluster DNS that an egress rule allows. Cluster DNS is not a pod here, so the rule is matched
+ * against an imaginary CoreDNS pod (`k8s-app: kube-dns` in kube-system). Only port 53 is opened. Opening other ports
+ * would expose the host, which has the same address as cluster DNS.
  */
 function dnsRules(
   rule: Part,

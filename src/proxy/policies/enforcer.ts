@@ -180,7 +180,7 @@ const UNKNOWN: PodTraffic = { ingress: [], egress: [{ peers: [], ports: [] }] };
 /** A pod from the API, or as the node agent holds it. */
 type PodObject = Pick<KubeObject, 'metadata'> & { readonly [field: string]: unknown };
 
-/** Returns null for finished pods and for pods without their own IP. */
+/** Extracts the fields that policies depend on. Returns null for a pod that has finished or has no IP of its own. */
 function policyPod(pod: PodObject, assignedIp?: string): PolicyPod | null {
   const { metadata, spec, status } = pod as KubeObject;
   const address = assignedIp ?? status?.podIP;

@@ -25,7 +25,7 @@ function domains(term: AffinityTerm, owner: PodInfo, world: World): Set<string> 
   return found;
 }
 
-/** Required pod affinity with a single term. */
+/** Builds the node check for a required pod affinity that has only one term. */
 function affinityToOne(term: AffinityTerm, pod: PodInfo, world: World): (node: NodeInfo) => boolean {
   const found = domains(term, pod, world);
   const first = found.size === 0 && termMatcher(term, pod, world).matches(pod);

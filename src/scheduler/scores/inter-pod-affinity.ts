@@ -4,8 +4,8 @@ import type { Score, World } from '../types.ts';
 import { spanned } from './normalize.ts';
 
 /**
- * Adds `weight` to the score of the topology domain that contains the node, using the term's topology key. Each
- * matching pod on the node contributes the term's weight once.
+ * Adds `weight` to the score of the topology domain that contains the node, using the term's topology key. To count
+ * several matching pods on the node at once, callers multiply the term's weight by the number of pods.
  */
 type Add = (term: AffinityTerm, nodeName: string, weight: number) => void;
 

@@ -43,7 +43,10 @@ export class VolumeBinder {
     this.#listers = options.listers;
   }
 
-  /** Throws if a write fails, provisioning fails, the pod is deleted, or ten minutes pass. */
+  /**
+   * Applies the plan and waits until its claims are bound. Throws if a write fails, provisioning fails, the pod is
+   * deleted, or ten minutes pass.
+   */
   async bind(pod: PodInfo, node: NodeInfo, plan: VolumePlan): Promise<void> {
     for (const { claim, volume } of plan.bind) await this.#prebind(claim, volume);
     for (const claim of plan.provision) {

@@ -85,8 +85,9 @@ export function inArchive(path: string): Files {
 }
 
 /**
- * Returns the path of an uncompressed, seekable copy of an archive. A null `path` means standard input. If a copy is
- * needed, it is written to `spool`. Throws if the archive cannot be read.
+ * Returns the path of an uncompressed, seekable form of the archive at `path`, or of standard input if `path` is null.
+ * An uncompressed regular file is used in place. Anything else is first written, uncompressed, to the file `spool`.
+ * Throws if the archive cannot be read.
  */
 export async function plainArchive(path: string | null, spool: string): Promise<string> {
   if (path !== null && !existsSync(path)) throw new Error(`${path} does not exist`);

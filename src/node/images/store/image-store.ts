@@ -29,8 +29,8 @@ interface LayerNote {
   readonly files: number;
   readonly implied?: readonly string[];
   /**
-   * The ID of the boot in which the layer was written. The field is removed once the layer is synced to disk. If the ID
-   * is from an earlier boot, the layer may have lost files.
+   * The host's boot ID when the layer was written. The field is removed once the layer is synced to disk. An ID from an
+   * earlier boot therefore means that the host rebooted before a sync was recorded, so the layer may have lost files.
    */
   readonly boot?: string;
 }
@@ -106,7 +106,8 @@ export class ImageStore {
   }
 
   /**
-   * Returns the layer's directories that have no entry in its archive. The layer specifies no owner or mode for them.
+   * Returns the directories that the layer's archive only implies, such as `tmp` if it has an entry for `tmp/file` but
+   * none for `tmp`. The layer specifies no owner or mode for them.
    */
   impliedIn(layer: string): readonly string[] {
     return this.#note(layer)?.implied ?? [];
@@ -122,7 +123,7 @@ export class ImageStore {
     return same === undefined ? null : this.#complete(same);
   }
 
-  /** Returns null if one of the image's layers was lost in a power failure. */
+  /** Returns the image if all its layers are intact, or null if one may have been lost, as in a power failure. */
   #complete(image: StoredImage): StoredImage | null {
     return image.layers.every((layer) => this.#isWhole(layer)) ? image : null;
   }
@@ -208,7 +209,7 @@ export class ImageStore {
     return image;
   }
 
-  /** Concurrent requests for the same layer share one unpack. */
+  /** Unpacks a layer. If this store is already unpacking the same layer, waits for that to finish instead. */
   async #unpackOnce(digest: string, open: () => AsyncIterable<Buffer>): Promise<void> {
     let running = this.#unpacking.get(digest);
     if (running === undefined) {
@@ -247,7 +248,10 @@ export class ImageStore {
     return join(this.directory, 'owned', hex(layer));
   }
 
-  /** The recorded file owners of a layer in a rootless store. Null as root, where the files on disk have their real owners. */
+  /**
+   * Returns the file owners that a layer's archive specified. Without root, unpacking cannot set them, so they are
+   * recorded separately. Returns null when Perdure runs as root, because the files on disk then have their real owners.
+   */
   ownersIn(layer: string): Owners | null {
     if (this.#helper.root) return null;
     const text = this.#text(`${this.#ownedPath(layer)}.json`);

@@ -23,7 +23,10 @@ export function placeOf(name: string): string {
   return parts.join('/');
 }
 
-/** The extended attributes that an image may set. This excludes overlayfs attributes and other hosts' security labels. */
+/**
+ * Whether an image may set this extended attribute. Attributes that control overlayfs are not allowed, and neither are
+ * security labels from another host.
+ */
 const mayHave = (name: string): boolean =>
   name === 'security.capability' || (name.startsWith('user.') && !name.startsWith('user.overlay.'));
 

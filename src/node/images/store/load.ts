@@ -79,8 +79,8 @@ async function ofLayout(files: Files, index: { readonly manifests?: unknown }): 
 }
 
 /**
- * Returns the names under which to store an image. The `given` parameter overrides the names in the archive. Some tools
- * write a bare tag as the name, and such names are skipped.
+ * Returns the names under which to store an image: `given` if it is set, and otherwise the names in the archive. Some
+ * tools write only a tag, such as `latest`, as the name. Such names are skipped.
  */
 function namesOf({ names }: Found, given: string | null): ImageReference[] {
   const all = given === null ? names.filter((name) => /[/:]/.test(name)) : [given];

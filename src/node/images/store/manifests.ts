@@ -92,7 +92,10 @@ async function presentAmong(entries: readonly Descriptor[], documents: Documents
   return present.length === 0 ? entries : present;
 }
 
-/** `text` is the manifest or index that `name` refers to. Throws with the reason if it has no image for this host. */
+/**
+ * Finds the image for this host's platform, starting from `text`, the manifest or index that `name` refers to. If there
+ * is none, throws an error that says why.
+ */
 export async function imageForHost(text: string, documents: Documents, name: string): Promise<HostImage> {
   const others = new Set<string>();
   let reads = 0;

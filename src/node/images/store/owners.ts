@@ -14,7 +14,7 @@ export const asText = (path: string): string => Buffer.from(path, 'latin1').toSt
 /** The inverse of `asText`. */
 export const asArchived = (path: string): string => Buffer.from(path).toString('latin1');
 
-/** Yields a layer's non-root files with their owners, each after its parent directories. */
+/** Yields a layer's files whose owner is not root, each with its owner and after its parent directories. */
 export function* filesOfOthers(layer: string, owners: Owners): Generator<{ path: string; owner: Owner }> {
   const visited = new Map<string, boolean>();
   const visit = function* (path: string): Generator<{ path: string; owner: Owner }, boolean> {

@@ -9,7 +9,10 @@ import { decompress } from './decompress.ts';
 import { LAYER_LIMITS, type LayerLimits, LayerRecords } from './layer-records.ts';
 import { filesOfOthers, type Owners } from './owners.ts';
 
-/** The native shim that handles layer files, and whether it runs as root and so can set their owners. */
+/**
+ * Describes the shim, the native helper program that writes and deletes layer files. `shim` is its path. `root` is
+ * whether it runs as root, and so can set the files' owners.
+ */
 export interface Helper {
   readonly shim: string;
   readonly root: boolean;
@@ -79,7 +82,10 @@ export async function unpackLayer(
 /** The number of files passed to one run of the shim. */
 const FILES_PER_BATCH = 50_000;
 
-/** Copies a layer's non-root files into a directory, owned by the subordinate IDs that rootless containers use. */
+/**
+ * Copies a layer's files whose owner is not root into `folder`. Each copy is owned by the subordinate ID that
+ * represents the file's owner in a rootless container.
+ */
 export async function giveToOwners(
   layer: string,
   folder: string,

@@ -22,7 +22,8 @@ export function readPax(data: Buffer, into: Pax): void {
     const key = data.toString('latin1', space + 1, equals);
     const value = data.subarray(equals + 1, end - 1);
     const attribute = ATTRIBUTE.exec(key);
-    // Use star's SCHILY.xattr records. LIBARCHIVE.xattr records duplicate them in base64.
+    // Take extended attributes only from SCHILY.xattr records, the format of the `star` archiver. LIBARCHIVE.xattr
+    // records repeat the same attributes in base64.
     if (attribute !== null && key.startsWith('S')) into.attributes.push([attribute[1]!, Buffer.from(value)]);
     else if (key === 'GNU.sparse.offset' || key === 'GNU.sparse.numbytes')
       into.map.push(Number(value.toString('latin1')));

@@ -8,7 +8,10 @@ export interface Part {
 
 const MOST_PARTS = 1_000_000;
 
-/** Parses alternating offsets and lengths. Throws if regions overlap, are out of order or exceed the file size. */
+/**
+ * Converts a sparse map, a list of alternating offsets and lengths, into data regions. Throws if the regions overlap,
+ * are out of order, exceed the file's `size`, or do not add up to the `packed` bytes stored in the archive.
+ */
 export function partsOf(numbers: readonly number[], size: number, packed: number): Part[] {
   const parts: Part[] = [];
   let end = 0;

@@ -149,7 +149,10 @@ export class Cgroups {
   }
 }
 
-/** Creates a cgroup. A cpuset accepts no process until it has CPUs and memory nodes, so these are copied from the parent. */
+/**
+ * Creates a cgroup. In the cpuset hierarchy, also copies the parent's CPUs and memory nodes, because no process can
+ * join a cpuset that has none.
+ */
 function makeGroup(directory: string): void {
   if (!existsSync(dirname(directory))) makeGroup(dirname(directory));
   mkdirSync(directory, { recursive: true });
@@ -192,7 +195,7 @@ function tryBase(controller: string, prefix: string): string | null {
   }
 }
 
-/** Writes a setting that not every kernel has. */
+/** Writes a cgroup setting and ignores errors, because not every kernel has the setting. */
 function tryWrite(path: string, text: string): void {
   try {
     writeFileSync(path, text);

@@ -41,11 +41,17 @@ export interface ContainerFile {
   readonly ownLog?: true;
 }
 
-/** The polling interval for an adopted container. Its shim is not our child, so the shim's death raises no event. */
+/**
+ * How often to check that a container taken over from an earlier Perdure process is still alive. Its shim (the native
+ * helper that supervises it) is not a child of this process, so no event fires if the shim dies.
+ */
 const CHECK_MS = 5_000;
 const SOON_MS = 100;
 
-/** One started or adopted container. Tracks its state by watching the shim's files until it exits. */
+/**
+ * A container that this process started or took over. A native helper process, the shim, supervises the container and
+ * records its state in files. This class watches those files until the container exits.
+ */
 export class ProcessContainer {
   readonly directory: string;
   file: ContainerFile;
@@ -132,15 +138,16 @@ export class ProcessContainer {
     }
     if (this.identity !== null && existsSync(join(this.directory, 'started')) && this.state.phase === 'created') {
       this.state = { ...this.state, phase: 'running', pid: this.identity.pid };
-      // The `mnt` file is used to find leftover processes, and exists only if the container shares a PID namespace. In
-      // a private PID namespace, the kernel kills all processes when PID 1 exits.
+      // The shim's `mnt` file names the container's mount namespace, which identifies any processes left after the
+      // container exits. The file exists only if the container shares a PID namespace. A private PID namespace leaves
+      // no processes behind, because the kernel kills them all when PID 1 exits.
       const mounts = readText(join(this.directory, 'mnt'));
       if (mounts !== null) this.#leftovers = holdLeftovers(this.identity, mounts);
       this.#started?.();
     }
   }
 
-  /** Handles the shim's exit. It either wrote an exit code or was killed. */
+  /** Handles the shim's exit. The shim has either recorded the container's exit code, or was killed before it could. */
   shimExited(): void {
     this.look();
     if (this.state.phase === 'exited') return;

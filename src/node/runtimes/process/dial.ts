@@ -77,7 +77,10 @@ export class InnerDialer {
     this.#clock = clock;
   }
 
-  /** `namespace` is the path of a network namespace. Rejects with the connection error (`code` ECONNREFUSED, …). */
+  /**
+   * Connects to `port` on localhost in the network namespace at the path `namespace`. Rejects with the connection
+   * error, whose `code` is ECONNREFUSED, for example.
+   */
   dial(namespace: string, port: number): Promise<Duplex> {
     const helper = this.#helpers.get(namespace) ?? this.#start(namespace);
     const id = ++this.#last;

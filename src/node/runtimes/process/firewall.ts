@@ -28,7 +28,10 @@ function portMatch({ protocol, first, last }: TrafficPort): string {
   return `${name} dport ${first === last ? first : `${first}-${last}`}`;
 }
 
-/** Single addresses share one set. Each range gets its own match, because ranges in a set must not overlap. */
+/**
+ * Builds the nftables matches for a rule's peers. All single addresses go into one nftables set. Each CIDR range gets
+ * its own match, because ranges may overlap, and nftables does not allow that within a set.
+ */
 function peerMatches(peers: readonly TrafficPeer[], side: 'saddr' | 'daddr'): string[] {
   const isOne = ({ cidr, except }: TrafficPeer): boolean => cidr.endsWith('/32') && except.length === 0;
   const addresses = new Set(peers.filter(isOne).map(({ cidr }) => cidr.slice(0, -'/32'.length)));

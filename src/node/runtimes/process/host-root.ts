@@ -138,8 +138,8 @@ function withoutLinks(path: string): string {
 }
 
 /**
- * Creates mount points and files directly in the overlays' upper layers. In a user namespace, they could not be created
- * through the overlay, because the host's root-owned directories are not writable.
+ * Returns the steps that create mount points and files directly in the overlays' upper layers. A rootless container
+ * cannot create them through the mounted overlay, because it may not write to the host's root-owned directories.
  */
 export function upperSteps(
   { layers }: HostRoot,

@@ -74,8 +74,8 @@ export class HostsFiles {
 }
 
 /**
- * Writes in place, because the file is bind-mounted into containers, which would not see a replacement. The file is never
- * empty during the write.
+ * Overwrites a hosts file in place. The file is bind-mounted into containers, so they would not see a new file that was
+ * renamed over it. It is truncated only after the write, so that readers never find it empty.
  */
 function writeInPlace(path: string, text: string): void {
   let file: number;

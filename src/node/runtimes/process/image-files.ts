@@ -37,7 +37,7 @@ function accountFiles(entry: ImageEntry, { uid, gid }: Identity): RootFile[] {
   ];
 }
 
-/** The files to create in a container for a catalog entry. */
+/** The files to create in a container that runs a host binary in place of an image: account files and scripts. */
 export function filesOf(entry: ImageEntry, identity: Identity): RootFile[] {
   const scripts = Object.entries(entry.files ?? {}).map(([path, text]) => ({ path, mode: '755', text }));
   return [...accountFiles(entry, identity), ...scripts];

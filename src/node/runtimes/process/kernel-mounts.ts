@@ -37,8 +37,8 @@ const MASKED = [
   '/sys/firmware',
 ];
 /**
- * Where a rootless container keeps the host's /proc until it mounts its own. In a user namespace, the kernel allows
- * mounting proc only if another proc mount is already visible.
+ * Where the host's /proc is temporarily mounted in a rootless container, until the container has mounted its own. In a
+ * user namespace, the kernel allows mounting proc only if another proc mount is already visible.
  */
 const OUTER_PROC = '/dev/.proc';
 
@@ -97,7 +97,10 @@ const sysctlSteps = (sysctls: readonly Sysctl[]): Step[] => [
   ['label', ''],
 ];
 
-/** As in container engines, any user may bind any port in a pod's own network namespace. */
+/**
+ * Returns the steps that set the network sysctls of a pod with its own network namespace. As in container engines, the
+ * default there lets any user bind ports below 1024.
+ */
 export const networkSysctlSteps = ({ netns, sysctls }: KernelView): Step[] =>
   netns === null
     ? []

@@ -24,7 +24,10 @@ export interface Launch extends KernelView {
   readonly entry: ImageEntry;
   /** The image's layer directories, top first. Null if the container uses the host's files. */
   readonly layers: readonly string[] | null;
-  /** The directories whose owner or mode the overlay would get wrong. */
+  /**
+   * The image's directories whose owner and mode must be set explicitly. Overlayfs takes both from the highest layer
+   * that has the directory, even if only a lower layer specifies them.
+   */
   readonly owners: readonly FolderOwner[];
   /** The files in image-declared volumes that must get a non-root owner. */
   readonly volumeOwners: readonly FolderOwner[];
@@ -44,7 +47,10 @@ export interface Launch extends KernelView {
 
 const TEMPORARY = ['/tmp', '/var/tmp'];
 
-/** Starts the shim, which outlives this process. Throws RuntimeError for an invalid container spec. */
+/**
+ * Starts a container through the shim, the native helper that sets it up and supervises it. The shim keeps running if
+ * this process exits. Throws RuntimeError for an invalid container spec.
+ */
 export function launch(what: Launch): { onExit(callback: () => void): void } {
   const { child, channel } = startShim(what.shim, containerSteps(what), what.directory);
   child.unref();
@@ -161,7 +167,8 @@ function mountSteps({ spec: { privileged }, writable }: Launch, mounts: readonly
       const place = imagePlace(images.indexOf(mount));
       return [
         ['overlay', place.slice(place.lastIndexOf('.')), place, writable.options, 0, 'drx', layers],
-        // The shim runs in the staging directory, where the new root is `m`. Symlinks in the image cannot escape it.
+        // The source path is relative to the shim's working directory, in which the container's new root is `m`.
+        // Symlinks in the image cannot lead out of that root.
         ['bind', `m${place}`, hostPath, containerPath, 'rd'],
       ];
     }
@@ -188,8 +195,8 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .filter((path) => isUnder(path, absent))
     .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const own = new Set(spec.mounts.map((mount) => mount.containerPath));
-  // /etc/hosts stays writable even with readOnlyRootFilesystem, as it does upstream. There, the container runtime
-  // applies that setting to the generated files that it mounts, but /etc/hosts is mounted by the kubelet.
+  // /etc/hosts stays writable even with readOnlyRootFilesystem, to match Kubernetes. In Kubernetes, the setting affects
+  // only the generated files that the container runtime mounts, and /etc/hosts is mounted by the kubelet.
   const pod = what.podMounts
     .filter((mount) => !own.has(mount.containerPath))
     .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));

@@ -5,8 +5,9 @@ import { isAlive, namespaceOf, type ProcessIdentity, processIds, send } from './
 const MAX_SCANS = 20;
 
 /**
- * The processes left in the mount namespace of a container that has no private PID namespace. The shim normally kills
- * them (`native/leftovers.c`). Perdure has to kill them itself if the shim was killed or is from an earlier release.
+ * The processes that remain after a container without a private PID namespace exits. They are recognized by their mount
+ * namespace. The shim, the native helper that supervises the container, normally kills them (`native/leftovers.c`).
+ * Perdure has to kill them itself if the shim was killed or is from an earlier release.
  */
 export interface Leftovers {
   kill(): void;
@@ -15,9 +16,9 @@ export interface Leftovers {
 }
 
 /**
- * Holds a running container's mount namespace open. `name` is the namespace ID that its shim recorded. Returns null if
- * the container has exited. The kernel reuses the IDs of destroyed namespaces, so the ID is valid only while the
- * namespace is held open.
+ * Holds a running container's mount namespace open, so that its leftover processes can be found later by `name`, the
+ * namespace ID that the shim recorded. Otherwise the kernel could destroy the namespace and reuse its ID for unrelated
+ * processes. Returns null if the container has already exited.
  */
 export function holdLeftovers(first: ProcessIdentity, name: string): Leftovers | null {
   let held: number;

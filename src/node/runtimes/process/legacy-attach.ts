@@ -6,7 +6,10 @@ import type { ExecSession } from '../../../base/exec-session.ts';
 import type { ProcessContainer } from './container.ts';
 import { outputLost } from './session.ts';
 
-/** Containers that Perdure 0.1.0 started have no backpressure, so a client that falls this far behind is detached. */
+/**
+ * An attached client is detached once it has this much unread output. A container that Perdure 0.1.0 started writes its
+ * output to files, so a slow client cannot slow it down, and the buffer would grow without limit.
+ */
 const MAX_UNREAD_BYTES = 16 * 1024 * 1024;
 
 /** Like `attachTo`, for a container that Perdure 0.1.0 started. Its output is in files, and its stdin is a named pipe. */

@@ -112,7 +112,10 @@ export class LogPump {
     }
   }
 
-  /** Punches a hole over the output already read. Offsets do not change, so the writer is unaffected. */
+  /**
+   * Frees the disk space of output that has already been read, by punching a hole in the raw output file. File offsets
+   * do not change, so the container can keep writing.
+   */
   #punchHole(stream: Stream): void {
     const end = this.#position[stream] - (this.#position[stream] % 4096);
     if (end - this.#given[stream] < GIVE_BACK_BYTES) return;
@@ -182,7 +185,7 @@ export class LogPump {
   }
 }
 
-/** Appends all the bytes or none, because a failed write is retried in full. */
+/** Appends all the bytes or none. A failed write is retried in full, so a partial one would duplicate output. */
 function appendWhole(path: string, bytes: Buffer): void {
   const file = openSync(path, 'a');
   const { size } = fstatSync(file);

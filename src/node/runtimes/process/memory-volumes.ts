@@ -5,7 +5,10 @@ import { hostMounts } from './host-mounts.ts';
 import type { Step } from './steps.ts';
 import { carryOut } from './tasks.ts';
 
-/** Memory-backed volumes as tmpfs mounts on the host, which outlive containers and this process. Needs root. */
+/**
+ * Implements memory-backed volumes as tmpfs mounts on the host. The mounts outlive containers and this process. Needs
+ * root.
+ */
 export function memoryVolumes(shim: string): MemoryVolumes {
   return {
     mount(path, bytes) {

@@ -77,7 +77,8 @@ export class Hub {
         ['-n', this.name],
       ),
       ipEnsure(rulesOf(network).map((rule) => `rule add ${rule}`)).catch((error: Error) => {
-        // The kernel has no policy routing. Such hosts rarely forward traffic, so the rules are not needed.
+        // Continue without the rules if the kernel has no policy routing. The rules only keep forwarded traffic away
+        // from the pods, and a host without policy routing rarely forwards traffic.
         if (!/not supported/i.test(error.message)) throw error;
       }),
     ]);

@@ -17,12 +17,16 @@ const SERVICE_RANGES = [
   ...Array.from({ length: 50 }, (_, step) => `10.${200 + step}.0.0/16`),
 ];
 /**
- * The metric of the guard routes, which keep cluster traffic off the default route. It is almost the highest possible,
- * so that any other route to the same range takes precedence.
+ * The metric of the guard routes. These `unreachable` routes for the pod and Service ranges keep cluster traffic from
+ * leaving by the default route. The metric is almost the highest possible, so that any other route to the same range
+ * takes precedence.
  */
 const GUARD_METRIC = '4278198272';
 
-/** Gives each pod a network namespace, connected through this instance's hub (see network-hub.ts). Needs root. */
+/**
+ * Gives each pod a network namespace and connects it to the hub, the namespace that holds this Perdure instance's pod
+ * bridge (see network-hub.ts). Needs root.
+ */
 export class NamespaceNetwork implements Network {
   readonly mode = 'namespaces';
   readonly #tag: string;
@@ -203,7 +207,10 @@ export class NamespaceNetwork implements Network {
   }
 }
 
-/** Derives the MAC from the IP, so that a pod that gets its address back after a reboot matches its peers' ARP caches. */
+/**
+ * Derives a pod's MAC address from its IP. If the pod gets the same IP after a reboot, it also gets the same MAC, so
+ * its peers' ARP entries stay valid.
+ */
 const macOf = (ip: string): string =>
   ['02', '51', ...ip.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
 

@@ -24,7 +24,7 @@ export interface Network {
    * Null if pods share the host's network.
    */
   readonly link: string | null;
-  /** Returns null if pods share the host's network. */
+  /** Returns the pod's attachment to the hub, or null if pods share the host's network. */
   plugOf(uid: string): Plug | null;
   /** Whether a pod can open a TCP connection to a host address. Null if the test was inconclusive. */
   reaches(uid: string, address: string, port: number): Promise<boolean | null>;

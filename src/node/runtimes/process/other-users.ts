@@ -46,8 +46,8 @@ export function linesOf(own: number, self: number, given: readonly IdRange[]): n
 }
 
 /**
- * Builds an ID map that covers every ID that containers can use. ID 0 is Perdure's user, so container ID n appears as n
- * + 1.
+ * Builds an ID map that covers every ID that containers can use. ID 0 is reserved for Perdure's user, which shifts the
+ * rest by one: container ID n appears as n + 1.
  */
 const linesOfAll = (self: number, given: readonly IdRange[]): number[][] =>
   linesOf(0, self, [{ first: self, count: 1 }, ...given]);
@@ -65,7 +65,7 @@ export function outside(n: number, given: readonly IdRange[]): number | null {
   return null;
 }
 
-/** Maps a file owner into a container. IDs beyond the subordinate range become root. */
+/** Returns the UID and GID to give a file in a container. An ID with no subordinate ID to map to becomes 0 (root). */
 export const ownerAmong = ({ users, groups }: OtherUsers, [uid, gid]: readonly [number, number]): [number, number] => [
   outside(uid, users) === null ? 0 : uid,
   outside(gid, groups) === null ? 0 : gid,

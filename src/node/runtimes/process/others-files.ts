@@ -19,8 +19,8 @@ async function withShim(steps: readonly Step[]): Promise<void> {
 }
 
 /**
- * Runs the shim with access to the files of all container users. Returns false without running it if there are no
- * subordinate IDs.
+ * Runs one step of the shim, the native helper, with access to files that rootless containers wrote as any user.
+ * Returns false without running the step if Perdure's user has no subordinate IDs (subuid(5)).
  */
 export async function onFilesOfOthers(step: Step): Promise<boolean> {
   const others = otherUsers();

@@ -24,7 +24,7 @@ export function resumeProcesses(pid: number): void {
   for (const each of companions(pid)) send(each, 'SIGCONT');
 }
 
-/** Whether a process has stopped or exited. One that is blocked on disk I/O stops a little after the signal. */
+/** Whether a process has stopped or exited. SIGSTOP can take effect late, if the process is blocked on disk I/O. */
 function isStill(pid: number): boolean {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');

@@ -42,9 +42,9 @@ function maskOf(capabilities: readonly string[] | null): string {
 }
 
 /**
- * The steps that set the process's user and capabilities. In rootless mode, the namespace's ID map sets the user.
- * Capabilities are restricted in that mode too, although they apply only inside the namespace. `address` is the pod's
- * IP, and is set only for a pod without a network namespace.
+ * Returns the steps that set a container process's user and capabilities. Rootless mode has no `user` step, because the
+ * user namespace's ID map already determines the user. Capabilities are restricted in that mode too, although they
+ * apply only inside the namespace. `address` is the pod's IP, and is set only for a pod without a network namespace.
  */
 export function userSteps(support: Support, identity: Identity, privileges: Privileges, address?: string): Step[] {
   const { uid, gid, groups } = identity;

@@ -241,7 +241,8 @@ export class ProcessRuntime implements Runtime {
       throw error instanceof RuntimeError ? error : new RuntimeError('CreateContainerError', (error as Error).message);
     }
     await container.started();
-    // The Lease may have expired, or the node may have been powered off, while the container started.
+    // Kill the container if the node was powered off while it started. Do the same for a pod that is subject to fencing
+    // if the node's Lease expired in that time.
     if (this.#off || (this.#watchdog.expired && sandbox.member === true)) await container.stop('SIGKILL', 0);
     const { state } = container;
     if (state.reason === 'StartError') {
@@ -279,8 +280,9 @@ export class ProcessRuntime implements Runtime {
   }
 
   /**
-   * Arms the fencing watchdog. It is only a timer in this process, so it cannot fire after the process dies. That is
-   * safe because the control plane dies with the same process, and so cannot start replacement pods.
+   * Arms the fencing watchdog, which kills the pods subject to fencing unless it is armed again within `afterMs`. It is
+   * only a timer in this process, so it cannot fire after the process dies. That is safe because the control plane dies
+   * with the same process, and so cannot start replacement pods.
    */
   watchdog(afterMs: number | null): void {
     this.#watchdog.arm(afterMs);

@@ -88,7 +88,8 @@ export class Sandboxes {
   }
 
   /**
-   * Creates a pod's sandbox. If the pod is no longer allowed to start, `check` must throw, which aborts the creation.
+   * Creates a pod's sandbox. `check` is called once the pod's network is set up. The caller can throw from it to abort
+   * the creation, if the pod is no longer allowed to start.
    */
   async create(spec: SandboxSpec, check: () => void): Promise<SandboxRecord> {
     const present = this.#records.get(spec.uid);

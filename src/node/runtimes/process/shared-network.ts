@@ -46,7 +46,10 @@ export class SharedNetwork {
     return this.#network.gateway;
   }
 
-  /** Reference-counted: pair each call with `close`. Throws RuntimeError if namespaces were requested and cannot be created. */
+  /**
+   * Opens the network. Calls are reference-counted, so pair each with `close`. Throws RuntimeError if the `namespaces`
+   * mode was requested and cannot be set up.
+   */
   open(): Promise<void> {
     this.#users++;
     const [known = null] = this.#taken;

@@ -3,9 +3,9 @@ import { RuntimeError } from '../runtime.ts';
 type Word = string | number;
 
 /**
- * One instruction for the shim (`native/`). It has a name and arguments, and some steps end with a list. Steps before
- * `fork` run in the shim. Steps between `fork` and `init` build the container from outside. The container's first
- * process runs the rest.
+ * One instruction for the shim, the native helper that sets up and supervises containers (`native/`). A step has a name
+ * and arguments, and some steps end with a list. Steps before the `fork` step run in the shim itself. Steps between
+ * `fork` and `init` build the container from outside. The container's first process runs the rest.
  */
 export type Step = readonly [name: string, ...words: (Word | readonly Word[])[]];
 

@@ -6,7 +6,10 @@ import type { Writable } from 'node:stream';
 import { runnableShim } from './shim.ts';
 import { encodeSteps, type Step } from './steps.ts';
 
-/** Runs shim steps synchronously on the host, outside any container. Throws with the shim's error message. */
+/**
+ * Runs the shim (Perdure's native helper) synchronously with these steps, on the host and outside any container. Throws
+ * with the shim's error message.
+ */
 export function carryOut(shim: string, steps: readonly Step[]): void {
   const input = encodeSteps([...steps, ['done']]);
   const { status, stderr, error } = spawnSync(shim, ['try'], { input, env: {}, stdio: 'pipe' });
@@ -50,8 +53,8 @@ export function begin(
 }
 
 /**
- * Returns a runnable shim, for callers that have no directory to copy the shim into (see `runnableShim`). Call
- * `giveBack` when done.
+ * Returns an executable path of the shim. If the installed file is not executable, `runnableShim` needs a directory to
+ * copy it into, so this function creates a temporary one. Call `giveBack` when done, to delete that directory.
  */
 export function borrowShim(): { readonly shim: string; readonly giveBack: () => void } {
   const own = mkdtempSync(join(tmpdir(), 'perdure-shim-'));

@@ -20,16 +20,16 @@ export interface WritableLayer {
 }
 
 /**
- * Returns the mount options with which a directory can hold upper layers, or null if it cannot, as on NFS or another
- * overlay. `volatile` (Linux 5.10) avoids syncing the whole file system at each container exit. It is safe because a layer
- * is discarded with its container.
+ * Returns the overlayfs mount options that work for upper layers in `directory`. Returns null if its file system cannot
+ * hold upper layers, like NFS or another overlay. The option `volatile` (Linux 5.10) is preferred, because it avoids
+ * syncing the whole file system at each container exit. That is safe because a layer is discarded with its container.
  */
 export function overlayOptionsIn(directory: string, support: Support): string | null {
   const works = (options: string): boolean => {
     const trial = mkdtempSync(join(directory, 'trial-'));
     for (const name of ['u', 'w']) mkdirSync(join(trial, name));
-    // If a container uses the host's `/` as its lower layer, its upper directory lies inside that layer. Test the same
-    // arrangement.
+    // Put the test's upper directory inside its lower layer. A container has the same arrangement when its lower layer
+    // is the host's `/`.
     const overlay: Step = ['overlay', '0', '/', options, 0, '', [trial]];
     const failure = tryOut([...namespacesFor(support), ['chdir', trial], ['stage', trial], overlay]);
     removeTreeSync(trial);

@@ -3,7 +3,10 @@ import { parseGoDuration } from '../../../base/time.ts';
 import type { PodView } from '../runtime.ts';
 import { endOf } from './ends.ts';
 
-/** The prefix of the annotations that control simulated pods. `KEY.CONTAINER` applies to one container only. */
+/**
+ * The prefix of the annotations that control simulated pods. A key that ends in a container's name, such as
+ * `ready-after.db`, applies only to that container.
+ */
 export const SIMULATE = 'simulate.perdure.dev/';
 
 /** How one container behaves. Durations in milliseconds. */
@@ -29,7 +32,7 @@ export interface Behaviour {
   readonly livenessFailAfter: number | null;
   /**
    * A host name that the container depends on. If the name does not resolve, the container exits with code 1 on start.
-   * A pod does not depend on its own hostname.
+   * The dependency is ignored if it names the container's own pod.
    */
   readonly needs: string | null;
   /** Pulling the image fails with this text. */
