@@ -18,7 +18,10 @@ export interface StoreEvent<T = unknown> {
   /** The new entry. For a delete, the final state, re-encoded with the revision of the deletion. */
   readonly entry: Entry<T>;
   readonly previous: Entry<T> | null;
-  /** A cache for the code that serves watches, so that frames are encoded once per event rather than per watcher. */
+  /**
+   * A cache of this event's encodings for watch responses. The code that serves watches fills it, so that the event is
+   * not encoded again for each watcher.
+   */
   readonly frames: Map<string, Buffer>;
 }
 

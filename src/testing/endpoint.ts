@@ -27,7 +27,10 @@ function freshCredentials(): Credentials {
   }
 }
 
-/** Connects real-time clients to a test cluster's API server, and the API server to their webhooks. */
+/**
+ * The real network side of a simulated test cluster. It lets external clients, such as kubectl or an operator, reach
+ * the API server, and lets the API server call real webhooks.
+ */
 export class Endpoint implements Outside {
   /** The kubelet endpoints for logs, exec and so on. */
   nodes: NodeDirectory = () => null;

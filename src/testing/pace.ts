@@ -28,8 +28,8 @@ const SLICE_MS = 5;
  */
 const LEAP_MS = 2;
 /**
- * If a sped-up cluster cannot keep pace, it later makes up for at most this much real time. The rest of the backlog is
- * dropped.
+ * If the process is too slow for the requested speed, a sped-up clock falls behind. It later makes up for at most this
+ * many real milliseconds of that delay.
  */
 const MOST_BEHIND_MS = 50;
 /**
@@ -128,8 +128,8 @@ export class Pace implements TimeFlow {
   }
 
   /**
-   * Wraps a client so that its calls count as external traffic. The test might pass the client to an operator, which
-   * needs real time to react.
+   * Wraps a client so that its calls and watch events count as external traffic, which slows the clock to real time.
+   * The test might pass the client to an operator, which needs real time to react.
    */
   client(inner: Client): Client {
     const traffic = this.#traffic;

@@ -119,9 +119,9 @@ export interface TestCluster {
   /** An in-memory backup store. `files` holds its content, by `NAME/FILE`. */
   readonly store: BackupStore & { readonly files: Map<string, Buffer> };
   /**
-   * A message for every at-most-one violation since the start. There are two kinds. In the first, a container started
-   * while another pod of the same name was running. In the second, a ReadWriteOnce PVC was in use on two nodes.
-   * Violations are observed on the nodes, and none is exempt.
+   * A message for every violation of the StatefulSet at-most-one guarantee since the start. Either a container started
+   * while another pod of the same name was running, or a ReadWriteOnce PVC was in use on two nodes. The list reflects
+   * what actually ran on the nodes, and includes violations that the test caused, for example by force-deleting a pod.
    */
   readonly doubles: readonly string[];
   /** Advances cluster time by `ms`. */

@@ -3,7 +3,10 @@ import type { Exchange } from '../apiserver/http/exchange.ts';
 /** Real milliseconds that an external client gets to react to a message before it counts as idle. */
 const QUIET_MS = 50;
 
-/** Tracks activity between a cluster and clients that run in real time. */
+/**
+ * Tracks whether external clients are talking to a test cluster. They run in real time, so the cluster's clock is sped
+ * up only while they are idle.
+ */
 export class Traffic {
   #inFlight = 0;
   #lastMs = Number.NEGATIVE_INFINITY;
@@ -37,7 +40,9 @@ export class Traffic {
     return promise;
   }
 
-  /** The request hook for an API server's listener. */
+  /**
+   * The API server calls this hook for each request. The request counts as in flight until it ends or becomes a stream.
+   */
   readonly onRequest = (exchange: Exchange): (() => void) => {
     const end = this.begin();
     const stream = exchange.stream.bind(exchange);

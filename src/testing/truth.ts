@@ -9,7 +9,10 @@ interface Mount {
 
 const nameOf = ({ namespace, pod }: ContainerFact): string => `${namespace}/${pod}`;
 
-/** Tracks what actually runs on the nodes, and every at-most-one violation, independently of the pod status in the API. */
+/**
+ * Tracks what actually runs on the simulated nodes, regardless of the pod status in the API. `doubles` records each
+ * time that two pods of the same name ran at once, or that a ReadWriteOnce PVC was in use on two nodes.
+ */
 export class Truth {
   readonly doubles: string[] = [];
   readonly #history: ObjectHistory;

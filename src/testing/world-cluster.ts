@@ -36,7 +36,7 @@ function isUsable(world: World, nodes: number): boolean {
 interface Time {
   readonly clock: VirtualClock;
   readonly endpoint: Endpoint | null;
-  /** Called once the cluster is usable. */
+  /** Creates the driver that advances the clock. Called once the cluster is usable. */
   flow(): Promise<TimeFlow>;
 }
 
@@ -48,7 +48,7 @@ function still(): Time {
 
 /**
  * Creates a clock that advances automatically, because external clients cannot advance it. The clock starts one minute
- * in the past. It catches up with real time after the cluster has booted.
+ * in the past, which leaves the cluster that much virtual time to boot. It then catches up with real time.
  */
 async function passing(speed: number, listen: boolean): Promise<Time> {
   if (!(speed >= 1 && speed <= Number.MAX_SAFE_INTEGER))

@@ -1,4 +1,5 @@
-// What the server and the page exchange, besides the views of `perdure/operations`.
+// The messages between the `perdure ui` server and its web page. The types of the views that they carry are defined in
+// `perdure/operations`.
 import { deepEqual, getOwn, isRecord, type JsonRecord, setOwn } from '../base/json.ts';
 import type { ViewName, ViewResult } from '../operations/index.ts';
 import type { HtmlReport } from '../report/model.ts';
@@ -12,8 +13,8 @@ export interface ClusterName {
 }
 
 /**
- * The state of a view. `GET /api/view` sends one patch to the frame per line, and the first patch applies to `{}`. An
- * empty patch is a heartbeat.
+ * The current state of a view. `GET /api/view` streams it as merge patches, one per line. The page starts from `{}` and
+ * applies each patch to get the next frame. An empty patch is a heartbeat.
  */
 export interface Frame<Name extends ViewName = ViewName> extends ViewResult<Name> {
   readonly cluster: ClusterName;

@@ -1,6 +1,9 @@
 import type { Database } from './database.ts';
 
-/** A database's protocol and capabilities: how its members respond to its profile's requests. */
+/**
+ * Describes how a simulated database imitates a real product, such as etcd: which features it has, and how its members
+ * respond to the requests of that product's DataProfile.
+ */
 export interface Dialect {
   /** The image name, which selects the profile. */
   readonly image: string;
@@ -17,7 +20,10 @@ export interface Dialect {
   answer(database: Database, member: string, path: string, post: unknown): unknown;
 }
 
-/** The path under which a dialect answers its profile's command. */
+/**
+ * The `path` that `Dialect.answer` receives when a profile runs a command in the pod instead of sending an HTTP
+ * request.
+ */
 export const EXEC = 'exec';
 /**
  * The data set identity that members report. It is a constant, because all simulated members hold the same data set.

@@ -1,11 +1,12 @@
-/** The database's built-in failover behavior, which profiles do not describe. */
+/** How a simulated database fails over by itself. A DataProfile does not describe this behavior. */
 export interface FailoverBehavior {
   /** Interval between health checks, at which lagging members catch up and a missing leader is replaced. */
   readonly lookMs: number;
   /** How long the leader must be missing before an up-to-date member takes over. Infinity disables failover. */
   readonly electAfterMs: number;
   /**
-   * How long the members wait for an absent member that has more data. After this time they continue without that data.
+   * How long an election waits for a member that is down and has more data than the running members. After this time,
+   * the running members continue without that data.
    */
   readonly giveUpAfterMs: number;
   /** Maximum number of acknowledged writes that a failover may lose. */

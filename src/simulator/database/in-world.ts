@@ -67,7 +67,10 @@ export function shardedDatabaseOf(world: World, random: SeededRandom): ShardedDa
 /** The database that a pod is a member of. */
 export type DatabaseOfPod = (namespace: string, pod: string) => Pick<Database, 'runsAs' | 'answer'> | undefined;
 
-/** The transport from a component to the members. It passes through the API server and the member's node, either of which may be down. */
+/**
+ * Creates the transport through which `program` queries database members. A real query passes through the API server
+ * and the member's node, so a simulated query times out if `isCut` returns true or the node is unreachable.
+ */
 function memberTransport(
   program: Program,
   members: DatabaseOfPod,
@@ -96,7 +99,7 @@ function memberTransport(
   return transport;
 }
 
-/** Installs the DataPolicy guard in a running API server, as Perdure does. */
+/** Installs the DataPolicy admission guard in a running API server, as `perdure up` does. */
 export function guardData(server: ApiServer, program: Program, members: DatabaseOfPod, world: World): void {
   const { clock } = program;
   const user = { name: 'system:perdure-data-policy', groups: ['system:masters'] };

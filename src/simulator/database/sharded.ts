@@ -33,9 +33,9 @@ interface Surroundings {
 }
 
 /**
- * The ground truth of a leaderless database: partitions with three replicas each, under constant writes. The database's
- * settings apply to all members and survive restarts. A change made by a DataProfile action therefore lasts until it is
- * undone.
+ * Simulates a leaderless database under constant writes. Its partitions have three replicas each. The settings that
+ * DataProfile actions change (`maintenance` and `excluded`) are cluster-wide and survive restarts, so a change lasts
+ * until another action undoes it.
  */
 export class ShardedDatabase {
   /** Members in maintenance, with the time by which their clients will have moved to other members. */

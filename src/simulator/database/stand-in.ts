@@ -68,7 +68,7 @@ interface Speech {
   formatName(format: number): string;
 }
 
-/** The dialect that responds to the requests of a `standInFor` profile. */
+/** Creates the dialect, or request handler, with which simulated members respond to a profile built by `standInFor`. */
 export function standInDialect({ profile, votes, hasFixedLeader, formatName }: Speech): Dialect {
   const reported = profile === undefined ? [] : reportedFacts(profile);
   const factsOf = (database: Database, member: string): object => {

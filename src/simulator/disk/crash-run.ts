@@ -88,7 +88,10 @@ class CrashRun {
     };
   }
 
-  /** Opens the store, retrying on disk errors. First resets the disk's capacity, as an operator who frees space would. */
+  /**
+   * Opens the store, retrying on disk errors. The disk may be full, so it is first given some free space, as an
+   * administrator would do.
+   */
   async #open(): Promise<MemoryStore | null> {
     const oracle = this.#oracle;
     this.#disk.faults.capacityBytes = this.#disk.sizeBytes + this.#random.int(8, 150) * 1024;

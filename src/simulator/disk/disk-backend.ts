@@ -31,9 +31,9 @@ export class DiskBackend implements Backend {
   /**
    * Recovers the state from the log. Rejects with DiskError or LogDamaged.
    *
-   * Everything recovered must be durable, even a batch that was never acknowledged, because clients can read it from
-   * now on. So this method first syncs whatever a killed process left in the page cache, and then reads from the medium
-   * instead of the cache.
+   * Clients can read whatever is recovered, even a batch that was never acknowledged, so all of it has to survive the
+   * next crash. This method therefore first syncs whatever a killed process left in the page cache. It then bypasses
+   * the cache and reads what is physically on the disk.
    */
   async load(): Promise<BackendState> {
     await this.sync(this.#disk);
@@ -51,7 +51,10 @@ export class DiskBackend implements Backend {
     };
   }
 
-  /** Rejects with DiskError, after which the store rejects writes until it is reopened. */
+  /**
+   * Appends a batch to the log and syncs it. If the disk fails, this method rejects with DiskError, and the store then
+   * refuses writes until it is reopened.
+   */
   async commit(batch: readonly BackendWrite[], revision: number): Promise<void> {
     const frame = encodeFrame(batch, revision, this.#checksum);
     this.#known?.written(this.#endBytes, frame, frameOf(batch, revision, frame));

@@ -19,8 +19,9 @@ function attemptOf(event: StoreEvent): Attempt {
 }
 
 /**
- * Checks from outside what a store must retain after a process or host crash (invariant S15). It is notified of every write that
- * is started, acknowledged or observed, and inspects the store after each reopening. Violations are collected in `breaches`.
+ * Checks that a store retains its writes across process and host crashes (invariant S15 in src/simulator/README.md).
+ * The caller reports every write when it is started, acknowledged or seen by a watch. Each time the store is reopened,
+ * the oracle compares its content with those reports. Violations are collected in `breaches`.
  */
 export class DurabilityOracle {
   readonly breaches: string[] = [];
@@ -52,7 +53,10 @@ export class DurabilityOracle {
     return this.#past.at(-1)?.revision ?? 0;
   }
 
-  /** Records an accepted write. `expected` must match the latest write to the key, including pending ones. */
+  /**
+   * Records a write that the store accepted. Reports a breach if the write's precondition, `expected`, does not match
+   * the latest write to the key, even if that latest write is not committed yet.
+   */
   begun(attempt: Attempt, expected: Expectation): void {
     const last = this.#begun.at(-1)?.revision ?? this.settledRevision;
     const before = this.#begun.findLast(({ key }) => key === attempt.key) ?? this.#state.get(attempt.key);
@@ -168,7 +172,7 @@ export class DurabilityOracle {
     }
   }
 
-  /** Applying the events to a list at the old revision must give the current list. */
+  /** Checks that listing the store at `revision` and then applying `events` gives the store's current content. */
   #compareListThen(store: Store, revision: number, events: readonly StoreEvent[]): void {
     const then = this.#listAt(store, revision);
     if (then === null) return;

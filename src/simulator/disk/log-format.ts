@@ -107,11 +107,11 @@ export interface RecoveredLog {
 }
 
 /**
- * Reads frames up to the first incomplete one. Batches are written one at a time, so a crash can tear only the last
- * frame, which is not acknowledged yet. If complete frames of this log follow, an acknowledged frame was destroyed, and
- * LogDamaged is thrown.
+ * Reads frames from the disk content (`image`), up to the first incomplete frame. Batches are written one at a time, so
+ * a crash can tear only the last frame, which is not acknowledged yet. If a complete frame with a newer revision
+ * follows the broken frame, the broken frame had been acknowledged, and LogDamaged is thrown.
  *
- * The `known` callback returns a cached frame if its bytes are unchanged.
+ * To avoid decoding a frame again, `known` may return a cached frame whose bytes on disk are unchanged.
  */
 export function recoverLog(
   image: Buffer,

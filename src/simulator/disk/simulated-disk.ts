@@ -52,7 +52,7 @@ export class DiskError extends Error {
 export interface OpenDisk {
   /** Writes to the page cache. On DiskError ENOSPC, nothing is written. */
   write(offset: number, bytes: Buffer): void;
-  /** Resolves when all earlier writes are on the medium. Rejects with DiskError EIO. */
+  /** Resolves when all earlier writes are on the medium (the persistent storage). Rejects with DiskError EIO. */
   sync(): Promise<void>;
   /**
    * Reads from the medium instead of the page cache. The two can differ, because the cache still holds pages whose sync
@@ -185,7 +185,10 @@ export class SimulatedDisk {
     return delayMs + stallMs;
   }
 
-  /** After EIO, the kernel marks the pages clean, although about half of them never reached the medium. */
+  /**
+   * Simulates the data loss of a failed sync. After EIO, a kernel marks the pages clean even if they were not written,
+   * so no later sync retries them. Here, each sector of the sync has a 50% chance of never reaching the medium.
+   */
   #forget(flush: Flush): void {
     for (const [sector, old] of flush.sectors) {
       if (below(this.#random, 2) === 0) continue;
@@ -235,7 +238,8 @@ export class SimulatedDisk {
   }
 
   #medium(): Buffer {
-    // Fast path: with no unsynced sectors, the medium equals the cache. Synced sectors are never rewritten.
+    // Fast path: with no unsynced sectors, the medium equals the cache. No copy is needed, because the log that uses
+    // this disk never rewrites a synced sector.
     if (this.#dirty.size === 0 && this.#flush === null && this.#forgotten.size === 0) {
       return this.#cache.subarray(0, this.#sizeBytes);
     }

@@ -1,7 +1,10 @@
 import type { SeededRandom } from '../time/seeded-random.ts';
 import type { World } from '../world/world.ts';
 
-/** An injected fault, with enough detail to replay it without the generator, so that a run can be shrunk. */
+/**
+ * An injected fault, with all its random choices already made. A failed run can therefore be replayed with some steps
+ * left out, to find the few that cause the failure (shrinking).
+ */
 export interface FaultStep {
   readonly kind: 'fault';
   /** Virtual milliseconds since the beginning of the fault phase. */

@@ -16,7 +16,10 @@ const ALL_PHASES: readonly Phase[] = ['Pending', 'Running', 'Failed', 'Succeeded
 
 const slotsOf = (pods: readonly PodState[]): readonly Slot[] => [ABSENT, ...pods.map((pod) => slot(pod, null))];
 
-/** Every combination of phase, readiness, old or updated revision, and termination. */
+/**
+ * Each list in this file is an alphabet: the states (slots) that the model checker tries at each ordinal of a
+ * StatefulSet. This list has every combination of phase, readiness, old (A) or updated (B) revision, and termination.
+ */
 export const PHASES = slotsOf(
   ALL_PHASES.flatMap((phase) =>
     (['no', 'yes'] as const).flatMap((ready) =>

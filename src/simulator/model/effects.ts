@@ -5,7 +5,7 @@ import type { Pass, Step } from './pass.ts';
 import { isFinished } from './view.ts';
 import { type ClaimState, claimState, podState, type Slot, slot, type World } from './world.ts';
 
-/** The state after a complete or partial pass. */
+/** The state of the pods and PVCs after all or part of a pass, which is one reconcile of the StatefulSet. */
 interface Effect {
   readonly slots: readonly Slot[];
   /** True if a write was rejected. The pass then ended after the batch that contained the write. */
@@ -15,13 +15,16 @@ interface Effect {
 interface ExecuteOptions {
   /** The controller crashes after this many steps. */
   readonly limit?: number;
-  /** Called before each step, with the slot at its ordinal. */
+  /** Called before each step, with the state of the pod and PVC at the step's ordinal. */
   readonly before?: (step: Step, found: Slot) => void;
   /** Called after each step that succeeded. */
   readonly after?: (step: Step, left: Slot) => void;
 }
 
-/** Applies a pass as the writer and the API server would: adoption and release first, then each batch in order. */
+/**
+ * Computes the state after the controller's writes in `pass`. Adoptions and releases are applied first, and then each
+ * batch of steps in order, as in the real controller.
+ */
 export function execute(world: World, pass: Pass, options: ExecuteOptions = {}): Effect {
   const slots = [...world.slots];
   for (const pod of pass.adopted) setOwner(slots, ordinalOfName(pod.metadata.name), 'set');

@@ -1,7 +1,10 @@
 import { removedPod } from './effects.ts';
 import { claimState, isReady, type PodState, podState, type Setting, type Slot, slot } from './world.ts';
 
-/** The kubelet's next fault-free step for a slot's pod, or null if there is none. */
+/**
+ * Returns the state of a slot (one ordinal's pod and PVC) after a healthy kubelet has advanced the pod by one step,
+ * such as from Pending to Running. Returns null if the kubelet has nothing to do.
+ */
 export function podStep(setting: Setting, found: Slot): Slot | null {
   const { pod, claim } = found;
   if (pod === null) return null;
@@ -24,7 +27,10 @@ function nextState({ claims, minReadySeconds }: Setting, { claim }: Slot, pod: P
   }
 }
 
-/** The next step of the garbage collector and pvc-protection for a slot's PVC, or null if there is none. */
+/**
+ * Returns the state of a slot after the garbage collector or the pvc-protection controller has acted once on its PVC.
+ * Returns null if neither has anything to do.
+ */
 export function claimStep({ pod, claim }: Slot): Slot | null {
   if (claim === null) return null;
   // The pvc-protection finalizer ignores unscheduled pods, which this model represents as Pending.

@@ -8,11 +8,11 @@ export interface Violation {
   readonly invariant: string;
   /** Description of the violation. */
   readonly text: string;
-  /** One-line description of the world in which it occurred. */
+  /** One-line description of the world (the state of a StatefulSet, its pods and its PVCs) that has the violation. */
   readonly world: string;
 }
 
-/** How often a predicate applied, and how often it was violated. */
+/** How often an invariant applied, and how often it was violated. */
 export interface Tally {
   readonly id: string;
   readonly name: string;
@@ -22,7 +22,7 @@ export interface Tally {
 
 export const newTallies = (): Tally[] => INVARIANTS.map(({ id, name }) => ({ id, name, evaluated: 0, violated: 0 }));
 
-/** Checks the controller's decision in one world against every predicate. */
+/** Checks the controller's decision in one world against every invariant. */
 export function checkWorld(
   world: World,
   decisions: Decisions,
@@ -50,11 +50,11 @@ interface WorldsOptions {
   readonly families?: readonly Family[];
   /** Stop at the first violation for which this returns true. */
   readonly until?: (violation: Violation) => boolean;
-  /** How many violations of each predicate to store, along with their worlds. Further violations are only counted. */
+  /** How many violations of each invariant to store, along with their worlds. Further violations are only counted. */
   readonly keep?: number;
 }
 
-/** Keeps the first few violations of each predicate, and tracks whether to stop. */
+/** Keeps the first few violations of each invariant, and tracks whether the exploration should stop. */
 export class Findings {
   readonly violations: Violation[] = [];
   readonly #counts = new Map<string, number>();

@@ -3,8 +3,9 @@ import { MIN_READY_SECONDS } from './objects.ts';
 import { DEFAULT_SETTING, type Revision, type Setting, type Slot, type World } from './world.ts';
 
 /**
- * A group of worlds to enumerate. Each of the `settings` is combined with every way of assigning the slots in
- * `alphabet` to the ordinals.
+ * A group of worlds for the model checker to enumerate. A world is one StatefulSet configuration from `settings`, plus
+ * one pod and PVC state from `alphabet` at each ordinal. For example, an alphabet of 6 states and 3 ordinals give 216
+ * combinations for each setting.
  */
 export interface Family {
   readonly name: string;

@@ -5,18 +5,21 @@ import { MUTANTS } from './mutants/index.ts';
 import type { Mutant } from './mutants/mutant.ts';
 
 /**
- * Only every 101st world is checked, which is enough to expose the mutations. The number is prime because the
- * enumeration cycles through the same slot states. A stride that matched a cycle would always sample the same state.
+ * The search checks only every 101st world (state of a StatefulSet and its pods), which is enough to expose the
+ * mutations. The number is prime because the enumeration repeatedly cycles through a list of pod states. A stride that
+ * is a multiple of the list's length would always give the first pod the same state.
  */
 const SAMPLE = 101;
 
 export interface Catch {
   readonly mutant: Mutant;
-  /** The violation of the expected predicate, or null if the mutant survived. */
+  /** The violation of the invariant named by `mutant.caughtBy`, or null if the search found none. */
   readonly violation: Violation | null;
 }
 
-/** Searches for a world in which a mutation violates the predicate that should catch it. */
+/**
+ * Searches for a world in which a mutation (a deliberate controller bug) violates the invariant that should catch it.
+ */
 export function hunt(mutant: Mutant): Catch {
   const { decisions, caughtBy, optIn = false } = mutant;
   const families = FAMILIES.filter((family) => family.name.startsWith('opt-ins') === optIn);

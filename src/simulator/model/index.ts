@@ -15,9 +15,9 @@ import { STARTS, type Start } from './walks.ts';
 import { describeSetting } from './world.ts';
 
 interface ModelOptions {
-  /** Check only every n-th world in the single-pass exploration. Default: 1 (all). */
+  /** When checking single reconciles, check only every n-th world (state of a set and its pods). Default: 1 (all). */
   readonly stride?: number;
-  /** Walk only every n-th setting. Default: 1 (all). */
+  /** A walk follows a set through successive reconciles. Walk only every n-th set configuration. Default: 1 (all). */
   readonly walkStride?: number;
   /** The decision functions under test. Mutation tests replace the real ones. */
   readonly decisions?: Decisions;
@@ -35,9 +35,9 @@ interface WalkReport extends PartReport {
 }
 
 export interface ModelReport {
-  /** Total number of single-pass worlds and walk states. */
+  /** The total number of states checked, in `families` and `walks` together. */
   readonly states: number;
-  /** Worlds checked for a single pass, by family. */
+  /** The worlds in which a single reconcile was checked, grouped as in families.ts. */
   readonly families: readonly PartReport[];
   /** States reached by walks, each followed to a steady state. */
   readonly walks: readonly WalkReport[];

@@ -5,7 +5,7 @@ import { POD_NAME_LABEL, type PodTemplate, type StatefulSet } from '../../contro
 import type { ObjectMeta, OwnerReference } from '../../schema/object.ts';
 import { DEFAULT_SETTING, isReady, type PodState, type Revision, type Setting } from './world.ts';
 
-/** The time of every decision. */
+/** The fixed current time that the model passes to the controller. */
 export const NOW = Date.UTC(2026, 0, 1, 12);
 export const GENERATION = 7;
 export const MIN_READY_SECONDS = 10;

@@ -8,7 +8,7 @@ import { claimObject } from './claim-objects.ts';
 import { NOW, namedRevision, ordinalOfName, podObject, setObject } from './objects.ts';
 import { podState, type Revision, type World } from './world.ts';
 
-/** The controller's pure functions. A mutation replaces one of them. */
+/** The StatefulSet controller's pure decision functions. A mutation test replaces one of them with a buggy version. */
 export interface Decisions {
   readonly decide: typeof decide;
   readonly decideMembership: typeof decideMembership;
@@ -31,7 +31,7 @@ export interface Step {
   readonly pod: Pod;
 }
 
-/** What one pass does in a world, if every write succeeds. */
+/** What the controller does in one reconcile of a StatefulSet, assuming that every write succeeds. */
 export interface Pass {
   readonly steps: readonly Step[];
   readonly adopted: readonly Pod[];

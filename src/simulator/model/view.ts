@@ -1,17 +1,19 @@
 import type { Pass, Step } from './pass.ts';
 import type { ClaimState, PodState, Setting, World } from './world.ts';
 
-/** The state of one ordinal, as the predicates see it. */
+/** The pod and PVC at one ordinal, in the form that the invariants check. */
 export interface Member {
   readonly ordinal: number;
   /** Index among the ordinals in range, or -1 if out of range. */
   readonly index: number;
-  /** The pod the set claims at this ordinal, or null. */
+  /** The pod at this ordinal if the set claims it (owns or adopts it), and otherwise null. */
   readonly pod: PodState | null;
   readonly claim: ClaimState | null;
 }
 
-/** A world and the pass over it: the complete input of a predicate. */
+/**
+ * The input of an invariant: the state of a StatefulSet (`world`), and what one reconcile does in that state (`pass`).
+ */
 export interface View {
   readonly world: World;
   readonly setting: Setting;
@@ -95,7 +97,10 @@ export function isHeldBack(setting: Setting, { pod, claim }: Member): boolean {
   return pod === null && setting.claims && setting.whenScaled === 'Delete' && hasPodRef(claim);
 }
 
-/** If the pod does not exist, any pod reference on the PVC is stale, whatever its UID. */
+/**
+ * Whether the PVC has an owner reference to a pod. The UID is ignored: this is called only for an ordinal that has no
+ * pod, so every reference to a pod is stale.
+ */
 const hasPodRef = (claim: ClaimState | null): boolean =>
   claim?.refs.some((ref) => ref === 'pod' || ref === 'pod-loose' || ref === 'old-pod') === true;
 

@@ -9,10 +9,13 @@ import type { Decisions, Pass } from './pass.ts';
 import { isInRange, viewOf } from './view.ts';
 import { describeWorld, isReady, type Revision, type Setting, type Slot, type World } from './world.ts';
 
-/** A node of the state graph: a world, and the next world after every component has had a turn. */
+/** A node of the state graph. Its `world` is one state of a StatefulSet, its pods and its PVCs. */
 interface Node {
   readonly world: World;
-  /** The node after one round: a complete pass, then one step of every kubelet and of the garbage collector. */
+  /**
+   * The index of the node that follows after every component has had a turn: a complete controller pass (reconcile),
+   * then one step of every kubelet and of the garbage collector.
+   */
   readonly fair: number;
 }
 
@@ -22,7 +25,7 @@ interface WalkOptions {
   readonly decisions: Decisions;
   readonly tallies: Tally[];
   readonly findings: Findings;
-  /** An invariant for every reachable state, in addition to the predicates on the decision. */
+  /** An extra check of every reachable state. It returns a description of the violation, or null. */
   readonly always: ((world: World) => string | null) | undefined;
   /** Pods at these revisions never become ready, which models a bad template. */
   readonly neverReady: readonly Revision[];
@@ -51,7 +54,7 @@ export function walk(options: WalkOptions): WalkResult {
   return { states: graph.size, trapped: graph.trapped };
 }
 
-/** Upper bound on the number of distinct slots. */
+/** Upper bound on the number of distinct slot IDs. A world's key uses its slot IDs as digits in this base. */
 const BASE = 4096;
 
 class Graph {
@@ -143,7 +146,10 @@ class Graph {
     }
   }
 
-  /** Why a fixed point is not a valid final state, or null if it is. */
+  /**
+   * For a node whose world no longer changes, returns why that world is not a valid final state, or null if it is
+   * valid.
+   */
   #whyNotFinal(at: number): string | null {
     const { world } = this.#nodes[at]!;
     const { setting, slots } = world;

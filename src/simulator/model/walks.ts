@@ -13,7 +13,10 @@ import {
   type World,
 } from './world.ts';
 
-/** The starting points of a walk: every world of a family, or a healthy set. */
+/**
+ * Defines a walk, which visits every world (state of a StatefulSet, its pods and its PVCs) that is reachable from the
+ * `initial` worlds. The walk runs once for each of the `settings`.
+ */
 export interface Start {
   readonly name: string;
   readonly settings: readonly Setting[];
@@ -29,7 +32,7 @@ export interface Start {
 const policy = ['OrderedReady', 'Parallel'] as const;
 const CHOICES = ['Retain', 'Delete'] as const;
 
-/** Every combination of slots. */
+/** Starts a walk from every combination of the pod and PVC states in `alphabet`, with one state per ordinal. */
 export function anyWorld(alphabet: readonly Slot[], ordinals: number): (setting: Setting) => readonly World[] {
   return (setting) => {
     const worlds: World[] = [];

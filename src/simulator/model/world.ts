@@ -65,11 +65,11 @@ export interface Setting {
   readonly claims: boolean;
   /** The set has a deletionTimestamp. */
   readonly deleting: boolean;
-  /** Opt-in `max-unavailable-counting: corrected`. */
+  /** Whether the set has the annotation `perdure.dev/max-unavailable-counting: corrected`. */
   readonly correctedCounting: boolean;
-  /** Opt-in `stuck-rollout: replace-never-ready`. */
+  /** Whether the set has the annotation `perdure.dev/stuck-rollout: replace-never-ready`. */
   readonly replaceNeverReady: boolean;
-  /** Opt-in `reserved-ordinals`, or null if unset. */
+  /** The ordinals in the annotation `perdure.dev/reserved-ordinals`, which get no pods. Null if it is not set. */
   readonly reserved: readonly number[] | null;
 }
 

@@ -90,8 +90,8 @@ const reset = (): Error => new Error('read ECONNRESET: connection reset by peer'
 
 const isWrite = ({ verb }: Call): boolean => verb !== 'get' && verb !== 'list';
 /**
- * Returns the resource name under which one-off faults for this call are looked up. Returns '' for a read, because
- * these faults target only writes.
+ * Returns the resource name under which to look up faults armed with `Link.injectOnce`. A read gets '', which matches
+ * no fault, so that the fault stays armed for the next write.
  */
 const faultTargetOf = (call: Call): string => (isWrite(call) ? call.target.resource : '');
 

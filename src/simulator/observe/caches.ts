@@ -7,7 +7,7 @@ import type { Program } from '../world/program.ts';
 export interface Cache {
   /** The names of the program and the resource. */
   readonly name: string;
-  /** The resource as the history names it, such as `core/pods`. */
+  /** The API group and resource, such as `core/pods`. */
   readonly resource: string;
   /** False until the initial list has completed. */
   readonly synced: boolean;
@@ -51,7 +51,7 @@ export class Caches {
     return null;
   }
 
-  /** The caches of one program, given the first part of its name (`kube-dns`). */
+  /** Returns the caches of a program, given its name without the `#…` suffix, such as `kube-dns`. */
   of(program: string): readonly Cache[] {
     return cachesOf(this.#readers.filter((reader) => reader.program.name.startsWith(`${program}#`)));
   }

@@ -76,7 +76,10 @@ export class ContainerWatch {
   // biome-ignore lint/suspicious/noExplicitAny: pods as stored
   readonly #pods = new Map<string, { namespace: string; name: string; pod: any }>();
 
-  /** Records that a pod (`namespace/name`) has mounted these PVCs. `volumes` are their volumes as the node knows them. */
+  /**
+   * Records that a pod (`namespace/name`) has mounted these PVCs. `volumes` names the PVs that the node believes the
+   * PVCs are bound to.
+   */
   mounted(podUid: string, pod: string, claims: readonly string[], volumes: readonly string[]): void {
     if (this.#mounts.has(podUid)) return;
     this.#mounts.set(podUid, { pod, claims });

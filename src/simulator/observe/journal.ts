@@ -19,7 +19,7 @@ export interface ContainerFact {
   readonly claims: readonly string[];
 }
 
-/** The revision of each of a program's caches, by resource (`pods` …). */
+/** The store revision that each of a program's informer caches has reached, by resource name, such as `pods`. */
 export type Seen = Readonly<Record<string, number>>;
 
 interface At {

@@ -28,7 +28,7 @@ export function drawAutoscaler(random: SeededRandom): object {
   };
 }
 
-/** Used only in seeds with the `workloads` theme. */
+/** Adds or changes an autoscaler. Used only in runs that have stateless workloads (the `workloads` theme). */
 export const autoscale: OperationDefinition = {
   name: 'autoscale',
   title: 'adds an autoscaler to a workload, or changes its bounds',

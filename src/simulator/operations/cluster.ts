@@ -25,8 +25,8 @@ export const URGENT = 'urgent';
 const PRIORITY_CLASSES: Target = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
 
 /**
- * Optional features that a seed exercises in addition to StatefulSets and faults. Each theme slows the run down, so no
- * seed enables all of them.
+ * Optional features that a simulated run exercises in addition to StatefulSets and faults. The run's random seed
+ * selects them. Each theme slows the run down, so no seed enables all of them.
  */
 export interface Themes {
   /** Snapshots are taken and restored. */
@@ -41,7 +41,10 @@ export interface Themes {
   readonly jobs: boolean;
   /** The dialect of a database that runs under a DataPolicy instead of the usual StatefulSets, or null for none. */
   readonly database: Dialect | null;
-  /** Like `database`, but a sharded one, whose profile has verdicts and long-running actions. */
+  /**
+   * Like `database`, but the database is sharded. Its members report whether they may stop, and its DataProfile has
+   * long-running actions, such as draining a member.
+   */
   readonly sharded: boolean;
 }
 

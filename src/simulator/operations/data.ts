@@ -180,7 +180,7 @@ export const pausePolicy: OperationDefinition = {
   },
 };
 
-/** User operations for seeds that have a database. */
+/** User operations for simulated runs that have a database. */
 export const DATA_OPERATIONS: readonly OperationDefinition[] = [
   createDatabase,
   updateDatabase,
@@ -200,9 +200,9 @@ const MAX_ROUNDS = 40;
 const WITHOUT_POLICY_EVERY = 4;
 
 /**
- * Simulates the user's repairs after faults end. Members catch up and the policy is unpaused. The set gets an image
- * that reads all formats. If the database has no switchover, the lowest ordinal becomes leader. Some runs delete the
- * policy, even in the middle of an operation.
+ * Simulates the user's repairs after faults end, so that the cluster can converge. Members catch up, and the policy is
+ * unpaused. The set gets the newest image, which reads all data formats. If the policy cannot request a switchover from
+ * this database, the user makes ordinal 0 the leader. Some runs delete the policy, even in the middle of an operation.
  */
 export async function repairDatabase(world: World): Promise<void> {
   const { database, client, clock } = world;

@@ -15,7 +15,7 @@ import { restart, roll, rollBad } from './template.ts';
 import { runUrgent } from './urgent.ts';
 import { WORKLOAD_OPERATIONS } from './workloads.ts';
 
-/** User operations for every seed without a database. */
+/** User operations for every simulated run that has no database. */
 const COMMON_OPERATIONS: readonly OperationDefinition[] = [
   createSet,
   deleteSet,
@@ -47,7 +47,7 @@ const COMMON_OPERATIONS: readonly OperationDefinition[] = [
   deleteBudget,
 ];
 
-/** All user operations, across all themes. */
+/** All user operations, including those that only some runs use. */
 export const OPERATIONS: readonly OperationDefinition[] = [
   ...COMMON_OPERATIONS,
   ...WORKLOAD_OPERATIONS,

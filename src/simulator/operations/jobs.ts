@@ -73,5 +73,5 @@ const changeCronJob: OperationDefinition = {
   },
 };
 
-/** User operations for seeds that have Jobs. */
+/** User operations for simulated runs that have Jobs. */
 export const JOB_OPERATIONS: readonly OperationDefinition[] = [runJob, suspendJob, deleteJob, changeCronJob];

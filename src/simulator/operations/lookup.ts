@@ -23,7 +23,10 @@ export function anyName(random: SeededRandom, objects: readonly KubeObject[]): s
   return objects.length === 0 ? null : (random.pick(objects).metadata.name ?? null);
 }
 
-/** Operation parameters that include `name`, or null if `name` is null. */
+/**
+ * Builds an operation's parameters from `name` and `more`. Returns null if `name` is null, which means that the
+ * operation has no object to act on.
+ */
 export function named(
   name: string | null,
   more: Readonly<Record<string, unknown>> = {},

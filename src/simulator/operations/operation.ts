@@ -1,7 +1,7 @@
 import type { SeededRandom } from '../time/seeded-random.ts';
 import type { World } from '../world/world.ts';
 
-/** A user operation, with enough detail to replay it without the generator. */
+/** A user operation, with all its random choices already made, so that it can be replayed exactly. */
 export interface OperationStep {
   readonly kind: 'operation';
   /** Virtual milliseconds since the beginning of the fault phase. */

@@ -23,7 +23,10 @@ const MAX_ROUNDS = 8;
 /** Number of rounds after which a pod that is waiting for an unbound PVC is deleted. */
 const UNBOUND_CLAIM_ROUNDS = 3;
 
-/** Number of rounds for which the node is drained. It is then uncordoned, so that pods that can run nowhere else return. */
+/**
+ * `repair` drains one node for this many rounds. It then uncordons the node, so that pods that can run nowhere else can
+ * start again.
+ */
 const DRAIN_ROUNDS = 5;
 /** Name of the journal entry that marks the end of the drain. */
 export const DRAIN_OVER = 'drain-over';
@@ -116,8 +119,8 @@ function hasUnboundClaim(world: World, pod: KubeObject): boolean {
 }
 
 /**
- * Whether a set with `whenScaled: Delete` is missing a pod. The pod may have been waiting for its predecessor's PVC to
- * be deleted. The controller does not watch PVCs, so it retries only when another event arrives.
+ * Whether a set with `whenScaled: Delete` is missing a pod. The controller may have put off creating the pod until its
+ * predecessor's PVC was deleted. The controller does not watch PVCs, so `repair` has to trigger another reconcile.
  */
 function lacksMember(world: World, set: KubeObject): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
@@ -126,7 +129,10 @@ function lacksMember(world: World, set: KubeObject): boolean {
   );
 }
 
-/** Whether a user deleted one of the set's revisions. The next pass recreates it, but the deletion does not trigger a pass. */
+/**
+ * Whether a ControllerRevision named in the set's status has been deleted. The next reconcile recreates it, but the
+ * deletion does not trigger a reconcile, so `repair` has to.
+ */
 function lacksRevision(world: World, { status }: KubeObject): boolean {
   return [status?.currentRevision, status?.updateRevision].some(
     (name) => name !== undefined && world.history.now(`apps/controllerrevisions/${NAMESPACE}/${name}`) === null,
@@ -216,7 +222,10 @@ function isGoing(world: World, claim: string): boolean {
   );
 }
 
-/** False for an adopted pod that lacks the volumes for the set's PVCs. The controller's repair of such a pod fails forever. */
+/**
+ * Whether the pod has a volume for each of its set's volumeClaimTemplates. An adopted pod may not. The controller then
+ * keeps trying to add the volumes, and always fails, because a pod's volumes are immutable.
+ */
 function hasVolumes(world: World, pod: KubeObject): boolean {
   const templates: readonly { readonly metadata: { readonly name: string } }[] =
     owner(world, pod)?.spec.volumeClaimTemplates ?? [];

@@ -1,4 +1,4 @@
-// User operations for seeds with a sharded database: one or two StatefulSets under one DataPolicy.
+// User operations for simulated runs with a sharded database: one or two StatefulSets under one DataPolicy.
 import { sleep } from '../../base/clock.ts';
 import type { Target } from '../../client/client.ts';
 import { PODS, STATEFUL_SETS } from '../../client/resources.ts';
@@ -155,8 +155,8 @@ const POLL_MS = 30_000;
 const MAX_ROUNDS = 60;
 
 /**
- * Simulates the user's repairs after faults end. The user unpauses the policy, ensures enough members, and overrides
- * the drain of a lost member.
+ * Simulates the user's repairs after faults end. The user unpauses the policy and ensures at least three members. If a
+ * member disappeared before its data was moved away, the user overrides the policy's wait for that drain.
  */
 export async function repairSharded(world: World): Promise<void> {
   const { sharded, client, clock } = world;

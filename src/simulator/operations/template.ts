@@ -5,7 +5,7 @@ import { IMAGES, TROUBLES } from './manifests.ts';
 import type { OperationDefinition } from './operation.ts';
 import { patchSpec } from './spec.ts';
 
-/** A merge patch that removes all failure annotations from a template. */
+/** A merge patch that removes all annotations that make a simulated pod fail. */
 export const CLEAR_FAILURES: Readonly<Record<string, null>> = Object.fromEntries(
   ['never-ready', 'crash-loop', 'exit-after', 'image-error', 'liveness-fail-after'].map((key) => [
     `${SIMULATE}${key}`,
@@ -13,7 +13,7 @@ export const CLEAR_FAILURES: Readonly<Record<string, null>> = Object.fromEntries
   ]),
 );
 
-/** Whether a template or pod has a failure annotation, from which it does not recover by itself. */
+/** Whether a template or pod has an annotation that makes the simulated pod fail until the annotation is removed. */
 export const hasFailureAnnotation = ({ metadata }: Pick<KubeObject, 'metadata'>): boolean =>
   Object.keys(CLEAR_FAILURES).some((key) => metadata?.annotations?.[key] !== undefined);
 

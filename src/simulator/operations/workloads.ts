@@ -172,7 +172,10 @@ const losePod: OperationDefinition = {
   },
 };
 
-/** Used only in seeds with the `workloads` theme, so that other seeds stay unchanged and fast. */
+/**
+ * User operations on stateless workloads. Only runs with the `workloads` theme (see cluster.ts) use them, so they
+ * neither change nor slow down other runs.
+ */
 export const WORKLOAD_OPERATIONS: readonly OperationDefinition[] = [
   createWorkload,
   deleteWorkload,

@@ -2,7 +2,10 @@ import type { PlantedBug } from './bug.ts';
 
 const policy = (file: string): string => `src/operations/policy/${file}.ts`;
 
-/** Mutations of the code that handles a DataProfile's verdicts and long-running actions. */
+/**
+ * Deliberate bugs in the handling of a DataProfile's verdicts (such as "this member may stop") and long-running
+ * actions. The simulator must detect each bug.
+ */
 export const ACTION_BUGS: readonly PlantedBug[] = [
   {
     id: 'verdict-ignored',

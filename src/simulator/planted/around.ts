@@ -1,6 +1,6 @@
 import type { PlantedBug } from './bug.ts';
 
-/** Mutations of components around a StatefulSet: attachment, expansion, snapshots, preemption and unresponsive nodes. */
+/** Deliberate bugs in volume attachment and expansion, snapshots, preemption and the handling of unresponsive nodes. */
 export const AROUND_BUGS: readonly PlantedBug[] = [
   {
     id: 'attach-unguarded',

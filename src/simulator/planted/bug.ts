@@ -17,7 +17,7 @@ export interface PlantedBug {
   readonly note: string;
   /** The simulation that should find it: `store` is the store alone on a faulty disk. Default: the whole cluster. */
   readonly simulation?: 'store';
-  /** If set, only seeds with this theme can expose the bug, and the others are skipped. */
+  /** The optional feature of a run, such as `jobs`, that is needed to expose the bug. Seeds without it are skipped. */
   readonly theme?: keyof Themes;
 }
 

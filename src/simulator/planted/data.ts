@@ -2,7 +2,7 @@ import type { PlantedBug } from './bug.ts';
 
 const policy = (file: string): string => `src/operations/policy/${file}.ts`;
 const MAY_STOP = 'src/operations/members/may-stop.ts';
-/** Mutations of the DataPolicy operations. */
+/** Deliberate bugs in the DataPolicy controller and admission guard, which the simulator must detect. */
 export const DATA_BUGS: readonly PlantedBug[] = [
   {
     id: 'only-copy-ignored',

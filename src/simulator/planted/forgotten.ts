@@ -4,7 +4,7 @@ const SLICES = 'src/controllers/endpointslice/controller.ts';
 const BUDGETS = 'src/controllers/disruption/controller.ts';
 const RELABELLED = 'if (pod.metadata.labels !== previous.metadata.labels) touch(previous);';
 
-/** Mutations that miss a state transition, delete the wrong object, or leave stale references. */
+/** Deliberate bugs that miss a state transition, delete the wrong object, or leave stale references. */
 export const FORGOTTEN_BUGS: readonly PlantedBug[] = [
   {
     id: 'collected-as-it-is',

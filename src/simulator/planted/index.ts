@@ -23,7 +23,7 @@ export { type PlantedBug, withBug } from './bug.ts';
 const only = (theme: keyof Themes, bugs: readonly PlantedBug[]): readonly PlantedBug[] =>
   bugs.map((bug) => ({ ...bug, theme }));
 
-/** All mutations, which `tools/planted-bugs.mjs` applies one at a time. */
+/** All deliberate bugs. `tools/planted-bugs.mjs` applies one at a time, to check that the simulator detects it. */
 export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...ORDER_BUGS,
   ...UPDATE_BUGS,

@@ -3,7 +3,7 @@ import type { PlantedBug } from './bug.ts';
 const ACCOUNT = 'src/controllers/job/account.ts';
 const PLAN = 'src/controllers/job/plan.ts';
 
-/** Mutations of the Job and CronJob controllers. */
+/** Deliberate bugs in the Job and CronJob controllers, which the simulator must detect. */
 export const JOB_BUGS: readonly PlantedBug[] = [
   {
     id: 'job-parallelism-ignored',

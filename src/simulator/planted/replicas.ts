@@ -2,7 +2,7 @@ import type { PlantedBug } from './bug.ts';
 
 const CONTROLLER = 'src/controllers/replicaset/controller.ts';
 
-/** Mutations of the ReplicaSet, ReplicationController and autoscaler controllers. */
+/** Deliberate bugs in the ReplicaSet, ReplicationController and autoscaler controllers. */
 export const REPLICA_BUGS: readonly PlantedBug[] = [
   {
     id: 'ready-pods-first',

@@ -8,7 +8,7 @@ const RETENTION = 'src/controllers/statefulset/retention.ts';
 const OWNERSHIP = 'src/controllers/framework/ownership.ts';
 const STATUS = 'src/controllers/statefulset/status.ts';
 
-/** Mutations of the StatefulSet controller: pod ordering and identity. */
+/** Deliberate bugs in the StatefulSet controller: pod ordering and identity. */
 export const ORDER_BUGS: readonly PlantedBug[] = [
   {
     id: 'ordered-creates-all',
@@ -48,7 +48,7 @@ export const ORDER_BUGS: readonly PlantedBug[] = [
   },
 ];
 
-/** Mutations of the StatefulSet controller: updates, revisions and status. */
+/** Deliberate bugs in the StatefulSet controller: updates, revisions and status. */
 export const UPDATE_BUGS: readonly PlantedBug[] = [
   {
     id: 'partition-ignored',
@@ -106,7 +106,7 @@ export const UPDATE_BUGS: readonly PlantedBug[] = [
   },
 ];
 
-/** Mutations of the StatefulSet controller: PVC ownership. */
+/** Deliberate bugs in the StatefulSet controller: PVC ownership. */
 export const CLAIM_BUGS: readonly PlantedBug[] = [
   {
     id: 'foreign-owner-dropped',

@@ -15,7 +15,7 @@ export const STORE_BUGS: readonly PlantedBug[] = [
   },
 ];
 
-/** Mutations of the API server's verbs, which sit between the store and all clients. */
+/** Deliberate bugs in the API server's request handlers, which sit between the store and all clients. */
 export const API_SERVER_BUGS: readonly PlantedBug[] = [
   {
     id: 'uid-precondition-ignored',

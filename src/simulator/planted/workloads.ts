@@ -1,6 +1,6 @@
 import type { PlantedBug } from './bug.ts';
 
-/** Mutations of the Deployment and DaemonSet controllers. */
+/** Deliberate bugs in the Deployment and DaemonSet controllers, which the simulator must detect. */
 export const WORKLOAD_BUGS: readonly PlantedBug[] = [
   {
     id: 'rollout-ignores-new-unavailable',

@@ -6,7 +6,10 @@ import type { Step } from './outcome.ts';
 
 type Sorts = readonly (readonly ['single fault' | 'great fault' | 'operation', number])[];
 
-/** Percentage of steps of each kind. Many small faults cover more cases than a few large ones, and cost less. */
+/**
+ * The percentage of steps of each kind. A single fault hits one request, watch or container, whereas a great fault
+ * lasts for some time or has a wide impact. Single faults dominate, because they cover more cases at a lower cost.
+ */
 const SORTS: Sorts = [
   ['single fault', 84],
   ['great fault', 8],
@@ -50,7 +53,10 @@ export class Generator {
     this.#operations = weighted(operations);
   }
 
-  /** Emits steps at random times across the phase. The exponential gaps produce bursts naturally. */
+  /**
+   * Calls `perform` with steps at random times across the fault phase. The gaps between steps are exponentially
+   * distributed, so some steps come in bursts.
+   */
   run(perform: (step: Drawn) => void): void {
     const { clock } = this.#world;
     const endsMs = clock.monotonic() + this.#lengthMs * ACTIVE;

@@ -21,7 +21,7 @@ export interface Outcome {
   readonly finding: Finding | null;
   /** The faults and operations, in order. They are enough to replay and shrink the run. */
   readonly steps: readonly Step[];
-  /** How often each fault, mishap and operation happened. */
+  /** How often each fault, user operation and mishap (a fault's effect, such as a lost request) happened. */
   readonly counts: Readonly<Record<string, number>>;
   /** How often each invariant was evaluated. */
   readonly evaluations: Readonly<Record<string, number>>;

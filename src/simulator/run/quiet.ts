@@ -7,7 +7,10 @@ const NEVER_MATERIAL = ['core/events/', 'events.k8s.io/events/', 'coordination.k
 const AUTOSCALERS = 'autoscaling/horizontalpodautoscalers/';
 const DATA_POLICIES = 'perdure.dev/datapolicies/';
 
-/** False for writes that also happen in the steady state: heartbeats, events, autoscaler status and a leader's position. */
+/**
+ * Whether a write shows that the cluster is still changing. Returns false for writes that also happen in the steady
+ * state: heartbeats, Events, autoscaler status, and the database's log position in a DataPolicy's status.
+ */
 export function isMaterial(event: StoreEvent<KubeObject>): boolean {
   const { key, previous, entry } = event;
   if (NEVER_MATERIAL.some((prefix) => key.startsWith(prefix))) return false;

@@ -44,7 +44,9 @@ const SHARDED_COUNT = 70;
 const SETTLE_MS = 60 * MINUTE_MS;
 /** The cluster is in a steady state once there has been no significant write for this long. */
 const REST_MS = 5.5 * MINUTE_MS;
-/** After a restart of the controllers nothing may be written for this long. */
+/**
+ * Once the cluster is steady, the controllers are restarted. They must then make no significant write for this long.
+ */
 const IDLE_CHECK_MS = 2 * MINUTE_MS;
 /** Minimum duration after the fault phase, which brings the total to half a virtual hour. */
 const MIN_RECOVERY_MS = 9 * MINUTE_MS;

@@ -2,7 +2,10 @@ import { type Checker, type CheckerDefinition, Violation } from '../checkers/che
 import { Decisions } from '../checkers/decisions.ts';
 import type { World } from '../world/world.ts';
 
-/** Runs the checkers of one run. Calls `onViolation` synchronously from the journal entry that violated an invariant. */
+/**
+ * Passes each journal entry of a simulated run to the invariant checkers. If an entry violates an invariant,
+ * `onViolation` is called synchronously, while that entry is being added.
+ */
 export class CheckerWatch {
   readonly evaluations: Record<string, number> = {};
   readonly #checkers: { readonly id: string; readonly checker: Checker }[] = [];

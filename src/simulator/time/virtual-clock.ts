@@ -107,8 +107,9 @@ export class VirtualClock implements Clock {
         this.#running = false;
         settle();
       };
-      // A nextTick queued from a microtask runs once the microtask queue is empty. Promises therefore settle between events without an
-      // event loop turn, so no real I/O or timer can interleave.
+      // Run the next event only after all promise callbacks of this event have run. A nextTick queued from a microtask
+      // does that, because it waits until the microtask queue is empty. It also takes no event loop turn, so no real
+      // I/O or timer can run between two events.
       const tick = (): void => nextTick(step);
       const settled = Promise.resolve();
       const afterMicrotasks = (): void => {

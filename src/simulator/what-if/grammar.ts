@@ -1,4 +1,5 @@
-// The syntax of scenarios, which `simulate` and `drill` share. Each has its own table of steps.
+// Parses the scenarios of `perdure simulate` and `perdure drill`. The two commands share the syntax, but each passes
+// its own table of valid steps (a `Grammar`).
 import { parseGoDuration } from '../../base/time.ts';
 import { WhatIfError } from './what-if-error.ts';
 
@@ -7,7 +8,10 @@ export class ScenarioError extends WhatIfError {}
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Reads the fields of one step, such as `{ roll: { set: web, image: web:2 } }`. A bare value sets the step's default field. */
+/**
+ * Reads the fields of one step, such as `{ roll: { set: web, image: web:2 } }`. A step may instead have a bare value,
+ * which sets its default field: `{ roll: web:2 }` sets `image`.
+ */
 export class StepReader {
   readonly #fields: Fields;
   readonly #where: string;
@@ -176,8 +180,8 @@ function fieldsOfWords(
 }
 
 /**
- * Parses steps separated by `then`. Each has a name, a bare value and `field=value` pairs. Returns null if the text does not
- * start with a step name. Throws ScenarioError.
+ * Parses an inline scenario, such as `roll web:2 set=web then undo`. Each step has a name, optionally followed by a
+ * bare value and `field=value` pairs. Returns null if the text does not start with a step name. Throws ScenarioError.
  */
 export function stepsOfWords<Step extends Named>(grammar: Grammar<Step>, words: string): Steps<Step> | null {
   const parts = words.split(/\s+then\s+|\s*;\s*/).map((part) => part.trim().split(/\s+/));

@@ -46,7 +46,10 @@ export function foreignProvisioners(objects: readonly KubeObject[]): readonly st
   return [...new Set(named)].filter((name) => !SERVED_BY_NOBODY.includes(name));
 }
 
-/** A stage that applies the manifests to a new cluster. Throws WhatIfError if they contain no StatefulSet. */
+/**
+ * Builds a scenario's starting point (stage), which applies the manifests to a new cluster. Throws WhatIfError if they
+ * contain no StatefulSet.
+ */
 export function stageOfManifests(given: readonly Manifest[], machines: Machines): Stage {
   for (const { source, object } of given) {
     const removed = removedVersion(object.apiVersion, object.kind);

@@ -20,7 +20,7 @@ const LISTS: readonly (readonly [keyof Objects, string])[] = [
   ['mutating', 'admissionregistration.k8s.io/mutatingwebhookconfigurations'],
 ];
 
-/** The current objects that an explanation of a StatefulSet can use. */
+/** Collects the simulated cluster's current objects, in the form that `perdure why` needs to explain a StatefulSet. */
 export function observedIn(world: Pick<World, 'history'>): Observed {
   const lists = Object.fromEntries(LISTS.map(([list, resource]) => [list, [...world.history.all(resource).values()]]));
   // The cast is safe: the API server validates what it stores.

@@ -60,7 +60,10 @@ export class PodBehavior implements PodOverrides {
     this.#changed();
   }
 
-  /** Called with a pod's new state, or null if it was deleted. Tracks the readiness of first pods that others depend on. */
+  /**
+   * Must be called when a pod changes, with null if it was deleted. If the pod is the first pod of a set that was
+   * passed to `needsLeader`, records whether it is ready.
+   */
   seen(namespace: string, name: string, pod: KubeObject | null): void {
     const [set, ordinal] = memberOf(namespace, name);
     const led = this.#led.get(set);

@@ -23,7 +23,7 @@ export const DEFAULTS = { startDelayMs: 2_000, readyAfterMs: 5_000, limitMs: 900
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const BOOT_MS = 60_000;
-/** An imported cluster counts as settled after this long without changes. */
+/** A cluster that was copied from a live one (imported) counts as settled after this long without changes. */
 const SETTLED_MS = 5_000;
 const MOST_SETTLED_MS = 15_000;
 /** How long an imported cluster is shown before the first step. */
@@ -143,8 +143,8 @@ class WhatIf {
         this.#crashes.set(pod, (this.#crashes.get(pod) ?? 0) + 1);
       }
       if (entry.kind !== 'write') return;
-      // Ignore DataPolicy writes: a policy in phase Held records a growing lag forever. Its significant changes arrive
-      // as events.
+      // A write to a DataPolicy does not count as a change. Otherwise the cluster might never settle, because a policy
+      // in phase Held keeps recording a growing lag. `onEvent` below covers the policy's significant changes.
       if (isMaterial(entry.event) && !entry.event.key.startsWith(POLICIES)) this.#changedMs = entry.atMs;
       const { key, type, entry: stored } = entry.event;
       const { namespace = '', name = '' } = stored.value.metadata;
@@ -268,7 +268,10 @@ class WhatIf {
     return [`crashed: ${texts.join(', ')}`];
   }
 
-  /** Advances time until the cluster settles. A crash loop writes rarely, but never counts as settled. */
+  /**
+   * Advances time until the cluster settles or `limitMs` has passed. A crash-looping pod causes so few API writes that
+   * the cluster can look idle, so such a pod explicitly prevents settling.
+   */
   async #untilSettled(leastMs: number, limitMs: number): Promise<'at rest' | 'limit'> {
     const { clock, history } = this.#world;
     const restMs = leastMs + this.#slownessMs();

@@ -10,7 +10,7 @@ export type DataStep =
       readonly failoverMs?: number;
       readonly replication?: 'async' | 'sync';
     }
-  /** The one-time override of a DataPolicy, for a member or a set. */
+  /** Makes a DataPolicy allow one change that it would otherwise block. `name` is a member or a StatefulSet. */
   | { readonly do: 'let-go'; readonly name: string };
 
 /**

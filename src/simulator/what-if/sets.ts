@@ -58,7 +58,8 @@ function isAsWanted(world: World, set: KubeObject): boolean {
   if (pods.length !== replicas || !pods.every((pod) => isReady(pod) && !pod.metadata.deletionTimestamp)) return false;
   if (status?.observedGeneration !== set.metadata.generation) return false;
   if (spec?.updateStrategy?.type === 'OnDelete') return true;
-  // Ignore a partition that a DataPolicy manages. The user still wants all pods to be updated.
+  // Ignore the partition of a set that has a DataPolicy. The policy uses the partition to pace the rollout, and the
+  // user still wants all pods to be updated.
   const partition: number = hasPolicy(world, set) ? 0 : (spec?.updateStrategy?.rollingUpdate?.partition ?? 0);
   const outdated = pods.filter(({ metadata }) => metadata.labels?.[REVISION] !== status?.updateRevision);
   return outdated.length <= partition;

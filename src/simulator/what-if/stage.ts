@@ -23,8 +23,8 @@ export interface Stage {
   /** Creates the initial objects, before any controller or kubelet starts. */
   prepare(world: World, podBehavior: PodBehavior): Promise<void>;
   /**
-   * Performs the first step of the report. This field is null if all objects already exist. In that case, the report's
-   * time starts once the cluster has settled.
+   * Applies the manifests, which the report shows as its first step. Null if `prepare` has already created all objects.
+   * In that case, the report's time starts once the cluster has settled.
    */
   readonly bringUp: ((world: World) => Promise<void>) | null;
 }

@@ -60,7 +60,10 @@ const OBSERVED = [
   CRON_JOBS,
   REPLICATION_CONTROLLERS,
 ];
-/** Controllers whose decisions are checked against their caches at the start of each pass. */
+/**
+ * For these controllers, the journal records the cache revisions at the start of each reconcile, so that checkers can
+ * judge the controller's decisions.
+ */
 const JUDGED: ReadonlySet<string> = new Set([
   'statefulset',
   'disruption',

@@ -20,7 +20,10 @@ import type { SeededRandom } from '../time/seeded-random.ts';
 import type { Outside } from './outside.ts';
 import { Program } from './program.ts';
 
-/** The resources that simulated clusters use. Caching other resources would only cost time. */
+/**
+ * The resources that randomized simulator runs use. Generic controllers, such as the garbage collector, watch only
+ * these by default, because caching the others would only cost time.
+ */
 const IN_USE = new Set([
   'pods',
   'services',
@@ -170,7 +173,8 @@ export class SimulatedServer implements ServerAddress {
       nodes,
       ...outside?.serverOptions(program.clock),
     });
-    // Also journal the writes that were durable but not yet published when the server died.
+    // Record every write in the journal. The watch resumes from the last recorded revision, so it also covers writes
+    // that reached the disk but had not been sent to watchers when the previous server process died.
     store.watch<KubeObject>('', this.#journaled, (events) => {
       if (!program.alive) return;
       for (const event of events) {

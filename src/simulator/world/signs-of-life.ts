@@ -16,8 +16,8 @@ export const SIGNS_OF_LIFE: SignsOfLife = {
 };
 
 /**
- * Slower timings, which save work when thousands of seeds are run. A node still renews its Lease twice within the grace
- * period. The leader election timings are twice those of SIGNS_OF_LIFE.
+ * Slower timings, which save work when thousands of simulations are run. A node still renews its Lease twice within the
+ * node monitor grace period. The leader election timings are twice those of SIGNS_OF_LIFE.
  */
 export const SELDOM_SIGNS_OF_LIFE: SignsOfLife = {
   heartbeatMs: 20_000,

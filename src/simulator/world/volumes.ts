@@ -29,8 +29,8 @@ const FAILS_AFTERWARDS = 0.3;
 
 /**
  * A simulated external storage system. Operations may be delayed or fail, run serially per volume, and are recorded in
- * the journal. A volume's content is its write history: `pvc-a:3>pvc-b:1` means one write to b, which was cloned from a
- * after three writes to a.
+ * the journal. A volume holds no real data. Its content is represented by its write history: `pvc-a:3>pvc-b:1` means
+ * that pvc-a was written three times and then cloned to pvc-b, which was written once.
  */
 export class SimulatedVolumes {
   readonly faults: VolumeFaults = { failChance: 0, delayMs: 0 };
@@ -45,14 +45,14 @@ export class SimulatedVolumes {
   /** Mounted volumes, by pod UID. */
   readonly #mounted = new Map<string, readonly string[]>();
   /**
-   * The names of deleted volumes. They are tracked only if unknown volumes are assumed to exist (`declared`); otherwise
-   * this field is null.
+   * The names of deleted volumes, which are exempt from the assumption that an unknown volume exists. Null if that
+   * assumption is off (see `declared` in the constructor).
    */
   readonly #deleted: Set<string> | null;
 
   /**
-   * If `declared` is true, a volume that this class did not create is assumed to exist. An imported cluster's volumes
-   * need that.
+   * If `declared` is true, a volume that this class did not create is assumed to exist. This is needed to simulate a
+   * copy of a live cluster, whose volumes were provisioned elsewhere.
    */
   constructor(clock: Clock, random: SeededRandom, journal: Journal, declared: boolean) {
     this.#deleted = declared ? new Set() : null;

@@ -71,7 +71,10 @@ interface WorldOptions {
   readonly outside?: Outside;
   /** Default: upstream's timeouts with less frequent renewals. */
   readonly signsOfLife?: SignsOfLife;
-  /** The dialect of a database that the StatefulSet `database` runs under a DataPolicy. Default: none. */
+  /**
+   * If set, the StatefulSet named `database` runs a simulated database under a DataPolicy. The dialect selects which
+   * product it imitates, such as etcd. Default: none.
+   */
   readonly database?: Dialect | null;
   /** If true, a sharded database runs in one or two StatefulSets under a DataPolicy. */
   readonly sharded?: boolean;

@@ -5,7 +5,10 @@
 let writing: Promise<unknown> = Promise.resolve();
 let leaving = false;
 
-/** Runs a transaction on the writer thread. No new transaction starts once the process is exiting. */
+/**
+ * Calls `transaction`, which must start a transaction on LMDB's writer thread, and makes `leave` wait for it. If the
+ * process is already exiting, no transaction starts and the returned promise never settles.
+ */
 export function withWriter<T>(transaction: () => Promise<T>): Promise<T> {
   if (leaving) return new Promise(() => {});
   const running = transaction();

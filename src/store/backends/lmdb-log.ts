@@ -11,7 +11,10 @@ export interface LogRecord {
 
 const HEADER = 1 + 2 + 8;
 
-/** Encodes into `scratch` if the record fits. The caller must then copy the result before reusing `scratch`. */
+/**
+ * Encodes a write as a log record. If the record fits in `scratch`, the result shares that buffer's memory, and the
+ * caller must copy it before reusing `scratch`.
+ */
 export function encodeRecord(write: BackendWrite, scratch?: Buffer): Buffer {
   const bytes = write.bytes ?? write.last ?? Buffer.alloc(0);
   const keyLength = Buffer.byteLength(write.key);

@@ -29,9 +29,9 @@ interface Kept {
 }
 
 /**
- * The size of LMDB's memory map. Reserving address space up front costs nothing. A map that grew with the file would
- * leak each earlier mapping, along with every page read through that mapping. A database can still grow beyond this
- * size.
+ * The initial size of LMDB's memory map; a database can still grow beyond it. It is large so that the file rarely has
+ * to be remapped: each remapping leaks the old mapping, along with every page read through it. Reserving address space
+ * up front costs nothing.
  */
 const ADDRESS_SPACE = 2 ** 34;
 /** Batches up to this size may be committed synchronously on the main thread. */
@@ -64,11 +64,12 @@ function isOpenElsewhere(root: RootDatabase<Buffer, number>): boolean {
 }
 
 /**
- * A log of revisions in LMDB. Every write is stored once, keyed by its revision. A superseded revision is removed when
- * the event that superseded it leaves the history. Each batch is one transaction, fsynced before `commit` resolves.
+ * Stores a log of writes in LMDB. Every write is one record, keyed by its revision. The most recent writes form the
+ * history, from which watches can resume. When a write drops out of the history, the record that it replaced is
+ * deleted. Each batch is one transaction, fsynced before `commit` resolves.
  *
  * **Invariant:** only one process writes. A second process fails to open the database. In case both open it at the same
- * moment, each transaction also checks that the stored writer token is still its own.
+ * moment, each transaction also checks that the stored writer token belongs to this process.
  */
 export class LmdbBackend implements Backend {
   readonly #path: string;
@@ -222,14 +223,18 @@ export class LmdbBackend implements Backend {
       // Cap this measurement before averaging, because a single slow fsync does not mean that the next will be slow.
       this.#syncMs += (Math.min(performance.now() - began, 2 * IN_PLACE_MS) - this.#syncMs) / 8;
     } else {
-      // Lower the average fsync time a little with each commit on the writer thread, so that commits eventually return
-      // to the main thread after a period of slow disk I/O.
+      // Commits on the writer thread are not timed, so the average would stay high after a period of slow disk I/O.
+      // Lower it a little with each commit, so that the main thread is eventually tried again.
       this.#syncMs *= 0.99;
       await withWriter(() => this.#root.transaction(write));
     }
   }
 
-  /** Classifies a commit failure. Transactions are atomic, so most failures are retryable and become NotStored. */
+  /**
+   * Returns the error to throw for a failed commit. A failed transaction normally writes nothing, so the error becomes
+   * NotStored, which lets the store accept further writes. The original error is kept if another process has taken over
+   * the database, or if the batch was stored despite the error.
+   */
   async #classifyFailure(error: Error & { commitError?: Promise<never> }, revision: number): Promise<Error> {
     const cause: Error = (await error.commitError?.catch((reason: Error) => reason)) ?? error;
     if (this.#meta.get(WRITER) !== this.#writer || this.#number(REVISION) >= revision) return cause;

@@ -1,5 +1,5 @@
-// The token is kept in browser storage, which is specific to the origin, including the port. Other tabs of this UI can
-// therefore read the token, but pages from other servers cannot.
+// The storage key of the token that authenticates this page to the UI server. localStorage is specific to the origin,
+// including the port, so other tabs of this UI can read the token, but pages from other servers cannot.
 const KEY = 'perdure-token';
 
 /** Exchanges the one-time code in the URL for the token, and removes the code from the URL. Returns true on success. */
@@ -22,7 +22,7 @@ export class Refusal extends Error {
   }
 }
 
-/** @throws Refusal if the server responds with an error */
+/** Sends an authenticated GET request to the UI server. Throws Refusal if the server responds with an error. */
 export async function request(path: string, signal: AbortSignal): Promise<Response> {
   const headers = { authorization: `Bearer ${localStorage.getItem(KEY) ?? ''}` };
   const response = await fetch(path, { headers, signal });

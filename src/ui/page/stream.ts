@@ -6,7 +6,7 @@ const RETRY_MS = 1000;
 const SILENCE_MS = 3 * HEARTBEAT_MS;
 
 export interface Stream {
-  /** The path of the page that the frame is for. */
+  /** The path of the page whose data `frame` holds. */
   readonly page?: string;
   readonly frame?: Frame | undefined;
   /** When the server was last heard from. */

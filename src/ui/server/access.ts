@@ -39,7 +39,7 @@ export function isOwnRequest({ host, origin }: IncomingHttpHeaders, port: number
 }
 
 const newSecret = (): string => randomBytes(24).toString('base64url');
-/** Secrets are looked up by their hash, so the time of a comparison reveals nothing. */
+/** Hashes a secret. Only hashes are compared, so the duration of a comparison reveals nothing about the secret. */
 const digest = (secret: string): string => createHash('sha256').update(secret).digest('hex');
 const bearerOf = ({ authorization = '' }: IncomingHttpHeaders): string =>
   /^Bearer (\S+)$/.exec(authorization)?.[1] ?? '';
@@ -63,8 +63,8 @@ export class Access {
   }
 
   /**
-   * Accepts the token only from the request header. Cookies are not used because they ignore ports: the browser would
-   * send them to every server on 127.0.0.1, including a pod's node port.
+   * Whether the request has the token in its Authorization header. Cookies are not used because they ignore ports: the
+   * browser would send them to every server on 127.0.0.1, including a pod's node port.
    */
   allows(headers: IncomingHttpHeaders): boolean {
     return digest(bearerOf(headers)) === digest(this.#token);

@@ -25,7 +25,10 @@ const REQUIRED: Readonly<Record<ViewName, readonly string[]>> = {
   frame: [],
 };
 
-/** A name becomes part of API paths, so invalid names are refused. */
+/**
+ * Returns the object name in the query parameter `key`, if any. The name will become part of a Kubernetes API path, so
+ * an invalid name throws RequestError.
+ */
 export function nameIn(parameters: URLSearchParams, key: string): string | undefined {
   const name = parameters.get(key) || undefined;
   if (name === undefined || /^[a-z0-9][-a-z0-9.]{0,252}$/i.test(name)) return name;

@@ -79,7 +79,8 @@ export async function serveUi({ port, monitor, cluster, assets, whatIf }: UiServ
   const address = server.address() as AddressInfo;
   return {
     address,
-    // The code goes in the URL fragment, which is never sent to a server or written to a server's log.
+    // The sign-in code goes in the URL fragment. Browsers leave the fragment out of requests, so it cannot end up in a
+    // server's log.
     newLink: () => `http://${LOOPBACK}:${address.port}/#code=${access.newCode()}`,
     close: () => server.close().closeAllConnections(),
   };

@@ -1,4 +1,5 @@
-// Runs in a worker thread, so that a simulation cannot stall the views, and can be ended.
+// Runs one what-if simulation for `perdure ui`. It runs in a worker thread, so that the server can keep updating its
+// views meanwhile, and can terminate a simulation that takes too long.
 import { parentPort, workerData } from 'node:worker_threads';
 import type { HtmlReport } from '../../report/model.ts';
 import { DEFAULTS, type Scenario, stageOfSnapshot, WhatIfError, whatIf } from '../../simulator/what-if/index.ts';

@@ -44,8 +44,8 @@ async function inWorker(script: URL, job: WhatIfJob, left: AbortSignal): Promise
 }
 
 /**
- * Simulates an inline scenario against a snapshot of one namespace, one run at a time. The scenario text is never
- * treated as a file path.
+ * Creates the handler that simulates an inline scenario against a snapshot of one namespace, one request at a time.
+ * Unlike `perdure simulate --scenario`, the handler never treats the scenario text as a file path.
  */
 export function whatIfRunner({ client, queryMembers, reach, worker }: WhatIfOptions) {
   let running: Promise<unknown> = Promise.resolve();

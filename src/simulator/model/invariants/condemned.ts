@@ -20,7 +20,9 @@ export const condemnedOnly: Invariant = {
   },
 };
 
-/** S7: an OrderedReady set removes only the highest pod, after all pods above it are gone. */
+/**
+ * S7: an OrderedReady set scales down one pod at a time, and always deletes the highest condemned (out-of-range) pod.
+ */
 export const condemnedDescending: Invariant = {
   id: 'S7',
   name: 'condemned-descending',

@@ -1,9 +1,15 @@
 import type { View } from '../view.ts';
 
-/** null: the predicate does not apply to this world. true: it holds. A string describes a violation. */
+/**
+ * The result of a check: null if the invariant does not apply, true if it holds, or a string that describes a
+ * violation.
+ */
 export type Verdict = null | true | string;
 
-/** A predicate on what was observed and what was decided. `id` is its row in src/simulator/README.md. */
+/**
+ * A rule that the StatefulSet controller's decision must satisfy, given the state that the controller observed. `id`,
+ * such as S3, identifies the rule's row in src/simulator/README.md.
+ */
 export interface Invariant {
   readonly id: string;
   readonly name: string;

@@ -2,8 +2,8 @@ import { stepsOf } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
 /**
- * S2: a pass creates a pod at most once, and only at a free ordinal in the set's range. A terminating pod still
- * occupies its ordinal.
+ * S2: one reconcile creates each pod at most once, and only at a free ordinal in the set's range. A terminating pod
+ * still occupies its ordinal.
  */
 export const onePodPerName: Invariant = {
   id: 'S2',

@@ -16,7 +16,10 @@ export const orderedCreation: Invariant = {
   },
 };
 
-/** S6, S7: an OrderedReady set creates, replaces or removes at most one pod per pass, and never updates in the same pass. */
+/**
+ * S6, S7: in one reconcile, an OrderedReady set creates, replaces or removes at most one pod. A reconcile that does so
+ * deletes no pod for a rolling update.
+ */
 export const oneAtATime: Invariant = {
   id: 'S6',
   name: 'one-at-a-time',

@@ -14,8 +14,8 @@ import { followsTable, isStale } from './claims.ts';
 import type { Invariant } from './invariant.ts';
 
 /**
- * Returns the in-range members that a pass processes. A Parallel set processes all of them. An OrderedReady set stops
- * after the first unhealthy member.
+ * Returns the in-range members that a pass (one reconcile) reaches. A Parallel set processes all of them. An
+ * OrderedReady set stops after the first unhealthy member.
  */
 function reached(view: View): readonly Member[] {
   const first = view.ordered ? firstUnhealthy(view) : undefined;
@@ -110,7 +110,9 @@ function isDrifted({ setting, ordered }: View, { pod, claim, ordinal }: Member):
 const differs = (claim: Member['claim'], setting: View['setting'], ordinal: number): boolean =>
   setting.claims && claim !== null && !isStale(claim) && !followsTable(setting, ordinal, claim);
 
-/** L1: the PVC owners of condemned pods are fixed, even if the pods are terminating. */
+/**
+ * L1: the owner references on the PVCs of condemned (out-of-range) pods are fixed, even if the pods are terminating.
+ */
 export const condemnedClaimsAreFixed: Invariant = {
   id: 'L1',
   name: 'condemned-claims-are-fixed',

@@ -4,7 +4,7 @@ import type { PodState } from '../world.ts';
 import { isReady } from '../world.ts';
 import type { Invariant } from './invariant.ts';
 
-/** S12: each counter equals the number of matching claimed pods. */
+/** S12: each status counter, such as readyReplicas, agrees with a recount of the pods that the set owns or adopts. */
 export const statusCounts: Invariant = {
   id: 'S12',
   name: 'status-counts',

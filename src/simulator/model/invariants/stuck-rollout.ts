@@ -2,8 +2,8 @@ import { firstUnhealthy, isStuck, type View } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
 /**
- * With the stuck-rollout opt-in, a pod counts as stuck if it is outdated and was never Ready. Only the stuck pod with
- * the highest ordinal may be replaced, and only while a stuck pod blocks an OrderedReady set.
+ * L2: only the stuck pod with the highest ordinal is replaced, and only while a stuck pod blocks an OrderedReady set. A
+ * pod counts as stuck if it is outdated, it was never Ready, and its set has opted in to replacing such pods.
  */
 export const stuckOnly: Invariant = {
   id: 'L2',

@@ -74,9 +74,9 @@ export const recreatedRevision: Invariant = {
 };
 
 /**
- * S9: an update deletes no more pods than maxUnavailable allows. If the feature gate is off, the limit is one pod. With
- * the opt-ins, a pod that is already unavailable can be replaced even when the limit is reached. Even then, at most
- * maxUnavailable pods are being updated at once.
+ * S9: an update deletes no more pods than maxUnavailable allows. If the feature gate is off, the limit is one pod.
+ * Perdure's opt-in annotations let a set replace a pod that is already unavailable even when the limit is reached. Even
+ * then, at most maxUnavailable pods are being updated at once.
  */
 export const maxUnavailable: Invariant = {
   id: 'S9',

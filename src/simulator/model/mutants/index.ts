@@ -4,5 +4,8 @@ import { OWNING } from './owning.ts';
 import { SCALING } from './scaling.ts';
 import { UPDATING } from './updating.ts';
 
-/** Mutations of the controller's decision: realistic mistakes, each of which a predicate must catch. */
+/**
+ * Realistic bugs that are deliberately added to the StatefulSet controller's decisions, to show that the model's
+ * invariants catch them.
+ */
 export const MUTANTS: readonly Mutant[] = [...SCALING, ...UPDATING, ...OWNING, ...OPT_INS];

@@ -6,14 +6,17 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { ordinalOfName } from '../objects.ts';
 import { DECISIONS, type Decisions } from '../pass.ts';
 
-/** A mutation: the real decision function with its input or output altered. */
+/**
+ * A deliberate bug (mutation) in the StatefulSet controller: the real decision function with its input or output
+ * altered.
+ */
 export interface Mutant {
   readonly name: string;
   readonly mistake: string;
-  /** The predicate that has to catch the mutation. */
+  /** The name of the invariant that has to catch the mutation. */
   readonly caughtBy: string;
   readonly decisions: Decisions;
-  /** Detectable only in sets that use an opt-in. */
+  /** Set if the bug affects only StatefulSets that have one of Perdure's opt-in annotations. */
   readonly optIn?: true;
 }
 

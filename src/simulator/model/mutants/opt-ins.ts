@@ -1,7 +1,9 @@
 import { OPT_IN } from '../../../api/apps/stateful-set-opt-ins.ts';
 import { type Mutant, seeing, withoutOptIn, withPods } from './mutant.ts';
 
-/** Mutations of the opt-in features. */
+/**
+ * Deliberate bugs in the features that a StatefulSet opts in to by annotation. The model's invariants must catch them.
+ */
 export const OPT_INS: readonly Mutant[] = [
   {
     name: 'stuck-was-ready',

@@ -4,7 +4,7 @@ import { decideMembership } from '../../../controllers/statefulset/membership.ts
 import { DECISIONS } from '../pass.ts';
 import { type Mutant, saying, seeing, staying, withPods } from './mutant.ts';
 
-/** Mutations of ownership and status. */
+/** Deliberate bugs in ownership and status, which the model's invariants must catch. */
 export const OWNING: readonly Mutant[] = [
   {
     name: 'foreign-pods-claimed',

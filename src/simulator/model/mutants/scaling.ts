@@ -17,7 +17,7 @@ import {
   withSpec,
 } from './mutant.ts';
 
-/** Mutations of pod creation, replacement and removal. */
+/** Deliberate bugs in pod creation, replacement and removal, which the model's invariants must catch. */
 export const SCALING: readonly Mutant[] = [
   {
     name: 'condemned-ascending',

@@ -14,7 +14,7 @@ import {
   withSpec,
 } from './mutant.ts';
 
-/** Mutations of rollouts. */
+/** Deliberate bugs in rollouts, which the model's invariants must catch. */
 export const UPDATING: readonly Mutant[] = [
   {
     name: 'partition-off-by-one',

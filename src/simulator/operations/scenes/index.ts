@@ -16,10 +16,10 @@ const SCENES: readonly Scene[] = [visitor, surplus, growth, keptSnapshot, hurry,
 /** Delay before a scene starts. By then, a controller manager started after the last fault has become leader. */
 const START_DELAY_S = 60;
 
-/** Weight of a theme-specific scene. Other scenes have weight 1. */
+/** The selection weight of a scene that needs an optional feature (theme), such as Jobs. Other scenes have weight 1. */
 const RARE = 4;
 
-/** Picks and runs one scene for the seed. */
+/** Runs one scene, a scripted user scenario, after the faults have ended. The seed determines which scene. */
 export async function runScene(world: World, seed: number): Promise<void> {
   const random = new SeededRandom(seed).fork('scene');
   const themes = themesOf(seed);

@@ -11,12 +11,14 @@ import { NAMESPACE } from '../lookup.ts';
 export interface Scene {
   readonly name: string;
   readonly title: string;
-  /** Whether the seed's themes support the scene. Default: always. */
+  /** Whether the run has the optional features (themes) that the scene needs. If absent, the scene fits every run. */
   readonly fits?: (themes: Themes) => boolean;
   run(stage: Stage): Promise<void>;
 }
 
-/** Label on objects that belong to a scene. The repair step leaves them alone. */
+/**
+ * Label on objects that belong to a scene. The cleanup in ../repair.ts runs at the same time, and skips labeled pods.
+ */
 export const OF_A_SCENE = 'example.com/scene';
 export const MARK: Readonly<Record<string, string>> = { [OF_A_SCENE]: 'true' };
 

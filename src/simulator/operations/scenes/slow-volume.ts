@@ -29,7 +29,7 @@ export const slowVolume: Scene = {
     world.volumes.faults.delayMs = 0;
     const claim = world.history.now(claimKey(NAMESPACE, 'slow'));
     const node = claim === null ? undefined : annotationOf(claim, CHOSEN);
-    // Cordon the node that was selected for the PVC. `repair` uncordons it later.
+    // Cordon the node that was selected for the PVC. The cleanup in ../repair.ts uncordons it later.
     if (node !== undefined) await world.client.patch(NODES, node, 'merge', { spec: { unschedulable: true } });
     await stage.remove(PODS, 'patient');
     await stage.wait(2);

@@ -9,7 +9,7 @@ export const stray: Scene = {
   title: 'while the agent of a node is away, a pod there is removed by force and made again',
   async run(stage) {
     const { world, random } = stage;
-    // Skip the node that is being drained, which would evict the pod.
+    // Skip cordoned nodes. ../repair.ts drains one node while this scene runs, and would evict the pod from it.
     const nodes = present(world, 'core/nodes').filter(({ spec }) => spec?.unschedulable !== true);
     const nodeName = random.pick(nodes).metadata.name ?? '';
     const make = (): Promise<void> =>

@@ -22,7 +22,8 @@ export const surplus: Scene = {
   async run(stage) {
     const pick = (): string => stage.random.pick(['Retain', 'Delete']);
     const labels = { ...MARK, app: 'shrinking' };
-    // Create the budget before any pod exists. Its `expectedPods` must still count all of the set's replicas.
+    // Create the budget before any pod exists, to test that `expectedPods` counts the set's desired replicas and not
+    // just the pods created so far.
     await stage.make(POD_DISRUPTION_BUDGETS, 'policy/v1', 'PodDisruptionBudget', 'shrinking', {
       spec: { maxUnavailable: 1, selector: { matchLabels: { app: 'shrinking' } } },
     });

@@ -15,7 +15,11 @@ import { apply, ensureNamespace } from '../manifests.ts';
 /** How long to wait after storing a CRD, because the API server takes a moment to start serving the kind. */
 const SERVED_MS = 100;
 
-/** Installs the CRDs and replaces every profile with a simulated one. Returns the originals, as validated by the API server. */
+/**
+ * Installs the CRDs and the user's DataProfiles (`own`). Then replaces every profile, including the built-in ones, with
+ * a substitute whose requests simulated members can answer. Returns the original profiles, as validated by the API
+ * server.
+ */
 export async function installProfiles(world: World, own: readonly Manifest[]): Promise<readonly DataProfile[]> {
   const { client, clock } = world;
   for (const object of OPERATOR_CRDS) await apply(world, targetOf(object)!, { source: 'built-in', object });
@@ -55,8 +59,8 @@ export async function installPolicy(
   await ensureNamespace(world, namespace);
   // Simulated members need neither credentials nor TLS.
   const { connection: { container } = {}, ...rest } = object.spec ?? {};
-  // Turn off the probes of an idle policy. They only update the status, and those writes would keep a step from
-  // settling.
+  // `idleSeconds: 0` stops the policy from probing its members while it is idle. Such probes only update the status,
+  // and those writes would keep the cluster from settling after a scenario step.
   const spec = { ...rest, idleSeconds: 0, ...(container !== undefined && { connection: { container } }) };
   await apply(world, target, { source, object: { ...fresh(object), spec } });
   const { status: { observedGeneration: _, ...status } = {} } = object as DataPolicy;

@@ -24,7 +24,7 @@ interface SimulatedSetOptions {
   readonly found: PolicyStatus | undefined;
   readonly world: World;
   readonly podBehavior: PodBehavior;
-  /** `subject` defaults to the StatefulSet. */
+  /** Adds an event to the report. `subject` names the affected object, and defaults to the StatefulSet. */
   record(kind: DataEvent['kind'], why: Reason, subject?: string): void;
 }
 
@@ -168,7 +168,7 @@ export class SimulatedSet {
     }
   }
 
-  /** Re-evaluates which members participate. */
+  /** Tells the database which members are up: those that have become Ready and whose node is not partitioned. */
   refresh(): void {
     const { database } = this;
     for (const [member, process] of this.#processes) {

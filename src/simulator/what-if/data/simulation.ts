@@ -39,8 +39,8 @@ export const simulatesData = ({ stage, scenario }: DataOptions): boolean =>
   stage.data.policies.length > 0 || speaksOfData(scenario);
 
 /**
- * The DataPolicy reasons that describe a leader change. They are not reported from the policy, because the simulated
- * database reports each change at the exact time.
+ * The DataPolicy reasons that describe a leader change. The report omits policy events with these reasons, because the
+ * simulated database already reports each leader change, with its exact time.
  */
 const LEADER_CHANGES: readonly (string | undefined)[] = ['Failover', 'SwitchoverComplete'];
 
@@ -56,7 +56,10 @@ export class DataSimulation {
   readonly #o: DataOptions;
   readonly #withPolicy: ReadonlySet<string>;
   readonly #inSeveralSets: ReadonlySet<string>;
-  /** StatefulSets whose policy is simulated but whose database is not: the model supports only one leader and one StatefulSet. */
+  /**
+   * StatefulSets whose DataPolicy runs, but whose database is not simulated. The simulation supports only databases
+   * that have a single leader and consist of a single StatefulSet.
+   */
   readonly #unsimulated = new Set<string>();
   #world!: World;
   #podBehavior!: PodBehavior;
@@ -82,7 +85,7 @@ export class DataSimulation {
     return { runsAs, answer: () => UNSIMULATED_FACTS };
   };
 
-  /** Installs the profiles, prepares the stage, and then installs the policies. */
+  /** Installs the DataProfiles, creates the scenario's initial objects, and then installs the DataPolicies. */
   async prepare(world: World, podBehavior: PodBehavior): Promise<void> {
     const { stage } = this.#o;
     this.#world = world;
@@ -168,7 +171,10 @@ export class DataSimulation {
     this.onEvent();
   }
 
-  /** Records a DataPolicy's refusal, once per step and reason, and returns its code. Returns undefined for any other error. */
+  /**
+   * If `error` is a refusal by a DataPolicy, records it as an event and returns its reason code. A refusal that repeats
+   * within a scenario step is recorded only once. Returns undefined for any other error.
+   */
   refused(set: string, request: Request, subject: string, error: unknown): string | undefined {
     const why = refusalReason(error);
     if (why === undefined) return undefined;

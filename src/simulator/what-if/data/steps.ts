@@ -10,8 +10,8 @@ import { failingOverAfter, NEVER } from './assumptions.ts';
 import type { SimulatedSet } from './simulated-set.ts';
 
 /**
- * The sets whose data a step refers to, as named in the step. An undefined entry means that the step names no set, and
- * so refers to the only set in the cluster.
+ * Returns the names of the StatefulSets whose database a scenario step concerns. An undefined entry means that the step
+ * names no set, and so refers to the only set in the cluster.
  */
 function setsNamedBy(step: ScenarioStep): readonly (string | undefined)[] {
   if (step.do === 'leader' || step.do === 'lag' || step.do === 'catch-up') return step.pods.map(setOfMember);
@@ -67,7 +67,10 @@ export async function performOnData(world: World, sets: SimulatedSets, step: Dat
   return [];
 }
 
-/** Applies the one-time override, for a member or for a change to the set itself. */
+/**
+ * Annotates a DataPolicy so that it allows one change that it would otherwise block. `named` is a member's name, or the
+ * StatefulSet's name for a change to the set itself.
+ */
 async function letGo(world: World, named: string): Promise<readonly string[]> {
   const isSet = setsOf(world).some((set) => [set.metadata.name, setKey(set)].includes(named));
   const set = resolveSet(world, isSet ? named : setOfMember(named));

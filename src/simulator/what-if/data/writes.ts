@@ -14,7 +14,10 @@ const isOutage = (writer: Change['writer']): writer is Reason => typeof writer !
 export class WriteHistory {
   readonly #changes: Change[] = [];
 
-  /** Returns the transition to report, if any. */
+  /**
+   * Records which member accepts writes now, or why none does. Returns how write availability changed, or null if there
+   * is nothing to report.
+   */
   add(change: Change): 'stopped' | 'reason-changed' | 'resumed' | null {
     const { writer } = change;
     const last = this.#changes.at(-1);
@@ -29,7 +32,10 @@ export class WriteHistory {
     return wasOutage && this.#changes.length > 2 ? 'resumed' : null;
   }
 
-  /** Times are relative to `originMs`. A new set's wait for its first leader is not an outage, unless it never got one. */
+  /**
+   * Returns the periods in which each leader accepted writes, and the outages, with times relative to `originMs`. A new
+   * set's wait for its first leader counts as an outage only if the set never got a leader.
+   */
   spans(originMs: number, untilMs: number, isNew: boolean): Pick<DataReport, 'leaders' | 'outages' | 'stoppedMs'> {
     const since = (atMs: number): number => Math.round(Math.max(0, atMs - originMs));
     const spans = this.#changes

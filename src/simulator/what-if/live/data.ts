@@ -21,7 +21,9 @@ import type { Snapshot } from './snapshot.ts';
 const profileOfSet = (set: KubeObject, { profiles }: Snapshot): DataProfile | undefined =>
   profileFor(set as unknown as StatefulSet, [...profiles.flatMap((each) => profileOf(each) ?? []), ...PROFILES]);
 
-/** Only databases with one leader and one StatefulSet are simulated. */
+/**
+ * Whether the database has a single leader and consists of a single StatefulSet. No other database can be simulated.
+ */
 const hasOneLeader = (set: KubeObject, policy: DataPolicy | undefined, snapshot: Snapshot): boolean =>
   profileOfSet(set, snapshot)?.verdicts !== true && (policy === undefined || setsOf(policy).length === 1);
 

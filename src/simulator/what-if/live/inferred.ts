@@ -39,7 +39,10 @@ export function inferNodes(pods: readonly KubeObject[]): KubeObject[] {
   });
 }
 
-/** The volumes of bound claims. Each is tied to the node of its pod, which is the worst case for a drain or a lost node. */
+/**
+ * Builds a PersistentVolume for each bound PVC. The real node affinity is unknown, so each volume is tied to the node
+ * of its pod, which is the worst case for a drain or a lost node.
+ */
 export function inferVolumes(claims: readonly KubeObject[], pods: readonly KubeObject[]): KubeObject[] {
   return claims.flatMap(({ metadata: { namespace, name, uid }, spec, status }) => {
     if (!spec.volumeName) return [];

@@ -9,7 +9,7 @@ const OURS = 'perdure.dev/local';
 const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 const APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** Maps old UIDs to new ones. */
+/** Maps the UIDs of objects in the source cluster to the UIDs of their copies in the simulated cluster. */
 export type Uids = Map<string, string>;
 
 /** Strips an object to what a client may send on create. Owner references get their new UIDs; owners not simulated are dropped. */
@@ -84,7 +84,7 @@ export function volumeOf(volume: KubeObject, uids: Uids): KubeObject {
   } as KubeObject;
 }
 
-/** Drops the Service's cluster IPs and node ports, which are specific to the source cluster. */
+/** Copies a Service without its cluster IPs and node ports, which are specific to the source cluster. */
 export function serviceOf(service: KubeObject): KubeObject {
   const { spec, ...rest } = fresh(service);
   const headless = spec?.clusterIP === 'None';
@@ -96,7 +96,7 @@ export function serviceOf(service: KubeObject): KubeObject {
   } as KubeObject;
 }
 
-/** Keeps the pod on its node. Drops the fields that a client is not allowed to set on create, such as the priority. */
+/** Copies a pod, including its nodeName. Drops the fields that a client may not set on create, such as the priority. */
 export function podOf(pod: KubeObject, uids: Uids): KubeObject {
   const { spec, ...rest } = fresh(pod, uids);
   const { priority: _p, preemptionPolicy: _q, ephemeralContainers: _e, ...kept } = spec;

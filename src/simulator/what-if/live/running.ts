@@ -30,7 +30,10 @@ function misconductOf(pod: KubeObject, nowMs: number): Readonly<Record<string, s
   return pod.status?.phase === 'Running' && nowMs - startedMs > STARTING_MS ? NEVER_READY : null;
 }
 
-/** Makes a failing pod keep failing in the simulation until it is recreated at another revision. */
+/**
+ * If a pod is failing in the source cluster, makes its simulated copy fail in the same way until it is recreated at
+ * another revision.
+ */
 export function learn(podBehavior: PodBehavior, pod: KubeObject, nowMs: number): void {
   const match = /^(.+)-(\d+)$/.exec(pod.metadata.name ?? '');
   const annotations = misconductOf(pod, nowMs);
@@ -40,7 +43,10 @@ export function learn(podBehavior: PodBehavior, pod: KubeObject, nowMs: number):
   podBehavior.misbehave({ set, ordinal: Number(match[2]), of: { revision }, annotations });
 }
 
-/** Whether the pod's containers are running, in which case the simulated kubelet must find them running. */
+/**
+ * Whether the pod's containers are running in the source cluster. If so, the caller must `start` them in the
+ * simulation, so that the simulated kubelet finds them already running.
+ */
 export const runs = (pod: KubeObject): boolean => pod.status?.phase === 'Running' && !isCrashing(pod);
 
 /** Starts the containers of an imported running pod. Resolves after their readiness delay. */

@@ -47,7 +47,9 @@ export interface Snapshot {
   readonly nodes: readonly KubeObject[];
   readonly policies: readonly KubeObject[];
   readonly profiles: readonly KubeObject[];
-  /** The known state of each set's members, by `namespace/name` (see `withMembers`). */
+  /**
+   * The leader and member states of each set's database, by `namespace/name`. `withMembers` in data.ts fills this in.
+   */
   readonly found: ReadonlyMap<string, PolicyStatus>;
   /** Resources requested by other pods, by node. */
   readonly taken: ReadonlyMap<string, Taken>;

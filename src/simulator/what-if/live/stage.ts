@@ -15,7 +15,10 @@ import { fresh, machineOf, podOf, serviceOf, type Uids, volumeOf } from './objec
 import { learn, runs, start } from './running.ts';
 import type { Snapshot } from './snapshot.ts';
 
-/** A stage that recreates the snapshot's cluster in its observed state, with new UIDs. It needs no startup step. */
+/**
+ * Builds a scenario's starting point (stage) from a snapshot of a live cluster. The objects are recreated in their
+ * observed state, with new UIDs. The pods already exist, so there is no `bringUp` step.
+ */
 export function stageOfSnapshot(snapshot: Snapshot): Stage {
   return {
     nodes: snapshot.nodes.map((node) => machineOf(node, snapshot.taken.get(node.metadata.name ?? ''))),
@@ -143,8 +146,9 @@ class Restoration {
   }
 
   /**
-   * Copies a ControllerRevision. An update revision is rebuilt from the set's template as the simulated API server
-   * stored it, because the source cluster's Kubernetes version may apply different defaults.
+   * Copies a ControllerRevision. The simulated API server may apply different defaults to a set's template than the
+   * source cluster's Kubernetes version did. The update revision would then no longer match the template, so it is
+   * rebuilt from the template that the simulated server stored.
    */
   #revision(revision: KubeObject): KubeObject {
     const { namespace, name } = revision.metadata;
