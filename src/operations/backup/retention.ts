@@ -13,13 +13,13 @@ export const newestBefore = (backups: readonly Backup[], moment: string): Backup
   byAge(backups).find(({ status }) => parseTime(status.endedAt ?? status.holdsUntil) <= parseTime(moment));
 
 /**
- * Whether a backup is good. Its bytes must have been verified from source to store, which format 1 does not support.
- * Its latest restore test must not have failed.
+ * Whether a backup is good. A good backup's bytes were verified from source to store, and its latest restore test, if
+ * any, did not fail. Version 1 of the backup format has no checksum from the source, so such a backup never passes.
  */
 export const hasPassed = ({ status }: Backup): boolean =>
   status.source !== undefined && (status.readBack === true || status.verifiedAt !== undefined) && !status.testFailedAt;
 
-/** The largest clock difference between hosts that is tolerated without a report. */
+/** How far a backup's timestamp may be ahead of this host's clock before it counts as being from the future. */
 const SKEW_MS = 60_000;
 
 export const isFromFuture = ({ status }: Backup, now: number): boolean => parseTime(status.holdsUntil) > now + SKEW_MS;

@@ -1,4 +1,4 @@
-// Takes the backup of a profile that has a backup driver.
+// Backs up a database whose profile has a backup driver, which is code that coordinates the backup across members.
 
 import { Readable } from 'node:stream';
 import { type Context, OperationError, uncancellable } from '../base/context.ts';
@@ -84,8 +84,8 @@ const withMissing = (survey: Survey, { missing = [], isConsistent }: Saved<unkno
 });
 
 /**
- * Picks the pod in which to run a StatefulSet's survey. The member that the backup driver named is preferred if it is
- * among `pods`. Otherwise a member that responded is used.
+ * Picks the pod in which to run the survey, the profile's command that reports where the database keeps its data. The
+ * member that the backup driver named is preferred if it is among `pods`. Otherwise a member that responded is used.
  */
 const surveyedPod = (pods: readonly Pod[], { member }: Saved<unknown>, { members }: SetDataFacts): Pod =>
   [member, ...members.filter(({ silent }) => !silent).map(({ name }) => name)].flatMap((name) =>
@@ -129,7 +129,8 @@ async function destinationFor(
   sets: readonly { readonly set: StatefulSet; readonly pods: readonly Pod[] }[],
   { destination, options }: SaveOrder,
 ): Promise<Destination> {
-  // A second claim might be copied by a mover pod, whose image has no zstd by default.
+  // All files of a backup share one compression. If a member has more than one claim, the extra claims might be copied
+  // by a mover pod. The default mover image has no zstd, so keep gzip in that case.
   const mayNeedMover =
     options.volumes !== 'none' &&
     sets.some(({ set }) => volumesOf(set, '').filter((volume) => volume.persistentVolumeClaim).length > 1);

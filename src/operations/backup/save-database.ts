@@ -128,9 +128,9 @@ async function destinationFor(
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
   const { name, holdsUntil, options } = order;
   const { set, leader } = given;
-  // The log is marked before and after the copy, and each mark commits a transaction. If such a transaction fell
-  // between the survey and the final count, an idle database would look busy. So the order is: mark, survey, copy,
-  // count, mark.
+  // `beginSpan` and `finishSpan` record the log's position before and after the copy, and each commits a transaction to
+  // do so. If such a transaction fell between the survey and the final count, an idle database would appear to have
+  // been written to. So the order is: `beginSpan`, survey, copy, count, `finishSpan`.
   const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);

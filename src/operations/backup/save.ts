@@ -39,13 +39,13 @@ export interface SaveOrder {
   readonly holdsUntil: string;
   readonly options: SaveOptions;
   /**
-   * The objects in which the stopped members recorded their leader. Without these, a stale member that starts first
-   * could be elected.
+   * The objects in which the stopped members recorded their leader. They are saved with the manifests. Without them, a
+   * stale member that starts first after a restore could be elected.
    */
   readonly leaderRecords?: readonly KubeObject[];
   /**
-   * Kept claims and objects to save instead of those in service. `claims` maps each claim's current name to the name
-   * that it had in service.
+   * The claims and objects that a restore replaced and kept. They are saved instead of those that the workload uses
+   * now. Kept claims are renamed, so `claims` maps each claim's current name to its original name.
    */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /**
@@ -109,7 +109,10 @@ interface Component {
   readonly checksum: string;
 }
 
-/** The lengths and checksums of a backup that has no file `data`. */
+/**
+ * Computes the overall lengths and checksums of a backup from its components, such as its volumes. This is for backups
+ * that have no single `data` file to take them from.
+ */
 export function totalsOf(components: readonly Component[]): Pick<BackupStatus, 'bytes' | 'sha256' | 'source'> {
   const sum = (field: 'bytes' | 'sourceBytes'): number => components.reduce((all, each) => all + each[field], 0);
   const sha256 = sha256Hex(components.map(({ checksum }) => checksum).join('\n'));

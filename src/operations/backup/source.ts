@@ -25,7 +25,7 @@ import type { Destination } from './write.ts';
 export interface DestinationOptions {
   /** A directory, `s3://BUCKET/PREFIX`, `restic:REPOSITORY`, or a store of your own. */
   readonly store: string | BackupStore;
-  /** Encrypts for the age keys in this file. */
+  /** A file of keys for the `age` encryption tool. The backup is encrypted for these keys. */
   readonly keyFile?: string | undefined;
   /** Default: zstd where Node.js or the database's image can write it, else gzip. */
   readonly compress?: Compression | 'none' | undefined;
@@ -67,8 +67,8 @@ export async function openDestination({ store: given, keyFile, compress }: Desti
 
 export async function workloadOf({ client }: Context, set: StatefulSet): Promise<Workload> {
   const { namespace = '', name = '' } = set.metadata;
-  // If the DataPolicy's connection settings are unavailable, the backup uses the settings that it discovers from the
-  // pod.
+  // Read the connection settings from the workload's DataPolicy. If there is no policy, or the user may not read it,
+  // the backup uses the settings that it discovers from the pod.
   const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
   const { connection } = policySpec(policy ?? undefined);
   const profile = profileFor(set, await profilesIn(client), connection.container);
@@ -146,7 +146,10 @@ export function describe(
   };
 }
 
-/** Runs a profile's `log.mark`. */
+/**
+ * Runs a profile's `log.mark` command, which reports the current position of the database's log, and validates its
+ * output.
+ */
 export async function markLog(member: Member, command: readonly string[]): Promise<Mark> {
   const said = await member.json(command);
   const wrong = [

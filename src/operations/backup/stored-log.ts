@@ -20,7 +20,7 @@ export async function logAfter(
   if (log === undefined || all.length === 0) return [];
   const pieces: StoredBackup[] = [];
   const spans: LogSpan[] = [];
-  // Damage after the target time does not matter, so later pieces are not opened.
+  // Stop opening pieces once the target time is reached, so that a damaged later piece cannot fail the restore.
   for (const { name } of all.filter((each) => isAfter(each, startOf(log)))) {
     const piece = await openBackup(store, name, keyFile);
     const { metadata, status } = piece.backup;

@@ -54,7 +54,7 @@ export interface StoredBackup {
   readonly address: string;
   readonly backup: Backup;
   readonly manifests: readonly KubeObject[];
-  /** `manifests.yaml` is no longer as it was written. */
+  /** True if `manifests.yaml` has been edited since the backup was taken. */
   readonly isEdited: boolean;
   /** A file as it is stored, by default `data`. Fails at the end if its checksum is wrong. */
   stored(file?: Omit<StoredFile, 'source'>): AsyncIterable<Buffer>;

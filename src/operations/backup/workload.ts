@@ -23,7 +23,10 @@ export const resourceOf = (workload: Kinded): ResourceId => (isDeployment(worklo
 export const referenceTo = (workload: StatefulSet): string =>
   `${isDeployment(workload) ? 'deploy' : 'sts'}/${workload.metadata.name}`;
 
-/** A Deployment's pods belong to ReplicaSets that are named after the Deployment and the hash of their template. */
+/**
+ * Returns a Deployment's pods. They are recognized by their owner, a ReplicaSet that is named after the Deployment and
+ * the hash of the pod template.
+ */
 export function podsOfDeployment(workload: StatefulSet, pods: readonly Pod[]): readonly Pod[] {
   const selector = labelSelectorMatcher(workload.spec.selector);
   return pods.filter((pod) => {

@@ -31,7 +31,10 @@ interface FileSource {
   readonly expectedBytes?: number | undefined;
 }
 
-/** A file whose content passes through this process, and is compressed here. */
+/**
+ * Wraps a local stream as a `FileSource`, so that it can be stored like a command's output. There is no container to
+ * compress it, so any compression happens in this process.
+ */
 export function streamSource(content: AsyncIterable<Buffer>): FileSource {
   const run: Member['run'] = async (_command, _values, streams) => {
     const digest = new Digest();
@@ -48,7 +51,10 @@ export type WriteFile = (file: string, from: FileSource) => Promise<StoredFile>;
 interface Ahead {
   /** Reads back the files that have been written so far. */
   readBack(): void;
-  /** Starts storing the manifests early. It does so only if the store is slow to start a write. */
+  /**
+   * Starts storing the manifests early if the store is a restic repository, where each write is slow to start. For
+   * other stores, it does nothing.
+   */
   manifests(manifests: readonly KubeObject[]): void;
 }
 

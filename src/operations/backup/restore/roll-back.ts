@@ -22,8 +22,8 @@ const CONTROLLERS = ['statefulsets', 'deployments', 'replicasets'];
 const WORKLOAD = [...CONTROLLERS, 'pods', 'persistentvolumeclaims'];
 
 /**
- * Waits until the pods are gone. Without its NetworkPolicy, a test's pod that is still shutting down could reach the
- * source.
+ * Waits until the workload's pods are gone. A rollback calls this before it deletes a restore test's NetworkPolicy.
+ * Otherwise a pod that is still shutting down could reach the database that was backed up.
  */
 function untilPodsAreGone(context: Context, { namespace, set }: Target): Promise<void> {
   const isLeft = ({ metadata }: KubeObject): boolean =>
@@ -83,8 +83,9 @@ export async function rollBack(context: Context, target: Target, { token, create
 }
 
 /**
- * Records the namespaces of this StatefulSet's earlier tests. A running test keeps updating its journal, so an
- * unchanged journal means that the test was killed. The returned function deletes the namespaces of the killed tests.
+ * Detects earlier restore tests of this StatefulSet that were killed and left their namespaces behind. It reads each
+ * test's journal now, and returns a function that reads the journals again once `SILENCE_MS` has passed. A running test
+ * keeps updating its journal, so that function deletes the namespaces whose journal has not changed.
  */
 export async function watchAbandonedTests(context: Context, target: Target): Promise<() => Promise<void>> {
   const { client, clock } = context;

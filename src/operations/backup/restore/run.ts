@@ -9,7 +9,7 @@ import type { Staging } from './staging.ts';
 import type { RestoreState } from './state.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
-/** A query of the user's, which must succeed and return something other than false, 0 or nothing. */
+/** A user's query that checks the restored database. It must succeed, with a result that is not false, 0 or empty. */
 export interface Query {
   readonly query: string;
   /** Default: `postgres` for PostgreSQL, 0 for Redis. */
@@ -37,8 +37,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly moverImage: string | undefined;
   readonly keyFile: string | undefined;
   /**
-   * Set if this run undoes a failed in-place restore. `unused` means that no client has seen that restore's data, so
-   * the data is not saved.
+   * Set if this run undoes a failed in-place restore. `unused` means that no client has seen the data that the failed
+   * restore loaded, so this run replaces that data without saving it first.
    */
   readonly undoes?: 'used' | 'unused' | undefined;
   /** Set during an in-place restore, until the new volumes are filled. */
@@ -48,7 +48,7 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
    * volumes are also backed up to the store.
    */
   readonly swaps?: { readonly savesCopy: boolean } | undefined;
-  /** The loaded data is converted to another major version, which gives the database a new ID. */
+  /** True if the loaded data is converted to another major version, which gives the database a new ID. */
   readonly isConverted?: boolean;
   readonly journal: Journal<RestoreState>;
   /** Filled in by the steps. */
@@ -61,7 +61,7 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   };
 }
 
-/** The restore of a database's own backup. */
+/** The restore of a database-native backup, as opposed to a backup that only copied volumes. */
 export interface DatabaseRun extends Run {
   readonly target: DatabaseTarget;
 }

@@ -159,7 +159,10 @@ function mountsClaimsAt({ set, profile }: Workload, paths: readonly string[]): b
   return mounts.some((mount) => areOnClaims(set, [mount])) && areOnClaims(set, places);
 }
 
-/** Whether the database keeps its data on claims. If it does not answer, this is inferred from its mounts. */
+/**
+ * Whether the database keeps its data on claims. If the database cannot be queried for its data paths, the paths in the
+ * backup are compared with the container's mounts instead.
+ */
 async function keepsDataOnClaims({ context, target }: Run, workload: Workload): Promise<boolean> {
   const { set, profile } = workload;
   if (profile?.backup?.save === redisBackup.save || profile?.clusterBackup?.isInMemory) return false;
@@ -172,7 +175,10 @@ async function keepsDataOnClaims({ context, target }: Run, workload: Workload): 
   return surveyed().catch(() => mountsClaimsAt(workload, target.storage.dataPaths));
 }
 
-/** Backs up a database that may lose data when it stops. */
+/**
+ * Backs up the running database if stopping it may lose data, because the data may be in memory or outside its claims.
+ * Returns undefined if no backup was taken.
+ */
 export async function saveVolatileData(run: Run): Promise<VolatileData | undefined> {
   const { context, target } = run;
   const set = await currentOf(context, target);

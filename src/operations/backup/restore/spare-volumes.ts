@@ -40,14 +40,15 @@ export async function checkSpareVolumes({ client }: Context, { storage }: Target
 }
 
 /**
- * The fallback check for users who cannot list volumes.
+ * Checks which volumes the test's claims have actually bound. This is the fallback for users who may not list
+ * PersistentVolumes, for whom `checkSpareVolumes` finds nothing.
  * @throws OperationError if a claim of the test has bound a volume that is older than the claim
  */
 export async function checkBoundVolumes(context: Context, { namespace, storage }: Target): Promise<void> {
   for (const { metadata } of storage.newClaims) {
     const claim = await claimIn(context, namespace, metadata.name);
     const name: string | undefined = claim?.spec.volumeName;
-    // Provisioners name a volume after its claim's UID.
+    // Provisioners name a volume after its claim's UID, so a volume with that suffix was created for this claim.
     if (claim === null || name === undefined || name.endsWith(`-${claim.metadata.uid}`)) continue;
     const volume = await context.client.get<KubeObject>(PERSISTENT_VOLUMES, name).catch(unlessForbidden);
     const isNew = (volume?.metadata.creationTimestamp ?? '') >= claim.metadata.creationTimestamp!;

@@ -1,4 +1,5 @@
-// The new volumes of a restore in place, which are filled while the workload still runs on its old ones.
+// Plans and creates the new volumes of an in-place restore. They are filled while the workload still runs on its old
+// volumes.
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
@@ -19,7 +20,7 @@ import { memberClaims } from './storage.ts';
 import type { Target } from './target.ts';
 
 export interface Staging {
-  /** The volume set's ID. */
+  /** The ID that the new volumes share as a `VolumeSet`. It is part of their claims' temporary names. */
   readonly id: string;
   /** The new claims, as they will be once the workload uses them. */
   readonly claims: readonly KubeObject[];
@@ -33,7 +34,10 @@ export interface Staging {
   readonly surroundings: Surroundings;
 }
 
-/** The claims that the backup fills, and those of a database's other members, which start empty. */
+/**
+ * Returns the claims that get new volumes. These are the claims that the backup is loaded into, and the data claims of
+ * the database's remaining members, which start empty.
+ */
 function restoredClaims(target: Target, backup: Backup): readonly KubeObject[] {
   const { set, storage, volumes } = target;
   const { replicas = 1, ordinals } = set.spec;

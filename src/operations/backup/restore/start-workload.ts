@@ -27,7 +27,10 @@ const STEADY_MS = 3000;
 /** The prefix of the pod annotations that give a command to check the restored data. */
 const CHECK = 'check.restore.perdure.dev';
 
-/** Creates the members' claims before the StatefulSet controller does, so that a rollback or a test deletes them. */
+/**
+ * Creates the members' claims before the StatefulSet controller does. They are then recorded as created by this
+ * restore, so a rollback or the cleanup after a restore test deletes them.
+ */
 async function createEmptyClaims(run: Run): Promise<void> {
   const { namespace, set } = run.target;
   const { replicas = 1, ordinals } = set.spec;

@@ -24,9 +24,9 @@ import { releaseFields } from './release-fields.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { firstMember } from './storage.ts';
 
-/** Recovering a large database can take a long time. */
+/** How long to wait for a restored member to start. Recovering a large database can take a long time. */
 const READY_MS = 60 * 60_000;
-/** A member that is Ready and does not answer for this long probably rejects the login. */
+/** How long to wait for a Ready member to answer. If it takes longer, the member probably rejects the login. */
 const ANSWER_MS = 45_000;
 /** The errors that a member without a readiness probe returns while it is still starting. */
 const STARTING = /starting up|not yet accepting|LOADING|recovery/;
@@ -34,7 +34,10 @@ const STARTING = /starting up|not yet accepting|LOADING|recovery/;
 export const restoredMember = ({ context, target, found }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, found.member ?? firstMember(target.set));
 
-/** The restored pod. A Deployment's pod has a generated name, unless the data was loaded in it. */
+/**
+ * Returns the name of the pod that runs on the restored data. A Deployment's pod has to be looked up, because its name
+ * is generated, unless the restore created that pod itself to load the data.
+ */
 async function currentMember({ context, target }: DatabaseRun): Promise<string> {
   const { namespace, set } = target;
   if (!isDeployment(set)) return firstMember(set);
@@ -58,7 +61,8 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
   const began = context.clock.monotonic();
   const answers = async (): Promise<boolean> => {
     found.received = (await findLeader(context, set, profile)).facts.received;
-    // Wait for a log position, which requires a query: Patroni reports a role before PostgreSQL is running.
+    // Finding a leader is not enough, because Patroni reports a role before PostgreSQL is running. So also wait for a
+    // log position, which is only known once the database answers a query.
     return found.received !== null || stored.backup.status.position === null;
   };
   for (;;) {

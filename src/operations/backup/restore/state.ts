@@ -25,10 +25,13 @@ export interface RestoreState extends JournalState {
   readonly logPieces: number;
   /** `loaded`: the volumes hold the recovered data. `started`: the StatefulSet exists, so clients may have written. */
   readonly reached?: 'loaded' | 'started';
-  /** A backup driver has finished its `restore`, which is then not repeated. */
+  /** True once the backup driver's `restore` has finished, so that a resumed restore does not call it again. */
   readonly isImported?: boolean;
   readonly recovered?: Recovered;
-  /** The results of the file checks. `expected` holds the counts that those checks predict. */
+  /**
+   * The results of checking the loaded files. `expected` holds the minimum counts that, according to those checks, the
+   * database must report once it is running.
+   */
   readonly checks?: readonly Check[];
   readonly expected?: Readonly<Record<string, number>>;
   readonly rtoSeconds?: number;
@@ -39,13 +42,17 @@ export interface RestoreState extends JournalState {
 }
 
 /**
- * The IDs of the volume sets that an in-place restore swaps. The volume sets' records show the progress of the swap.
+ * The IDs of the two volume sets that an in-place restore swaps: `staged` has the new volumes, and `kept` has the old
+ * volumes. The progress of the swap is stored in those sets' own records, not here.
  */
 interface SwapState {
   readonly staged: string;
   readonly kept: string;
   readonly isUndoing?: boolean;
-  /** The UID of the pod whose database held data that was not on the pod's claims. */
+  /**
+   * The UID of the database's pod, if it held data outside its claims, such as in memory. If that pod no longer runs
+   * when the swap is undone, the data has to be loaded from the safety copy.
+   */
   readonly volatilePod?: string | undefined;
 }
 

@@ -94,8 +94,8 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
   const claims = [...storage.newClaims, ...storage.otherClaims].map(
     ({ metadata, spec }) => `claim ${metadata.name} (${spec.resources?.requests?.storage})`,
   );
-  // A StatefulSet without data or claims, such as a cluster's routers, needs no loader. The init containers of a loader
-  // could wait forever for members that have not started yet.
+  // A StatefulSet without data or claims, such as a sharded database's routers, needs no loader pod. Starting one
+  // anyway could hang, because its init containers may wait for members that have not started yet.
   if (!loadsFiles(commands) && claims.length + storage.dataPaths.length === 0) return [];
   const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
   const others = membersOf({ target }).slice(1);

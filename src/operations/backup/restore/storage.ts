@@ -32,7 +32,7 @@ export interface Storage {
   readonly loadsInMember: boolean;
   /** The member that is being loaded, if it is not the first member. */
   readonly laterMember?: string;
-  /** Claims that the backup does not describe. */
+  /** The claims whose manifests are not in the backup, so that their size and access mode had to be guessed. */
   readonly guessed: readonly string[];
   /** The minimum claim size, keyed by volumeClaimTemplate. */
   readonly claimSizes: Readonly<Record<string, string>>;
@@ -74,8 +74,9 @@ export const memberClaims = (
 ): readonly KubeObject[] => claimsOf(set, ordinal, sizes, recorded).map(({ claim }) => claim);
 
 /**
- * The pods that a restore loads. By default, this is only the first member. A backup driver needs all members. Outside
- * a test, all members are also loaded if they cannot copy their data from the first.
+ * Returns the names of the members that a restore loads data into. By default, this is only the first member, and the
+ * others copy their data from it. All members are loaded if the backup was taken by a backup driver. They are also all
+ * loaded if they cannot copy from the first member, except in a restore test.
  */
 export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined, test: boolean): readonly string[] {
   const needsAll = isClusterBackup(commands) || (commands?.loadsEveryMember && !test);

@@ -134,8 +134,9 @@ export async function discardStaged(
 }
 
 /**
- * Switches back to the old volumes after a failure, unless `stays` is true. A result other than undefined tells the
- * caller to restore the safety copy as well.
+ * Switches back to the old volumes after a failed restore. If `stays` is true, it leaves the workload on the restored
+ * data and only warns. Returns `used` if the old volumes may lack data that the database held, such as in memory. The
+ * caller must then restore the safety copy as well.
  */
 export async function abortSwap({ context, target, journal }: Run, stays: boolean): Promise<Run['undoes']> {
   const { namespace, set } = target;

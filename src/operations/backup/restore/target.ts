@@ -70,10 +70,13 @@ export interface Target extends ChosenVolumes {
   readonly namespace: string;
   readonly test: boolean;
   readonly inPlace: boolean;
-  /** True for a metadata store, such as Kafka's ZooKeeper, which must not find old data on any claim. */
+  /**
+   * True if the workload stores another database's metadata, as ZooKeeper does for Kafka. Such a workload must not find
+   * old data on any claim when it starts.
+   */
   readonly startsEmpty: boolean;
   readonly profile: DataProfile | undefined;
-  /** Undefined if the backup has only volumes. */
+  /** The profile's commands for restoring the database. Undefined if the backup has only volumes. */
   readonly commands: OwnBackup | undefined;
   /** All objects except the StatefulSet and the claims, without a namespace. */
   readonly objects: readonly KubeObject[];
@@ -151,7 +154,8 @@ async function underName(
 async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
   if (namespace !== metadata.namespace) return false;
   const uids = Object.values(status.inventory?.claimUids ?? {});
-  // In the middle of a swap, a claim exists only in the record of its volume set.
+  // Also look at the claims that volume swaps have recorded. A swap deletes and recreates each claim, and in between
+  // the claim exists only in that record.
   const recorded = (await setsIn(context, namespace).catch(unlessForbidden)) ?? [];
   const claims = [
     ...(await claimsIn(context, namespace)),
@@ -239,7 +243,8 @@ export async function targetOf(
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const { namesPeers } = (isMetadataStore(backup) ? profile?.clusterBackup : commands) ?? {};
-  // Skip this check for a restore test, which cannot reach the source's peers.
+  // Look for settings that would connect the copy to the source's peers. A restore test skips this check, because it
+  // cannot reach those peers.
   const supplied = status.metadataStore && !test ? await suppliedSecrets(context, placed, [...objects, ...peers]) : [];
   const strays = test ? [] : sharedPeers([...objects, ...supplied], namesPeers, { ...move, isRenamed });
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
@@ -284,7 +289,8 @@ export async function targetOf(
     context.warn(
       "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
     );
-  // One policy confines all workloads of a test. It belongs to the first workload, which is cleaned up last.
+  // A single NetworkPolicy confines all workloads of a restore test. Only the first workload creates it. That workload
+  // is cleaned up last, so the policy stays until all of them are gone.
   const confining = isolationPolicies(set, profile).filter(
     (each) => !(choices.isLaterPart && each.metadata.name === ISOLATION),
   );

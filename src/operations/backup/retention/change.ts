@@ -136,7 +136,8 @@ function workloadChange(candidates: readonly Backup[], older: Backup): Change | 
   // Match workloads by UID, which is unique even across clusters.
   const own = candidates.filter(({ spec }) => spec.uid === older.spec.uid);
   if (own.length === 0) return otherWorkload(older);
-  // Several parts can match, because a workload has a second part for any claims that it shares with a database.
+  // An application's backup can have two parts for one workload: claims that the workload shares with a database are
+  // saved in a second part. It is enough that one of those parts replaces the older backup.
   const changes = own.map(
     (newer) =>
       databaseChange(newer, older) ??
@@ -150,7 +151,7 @@ function workloadChange(candidates: readonly Backup[], older: Backup): Change | 
 
 const hasData = ({ spec, status }: Backup): boolean => spec.method === undefined || (status.volumes?.length ?? 0) > 0;
 
-/** Undefined if the newer backup replaces the older one. */
+/** Returns why the newer backup does not replace the older backup, or undefined if it does. */
 export function changeBetween(newer: Described, older: Described): Change | undefined {
   const [now, before] = [newer.workloads, older.workloads];
   if (newer.backup.spec.uid !== older.backup.spec.uid) return otherWorkload(older.backup);

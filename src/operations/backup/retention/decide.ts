@@ -17,7 +17,7 @@ import { markersIn } from './markers.ts';
 const ABANDONED_MS = 7 * 24 * 3_600_000;
 
 export interface Candidate extends Described {
-  /** All the backup's files exist, with the size that was written. */
+  /** True if all the backup's files exist, with the size that was written. */
   readonly isWhole: boolean;
 }
 
@@ -27,7 +27,10 @@ export interface RetentionFacts {
   readonly taken: Candidate;
   /** All other backups of a workload or application with the same name. */
   readonly others: readonly Candidate[];
-  /** The files, parts and logs of those backups, and the markers of all restores. */
+  /**
+   * The store's entries for those backups (files, parts and logs), and the markers that restores write to suspend
+   * retention.
+   */
   readonly listing: Listing;
   /** Why `others` or `listing` may be incomplete. */
   readonly listingError: string | undefined;
@@ -42,8 +45,8 @@ export interface RetentionRules {
    */
   readonly keep?: number | undefined;
   /**
-   * Like `keep`, but keeps the backups needed to restore to any time in this period. If both are set, either can keep a
-   * backup.
+   * Like `keep`, but keeps the backups needed to restore to any time in this period. If both are set, a backup is kept
+   * as long as either rule requires it.
    */
   readonly keepForMs?: number | undefined;
   /**
@@ -157,7 +160,8 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
   const reasonFor = (older: Candidate, successors: readonly Candidate[]): RetentionReason => {
     if (!successors.includes(taken)) return 'Changed';
     if (successors.length < keep) return 'WithinCount';
-    // A restore to the start of the period needs an earlier backup as the base for replaying the log.
+    // Keep `older` until a backup that replaces it is dated no later than the start of the period. A restore to that
+    // time needs such a backup as the base on which to replay the log.
     const needsLog = hasLog(older) && hasLog(taken);
     if (!successors.some((each) => timeOf(each) <= since && (hasLog(each) || !needsLog))) return 'WithinPeriod';
     if (isVerified(older) && !successors.some(isVerified)) return 'LastVerified';
@@ -191,8 +195,8 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
 type Reasons = ReadonlyMap<string, RetentionReason>;
 
 /**
- * Backups with these verdicts have been superseded, so retention keeps no archived log for them. Such a backup may stay
- * in the store indefinitely, and its log would grow without limit.
+ * Backups with these verdicts have been superseded, so retention keeps no archived log for them. A `LastVerified` or
+ * `ForeignFiles` backup may stay in the store indefinitely, and the log kept for it would grow without limit.
  */
 const WITHOUT_LOG: readonly (RetentionReason | undefined)[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
 
@@ -216,7 +220,8 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
     const owner = name.slice(0, name.length - part.length);
     if (subject !== taken.backup.spec.statefulSet) return false;
     if (listing.get(owner)?.includes(DESCRIPTION)) return part !== '' && reasons.get(owner) === 'Outdated';
-    // Delete an unfinished top-level backup only in a restic store. Other stores clean up their own drafts, so an entry
+    // The backup has no description, so it looks unfinished. Its abandoned parts are deleted in any store, but its
+    // top-level entry only in a restic store. Other stores clean up their own unfinished backups, so a top-level entry
     // without a description there may belong to the user.
     return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
   });

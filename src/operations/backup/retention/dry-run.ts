@@ -44,7 +44,8 @@ export async function planRetention(
       status: {
         ...{ holdsUntil, position: null, version: null, format: null, readBack: true, ...totalsOf([]) },
         ...(inventory && { inventory }),
-        // A real new backup would come after every archived log piece. The highest possible term has the same effect.
+        // A real new backup would come after every archived log piece. Give this placeholder the highest possible term,
+        // so that it also sorts after them.
         ...(log && { log: { ...log, term: Number.MAX_SAFE_INTEGER } }),
       },
     };

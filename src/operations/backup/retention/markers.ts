@@ -18,14 +18,18 @@ export const markersIn = (listing: Listing) =>
     return subject === undefined ? [] : { name, subject, expiresAt: Number(seconds) * 1000 };
   });
 
-/** Suspends the retention of this backup's workload during `work`. A store that cannot be written causes only a warning. */
+/**
+ * Runs `work` while retention is suspended for this backup's workload. If the marker cannot be written to the store,
+ * `work` still runs, after a warning.
+ */
 export async function whileReading<T>(
   { clock, random, warn }: Pick<Context, 'clock' | 'random' | 'warn'>,
   { store, backup }: Pick<StoredBackup, 'store' | 'backup'>,
   work: () => Promise<T>,
 ): Promise<T> {
   const subject = ENTRY.exec(backup.metadata.name)?.[1] ?? backup.spec.statefulSet;
-  // A marker is a draft that is never finished, so no version of Perdure mistakes it for a backup.
+  // Write each marker like a backup that is begun but never finished (a draft), so that no version of Perdure lists it
+  // as a backup.
   const drafts: Draft[] = [];
   const mark = async (): Promise<void> => {
     const until = Math.ceil((clock.now() + LIFETIME_MS) / 1000);

@@ -4,9 +4,9 @@ import type { AwsSettings } from './aws-settings.ts';
 type AwsCredentials = NonNullable<S3ClientConfig['credentials']>;
 
 /**
- * Looks for credentials in this order: keys in the environment, a web identity in the environment, the profile, and a
- * metadata service if a variable enables one. The SDK's default chain would probe the EC2 metadata address whenever it
- * finds nothing else. `clientConfig` configures the STS and SSO clients.
+ * Looks for credentials in this order: keys in the environment, a web identity in the environment, the AWS profile, and
+ * a metadata service if an environment variable enables one. This replaces the SDK's default chain, which would probe
+ * the EC2 metadata address whenever it finds nothing else. `clientConfig` configures the STS and SSO clients.
  */
 export async function awsCredentials({ env }: AwsSettings, clientConfig: object): Promise<AwsCredentials> {
   const {

@@ -10,7 +10,7 @@ export interface AwsSettings {
   readonly region: string;
   /** The URL of an S3-compatible store. */
   readonly endpoint: string | undefined;
-  /** PEM: the only CAs to trust. */
+  /** A CA bundle in PEM format. If it is set, no other CAs are trusted. */
   readonly ca: string | undefined;
   readonly maxAttempts: number | undefined;
   /** The size of every part of an upload, if the user has fixed it. */
@@ -29,7 +29,7 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
       sections.set(name, section);
       continue;
     }
-    // An indented line belongs to the setting above it, such as `s3 =`.
+    // The pattern skips indented lines, because they are nested under the setting above them, such as `s3 =`.
     const [, key, value] = /^([\w-]+)\s*=\s*(.*?)\s*$/.exec(line) ?? [];
     if (key !== undefined && value !== undefined) section[key.toLowerCase()] = value;
   }

@@ -28,7 +28,7 @@ async function syncDirectory(path: string): Promise<void> {
   }
 }
 
-/** One directory for each backup, readable only by its owner. */
+/** A store on the local file system. Each backup is a directory that only its owner can read. */
 export class DirectoryStore implements BackupStore {
   readonly #path: string;
 

@@ -6,7 +6,7 @@ import { isAlive } from '../../../host/processes.ts';
 import { isOwnFile } from './store.ts';
 
 export const DRAFT_SUFFIX = '.part';
-/** The file in a draft that identifies the process writing the draft. */
+/** The file that identifies the process writing a draft, which is the directory of an unfinished backup. */
 const WRITER = 'writer.json';
 /**
  * Matches the names of drafts of backups, log pieces and restore markers. It must not match other files that a user
@@ -35,7 +35,7 @@ async function isAbandoned(path: string): Promise<boolean> {
   if (!files.every(isOwnFile)) return false;
   const text = await readFile(join(path, WRITER), 'utf8').catch(() => '');
   const writer: { readonly scope?: string; readonly pid?: number } = JSON.parse(text || '{}');
-  // Before Perdure 0.3.0, the recorded boot ID ended in a line break.
+  // Strip the line break before comparing: Perdure before 0.3.0 recorded one after the boot ID in `scope`.
   if (writer.pid !== undefined && writer.scope?.replace('\n', '') === processScope()) return !isAlive(writer.pid);
   const times = await Promise.all(['.', ...files].map(async (file) => (await stat(join(path, file))).mtimeMs));
   const isEmpty = text === '' && files.every((file) => file === WRITER);

@@ -45,7 +45,7 @@ function refuseClaim(address: string): void {
     );
 }
 
-/** A directory, `s3://BUCKET/PREFIX` or `restic:REPOSITORY`. */
+/** Opens the store at an address, which is a directory, `s3://BUCKET/PREFIX` or `restic:REPOSITORY`. */
 export async function openStore(address: string): Promise<BackupStore> {
   refuseClaim(address);
   if (address.startsWith(RESTIC)) return resticStore(address.slice(RESTIC.length));

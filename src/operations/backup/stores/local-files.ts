@@ -28,7 +28,7 @@ async function runTar(archive: AsyncIterable<Buffer>, path: string, directory: s
   await once(child, 'spawn');
   const sending = pipeline(Readable.from(archive), child.stdin).catch((error: NodeJS.ErrnoException) => error);
   const [errors, [status], failure] = await Promise.all([text(child.stderr), once(child, 'close'), sending]);
-  // tar stops reading at the end of the archive, before its padding.
+  // A closed pipe is not an error, because tar stops reading at the end of the archive, before the trailing padding.
   if (failure && failure.code !== 'EPIPE' && failure.code !== 'ERR_STREAM_PREMATURE_CLOSE') throw failure;
   if (status !== 0) throw new Error(errors.trim().split('\n').slice(0, 5).join('\n'));
 }

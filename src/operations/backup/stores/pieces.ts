@@ -3,7 +3,10 @@ interface Piece {
   readonly isLast: boolean;
 }
 
-/** Cuts a stream into pieces of these sizes. Only the last may be shorter; it is empty for an empty stream. */
+/**
+ * Cuts a stream into pieces, where `sizeOf(index)` gives each piece's size in bytes. Only the last piece may be
+ * shorter. An empty stream yields one empty piece.
+ */
 export async function* piecesOf(
   content: AsyncIterable<Buffer>,
   sizeOf: (index: number) => number,

@@ -8,7 +8,10 @@ import type { MoverAccess } from './store.ts';
 
 type Variables = Readonly<Record<string, string>>;
 
-/** The variables of each kind of repository that a pod can reach, as restic's manual lists them. */
+/**
+ * For each restic backend that a pod can reach, this matches the environment variables that are passed on to the pod.
+ * The names come from restic's manual.
+ */
 const BACKENDS: Readonly<Record<string, RegExp>> = {
   s3: /^AWS_(DEFAULT_REGION|ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$|^RESTIC_AWS_/,
   rest: /^RESTIC_REST_/,
@@ -19,7 +22,10 @@ const BACKENDS: Readonly<Record<string, RegExp>> = {
 };
 const GENERAL = /^RESTIC_(COMPRESSION|PACK_SIZE|KEY_HINT|READ_CONCURRENCY)$/;
 const FILES = ['RESTIC_CACERT', 'RESTIC_TLS_CLIENT_CERT', 'GOOGLE_APPLICATION_CREDENTIALS'];
-/** Without one of these variables, the backend's SDK asks the cloud's metadata service. */
+/**
+ * The variables that supply credentials for a backend. If none of them is set, the backend's SDK requests credentials
+ * from the cloud's metadata service.
+ */
 const EXPLICIT_CREDENTIALS: Readonly<Record<string, readonly string[]>> = {
   gs: ['GOOGLE_APPLICATION_CREDENTIALS', 'GOOGLE_ACCESS_TOKEN'],
   azure: ['AZURE_ACCOUNT_KEY', 'AZURE_ACCOUNT_SAS', 'AZURE_CLIENT_SECRET'],
@@ -50,7 +56,10 @@ export function checkSettings(repository: string, env: Environment): void {
     );
 }
 
-/** For S3, resolves the keys as Perdure's own S3 store does, because restic would fall back to the EC2 metadata service. */
+/**
+ * Returns the environment variables that give restic its S3 credentials, or no variables for other backends. The keys
+ * are looked up as for Perdure's own S3 store, because restic's lookup would fall back to the EC2 metadata service.
+ */
 export async function credentialsFor(repository: string, env: Environment): Promise<Variables> {
   if (backendOf(repository) !== 's3') return {};
   const [{ awsCredentials }, { awsSettings }] = await Promise.all([

@@ -45,8 +45,8 @@ async function errorsOf(child: ChildProcessWithoutNullStreams): Promise<string> 
 }
 
 /**
- * Runs restic, and yields its output. If `input` fails, restic is stopped before its stdin is closed, so that it saves
- * no snapshot.
+ * Runs restic, and yields its output. If reading `input` fails, restic is killed before its stdin is closed. Otherwise
+ * restic would treat the truncated input as complete, and save it as a snapshot.
  * @throws ResticFailed, or the error of `input`
  */
 export async function* restic(

@@ -21,8 +21,8 @@ interface Entry {
   readonly name: string;
   readonly file: string;
   /**
-   * To update a backup's description, Perdure writes a new snapshot with a higher revision. This works without relying
-   * on a clock, and without permission to delete the old snapshot.
+   * A snapshot cannot be edited, so Perdure updates a file by writing a new snapshot with a higher revision. Readers
+   * use the highest revision. This needs neither a reliable clock nor permission to delete the old snapshot.
    */
   readonly revision: number;
   readonly bytes: number | undefined;
@@ -70,13 +70,16 @@ export class ResticStore implements BackupStore, Repository {
     // repository.
     const uncached = READERS.includes(args[0]!) ? ['--no-cache'] : [];
     return restic(this.#address, this.#env, [...args, ...uncached], input, (stderr) => {
-      // restic skips a snapshot that it cannot load, and exits with 0.
+      // Detect an incomplete listing from stderr: restic skips a snapshot that it cannot load, and still exits with 0.
       if (args[0] === 'snapshots' && /ignoring|could not load/i.test(stderr))
         this.#unlisted = `restic could not list every snapshot. Run restic check. ${resticErrors(stderr)}`;
     });
   }
 
-  /** Waits while another process holds a conflicting lock. `unlock` removes only locks whose process is gone. */
+  /**
+   * Runs `work`, and retries it while another process holds a conflicting lock. Before each retry it runs
+   * `restic unlock`, which is safe because it removes only locks whose process is gone.
+   */
   async #whenUnlocked<T>(work: () => Promise<T>, mayRetry = (): boolean => true): Promise<T> {
     for (let waited = 0; ; waited += LOCK_RETRY_MS) {
       try {
@@ -207,8 +210,8 @@ export class ResticStore implements BackupStore, Repository {
       discard: async () => {
         const ids = (await this.#load(0)).filter((each) => each.name === name).map(({ id }) => id);
         let attempts = 0;
-        // Do not wait for a lock, because a mover that was just stopped may have left a stale lock. Retention later
-        // deletes any remaining snapshots.
+        // If the repository is locked, retry only once instead of waiting, because a mover pod that was just stopped
+        // may have left a stale lock. Retention later deletes any remaining snapshots.
         const forget = (): Promise<string> => text(this.#stream(['forget', ...ids]));
         if (ids.length > 0) await this.#whenUnlocked(forget, () => ++attempts < 2);
         this.#listedAt = Number.NEGATIVE_INFINITY;
@@ -229,7 +232,7 @@ export class ResticStore implements BackupStore, Repository {
   }
 
   moverAccess(): Promise<MoverAccess | null> {
-    // Invalidate the cached listing, because a mover adds snapshots.
+    // Invalidate the cached listing, because the mover pod that gets these settings adds snapshots by itself.
     this.#listedAt = Number.NEGATIVE_INFINITY;
     return moverAccessTo(this.#address, this.#env);
   }

@@ -24,7 +24,10 @@ interface SdkError extends Error {
   readonly $response?: { readonly headers?: Readonly<Record<string, string>> };
 }
 
-/** The SDK's client for one bucket. It follows the bucket to its region, and names the object in its errors. */
+/**
+ * Wraps the SDK's client for one bucket. It switches region if S3 reports that the bucket is in another region, and it
+ * adds the object's address to errors.
+ */
 export class Bucket {
   readonly name: string;
   /** True until the store rejects a conditional write. Some S3-compatible stores do not support them. */
@@ -58,7 +61,8 @@ export class Bucket {
       ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
       credentials: await awsCredentials(settings, common),
       retryStrategy: retryStrategy(clock, maxAttempts),
-      // Many S3-compatible stores refuse the SDK's CRC headers. Uploads carry Content-MD5, which all stores check.
+      // Turn off the SDK's optional CRC checksums, because many S3-compatible stores refuse those headers. Uploads
+      // carry Content-MD5 instead, which all stores check.
       requestChecksumCalculation: 'WHEN_REQUIRED',
       responseChecksumValidation: 'WHEN_REQUIRED',
       expectContinueHeader: false,
@@ -92,7 +96,8 @@ export class Bucket {
   failure(key: string, cause: unknown): Error {
     const { name, message, code, $metadata } = cause as SdkError;
     const status = $metadata?.httpStatusCode;
-    // The response to a HEAD, or one from a proxy, has no error code.
+    // The error's name is normally S3's error code. A response to a HEAD request, or from a proxy, has no such code.
+    // The name is then generic, so report the HTTP status instead.
     const hasCode = !/^(Unknown|Error|NotFound|\d+)/.test(name);
     const what = status === undefined ? message || code : hasCode ? `${name}: ${message}` : `HTTP ${status}`;
     const isDenied = name === 'AccessDenied' || (status === 403 && !hasCode);

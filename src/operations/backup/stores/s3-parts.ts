@@ -18,8 +18,9 @@ export function partSizes(expectedBytes = 0): (index: number) => number {
 }
 
 /**
- * Cuts a stream into parts. Two buffers alternate, so part N is overwritten when part N + 2 is requested. Only the last
- * part may be shorter; it is empty if the stream was.
+ * Cuts a stream into parts, where `sizeOf(index)` gives each part's size in bytes. Only the last part may be shorter.
+ * An empty stream yields one empty part. The caller must be done with part N before it requests part N + 2, because the
+ * two share a buffer.
  */
 export async function* partsOf(
   content: AsyncIterable<Buffer>,

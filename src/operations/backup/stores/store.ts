@@ -1,12 +1,18 @@
 /** A backup is a few files under one name, and is complete once this file exists. */
 export const DESCRIPTION = 'backup.yaml';
-/** This file is added to a backup once the user has accepted that the data changed after that backup. */
+/**
+ * The file that marks a backup as accepted. Retention keeps a backup that has data which newer backups lack, until the
+ * user accepts that change with `--accept-change`.
+ */
 export const ACCEPTED = 'accepted';
 
-/** The files under each name. */
+/** Maps the name of each entry in a store, such as a backup, to the names of its files. */
 export type Listing = ReadonlyMap<string, readonly string[]>;
 
-/** Whether Perdure wrote this file of a backup. `.tmp` files and `writer.json` are left behind by a process that was killed. */
+/**
+ * Whether a file in a backup has a name that Perdure writes. This includes `.tmp` files and `writer.json`, which a
+ * killed process leaves behind.
+ */
 export const isOwnFile = (file: string): boolean =>
   /^((data|data\.file\.[A-Za-z0-9.-]+|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|(backup\.yaml|accepted)(\.tmp)?|writer\.json)$/.test(
     file,

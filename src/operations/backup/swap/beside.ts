@@ -8,8 +8,8 @@ import type { StatefulSet } from '../../base/observed.ts';
 export interface Site {
   readonly required: readonly (readonly NodeTerm[])[];
   /**
-   * The member already runs at this site, so its anti-affinity rules are met and its resources are already reserved
-   * there.
+   * True if the member already runs on one of these nodes. Its anti-affinity rules are then known to be met, and its
+   * resources are already reserved there.
    */
   readonly isMembersOwn: boolean;
 }
@@ -20,7 +20,7 @@ export interface Surroundings {
   readonly standIns: ReadonlyMap<string, string>;
   /** The claims that the helper pod cannot use, because they stay in service and only one node can mount them. */
   readonly unavailable: readonly string[];
-  /** Keyed by the name that the claim has when in service. */
+  /** Where each new volume may be placed, keyed by the name that its claim will have once the workload uses it. */
   readonly sites: ReadonlyMap<string, Site>;
   /** The DNS names of the running members. */
   readonly hostnames: readonly string[];
@@ -71,7 +71,11 @@ const withoutRequests = (container: { readonly resources?: { readonly requests?:
   resources: { ...container.resources, requests: { ...container.resources?.requests, cpu: '0', memory: '0' } },
 });
 
-/** Variants of the pod, in order of preference. There are several because a LimitRange may reject the first. */
+/**
+ * Returns variants of the helper pod that can run beside the workload, in order of preference. If the member already
+ * runs at the chosen site, the first variant requests no CPU or memory. A LimitRange may reject that, so a variant with
+ * the original requests follows.
+ */
 export function besideWorkload(pod: KubeObject, surroundings: Surroundings): readonly KubeObject[] {
   const { set, standIns, unavailable, sites, hostnames } = surroundings;
   const mounted: readonly { name: string; persistentVolumeClaim?: { claimName: string } }[] = pod.spec.volumes ?? [];

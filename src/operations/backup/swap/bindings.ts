@@ -87,8 +87,9 @@ export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: s
   templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
 
 /**
- * The bindings of the outgoing volume set, plus any volumes that have entered service since that set was recorded.
- * @throws OperationError if a volume belongs to neither set
+ * Returns the bindings of the outgoing volume set, plus any volumes that the workload's claims have bound since that
+ * set was recorded.
+ * @throws OperationError if both sets record a volume for a claim, but the claim is now bound to a third volume
  */
 export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly Binding[]): readonly Binding[] {
   const byName = ({ bindings }: VolumeSet) => new Map(bindings.map((each) => [nameOf(each.claim), each]));

@@ -1,4 +1,4 @@
-// Objects that are taken out of a cluster and put back later, as their owners left them.
+// Helpers for recording API objects and recreating them later with the same labels, annotations and field managers.
 import type { Target } from '../../../client/client.ts';
 import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject } from '../../../schema/object.ts';

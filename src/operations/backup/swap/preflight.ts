@@ -69,7 +69,8 @@ export function checkNotTerminating(workload: KubeObject | null, claims: readonl
 }
 
 /**
- * `isLeftOver` identifies pods that will be deleted before the swap.
+ * Checks that the claims in `names` and their workload can be deleted and recreated, as a swap requires. Pods for which
+ * `isLeftOver` is true do not count as users of a claim, because they will be deleted before the swap.
  * @throws OperationError if the swap of these claims would lose data or get stuck
  */
 export async function checkSwappable(

@@ -72,7 +72,10 @@ export async function restorePolicies(
   }
 }
 
-/** Reserves each volume for its new claim, and returns the claims that are in the way. */
+/**
+ * Reserves each volume for its new claim, and returns the existing claims that must be deleted before the new claims
+ * can bind.
+ */
 async function reserve(context: Context, namespace: string, bindings: readonly Binding[]) {
   const claims = await claimsIn(context, namespace);
   const obsolete = new Set<KubeObject>();
@@ -107,17 +110,17 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
     ));
   if (volume === undefined) return true;
   const live = await client.get<KubeObject>(PERSISTENT_VOLUMES, volume.name);
-  // The volume may have been bound again to the old claim of the same name, which is now deleted. Clear that claim's
-  // UID from the volume, so that the new claim can bind.
+  // Between `reserve` and the deletion of the old claim of the same name, Kubernetes may have bound the volume to that
+  // claim again. Clear the deleted claim's UID from the volume, so that the new claim can bind.
   if (![undefined, holder.metadata.uid].includes(live.spec.claimRef?.uid))
     await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef: { uid: null } } });
   return areBound(holder, live) && [holder, live].every(({ status }) => status?.phase === 'Bound');
 }
 
 /**
- * Binds each claim to its volume. A claim is deleted only if it has no volume, or if its volume is in `bindings` and
- * has been set to Retain. `keepStopped` is called while claims are being deleted, because a pod would block their
- * deletion.
+ * Binds each claim to its volume, by deleting and recreating the claims that are bound differently. A claim is deleted
+ * only if it has no volume, or if its volume is in `bindings` and has been set to Retain. A pod would block that
+ * deletion, so `keepStopped` is called during the wait, to stop the workload again if it has come back.
  */
 export async function rebind(
   context: Context,

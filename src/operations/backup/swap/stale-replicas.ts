@@ -1,5 +1,6 @@
-// A Redis replica discards its own data when it syncs, and the volumes do not record which member was the master. After a
-// swap, a stale replica could therefore start as the master, and erase the only current copy of the data.
+// Detects whether returning to earlier Redis volumes could lose data. The volumes do not record which member was the
+// master, so a stale replica could start as the master. The former master would then sync from it, and discard the only
+// current copy of the data.
 import type { Context } from '../../base/context.ts';
 import type { SetDataFacts } from '../../base/member-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';

@@ -53,8 +53,8 @@ export async function disownClaims(context: Context, namespace: string, workload
 }
 
 /**
- * Deletes the pods that are not Ready, if there are several. With `OrderedReady`, the scale-down would otherwise wait
- * for those pods forever.
+ * Deletes the pods that are not Ready, if there are several. With `OrderedReady`, the StatefulSet controller does not
+ * remove an unready pod while a pod with a lower ordinal is unready too, so the scale-down could wait forever.
  */
 export async function unblockScaleDown({ client }: Context, pods: readonly Pod[]): Promise<void> {
   const broken = pods.filter((pod) => !isReady(pod));

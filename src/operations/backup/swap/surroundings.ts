@@ -16,7 +16,11 @@ import { classOf } from './preflight.ts';
 import { claimsIn, volumeOf } from './rebind.ts';
 import { claimsOfWorkload } from './stop.ts';
 
-/** `nodes` is null if the user has no permission to list nodes. */
+/**
+ * Chooses the nodes on which a member's new volumes may be placed. It prefers the nodes that can reach all of the
+ * member's current volumes. If none of those nodes is usable, only the volumes that are not replaced limit the choice.
+ * `nodes` is null if the user has no permission to list nodes.
+ */
 async function siteOf(
   context: Context,
   claims: readonly KubeObject[],
@@ -27,7 +31,8 @@ async function siteOf(
   let hasVolume = false;
   for (const claim of claims) {
     const isReplaced = replaced.includes(nameOf(claim));
-    // With immediate binding, the provisioner chooses the volume's location regardless of the pod.
+    // With immediate binding, the provisioner chooses the new volume's location regardless of where the helper pod
+    // runs, so do not restrict that pod's nodes.
     if (isReplaced && (await classOf(context, claim))?.volumeBindingMode !== 'WaitForFirstConsumer')
       return { required: [], isMembersOwn: true };
     const volume = await volumeOf(context, claim);

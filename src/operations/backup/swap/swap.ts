@@ -132,7 +132,7 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
     await deleteWorkload(context, namespace, recreated);
   };
   await rebind(context, namespace, bindings, keepStopped);
-  // Delete the incoming set's remaining claims, which never got a volume.
+  // Delete the incoming set's remaining temporary claims. They never got a volume, so `rebind` did not touch them.
   await deleteClaims(context, incoming);
   return outgoing;
 }
@@ -175,7 +175,8 @@ async function isInPlace(
 async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promise<void> {
   const { namespace, workload } = incoming;
   const { persistentVolumeClaimRetentionPolicy } = workload.spec;
-  // Keep the current replica count unless it is 0, because a user may have scaled the workload up in the meantime.
+  // Restore the recorded replica count only if the workload is still at 0, because a user may have scaled it up in the
+  // meantime.
   const replicas = (await liveVersionOf(context, namespace, workload))?.spec.replicas || workload.spec.replicas;
   await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
     spec: { replicas, persistentVolumeClaimRetentionPolicy },
@@ -200,8 +201,8 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
-    // If another client has recreated the workload, it may have run on these volumes, so they no longer count as
-    // unused.
+    // Unused volumes are deleted below. But if another client has recreated the workload, it may have written to the
+    // outgoing volumes, so they no longer count as unused.
     if (outgoing.isUnused && (await liveVersionOf(context, namespace, workload)) !== null)
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
     outgoing = await swapVolumes(context, { outgoing, incoming });

@@ -17,7 +17,10 @@ export interface Binding {
   readonly volume?: { readonly name: string; readonly reclaimPolicy: string } | undefined;
 }
 
-/** This record is stored in users' clusters, so later releases must be able to read it. */
+/**
+ * The record of a volume set. It is stored in a ConfigMap in users' clusters, so later releases must be able to read
+ * it.
+ */
 export interface VolumeSet {
   readonly namespace: string;
   /**
@@ -35,13 +38,13 @@ export interface VolumeSet {
   readonly member?: string;
   /** True if `member` got empty volumes in place of these volumes. */
   readonly isRebuilt?: boolean;
-  /** These volumes may hold data that the running database lacks. */
+  /** True if these volumes may hold data that the running database lacks. */
   readonly mayHaveMore?: boolean | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */
   readonly workloadUid?: string | undefined;
-  /** No workload has run on these volumes, so they hold no writes from the user. */
+  /** True if no workload has run on these volumes, so they hold no writes from the user. */
   readonly isUnused?: boolean;
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
@@ -54,7 +57,10 @@ export interface VolumeSet {
   readonly objects: readonly KubeObject[];
   /** The objects in which the members had recorded their leader when they stopped. */
   readonly leaderRecords?: readonly KubeObject[];
-  /** The address of a backup with data that the volumes may lack. */
+  /**
+   * The address of a backup that was taken before the database stopped. It has data that the volumes may lack, such as
+   * data that was only in memory.
+   */
   readonly memoryCopy?: string | undefined;
   /** Present if a Redis replica was behind. It names the master, and the address of a backup of the master's data. */
   readonly staleReplicas?: { readonly leader: string; readonly backup: string } | undefined;

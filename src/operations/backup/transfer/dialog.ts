@@ -33,7 +33,10 @@ export class Dialog {
       .finally(() => output.end());
   }
 
-  /** The rest of the next line that starts with this word. @throws Error if the command ends first */
+  /**
+   * Waits for the command to print a line that starts with `word`, and returns the rest of that line.
+   * @throws Error if the command ends first
+   */
   async expect(word: string): Promise<string> {
     for (;;) {
       const { done, value } = await this.#lines.next();

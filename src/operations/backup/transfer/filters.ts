@@ -4,9 +4,9 @@ import type { Member } from './member.ts';
 import { CommandFailed } from './transfer.ts';
 
 /**
- * The compressor runs in the database's container, and counts against its memory limit. zstd needs 4 MiB with one
- * thread but 21 MiB with two, so it gets one thread. The container never compresses with gzip, which is slower than the
- * connection on incompressible data.
+ * The command that compresses data in the database's container. It counts against that container's memory limit, so it
+ * gets one thread: zstd needs 4 MiB with one thread but 21 MiB with two. There is no gzip equivalent, because on
+ * incompressible data gzip is slower than the connection.
  */
 export const ZSTD = 'zstd -1 -qc --single-thread';
 

@@ -23,7 +23,10 @@ export interface Member {
 
 const MAX_TEXT_BYTES = 64 * 1024 * 1024;
 
-/** The database's container in a pod, or another container that has its image and variables. */
+/**
+ * Returns a `Member` that runs commands in a pod's database container, with the database's credentials. `other` names a
+ * container to use instead, which must have the same image and environment variables.
+ */
 export function memberOf(
   context: Context,
   set: StatefulSet,
@@ -82,6 +85,8 @@ export function containerAt(
   return { name: place.pod, run, text, json, open };
 }
 
-/** The tab-separated lines that `survey`, `count` and checks print. */
+/**
+ * Splits text into rows of tab-separated fields. A profile's `survey`, `count` and check commands print this format.
+ */
 export const rowsOf = (text: string): readonly (readonly string[])[] =>
   text.split('\n').flatMap((line) => (line === '' ? [] : [line.split('\t')]));

@@ -4,7 +4,10 @@ export interface Measured {
   readonly sha256: string;
 }
 
-/** What measure.sh has reported so far. */
+/**
+ * The values that measure.sh has reported so far. That script wraps a command in the container, and reports the
+ * command's exit status and the size and checksum of its data.
+ */
 export interface Receipt {
   readonly exit?: number;
   readonly copied?: boolean;
@@ -37,6 +40,9 @@ export function mismatch(sent: Measured, received: Measured): string | null {
   return sent.sha256 === received.sha256 ? null : `SHA-256 mismatch in ${sent.bytes} bytes`;
 }
 
-/** The request that bootstrap.sh reads. */
+/**
+ * Encodes a script and its arguments for bootstrap.sh, which reads them from stdin in the container. The first line is
+ * the number of words. Each word follows on its own line, with backslashes and line breaks escaped.
+ */
 export const encodeWords = (words: readonly string[]): string =>
   `${[words.length, ...words.map((word) => word.replaceAll('\\', '\\\\').replaceAll('\n', '\\n'))].join('\n')}\n`;

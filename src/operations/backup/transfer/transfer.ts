@@ -37,7 +37,8 @@ export class CommandFailed extends Error {}
 
 const STDERR_TAIL = 2000;
 /**
- * The buffer holds several messages of the exec connection, so that the connection is not paused after every message.
+ * The size of the output buffer. It holds several messages of the exec connection, so that the connection is not paused
+ * after every message.
  */
 const BUFFER_BYTES = 1024 * 1024;
 /** How long to wait for the remaining output after the command has exited. */
@@ -98,9 +99,10 @@ function withoutScript(error: Error): Error {
 }
 
 /**
- * Runs a command in a container, and proves that its output or input arrived whole: length and SHA-256 are computed at both ends.
- * The status of the exec request itself is not trusted. The container needs `sh`, `cat`, `tee`, `wc`, and `sha256sum` or `openssl`.
- * `secrets` become environment variables without being the argument of any process.
+ * Runs a command in a container, and verifies that its output or input arrived whole, by comparing the length and
+ * SHA-256 at both ends. The status of the exec request is not trusted, because container runtimes can drop output and
+ * still report success. The container needs `sh`, `cat`, `tee`, `wc`, and either `sha256sum` or `openssl`.
+ * `secrets` become environment variables. They are sent on stdin, so they appear in no process's arguments.
  * @throws CommandFailed, or Error if the transfer failed
  */
 export async function transfer(

@@ -62,7 +62,7 @@ export async function sendArchive(
 /** Checks that the mover can reach the repository, and records what the repository already holds. */
 export const beginSnapshots = (mover: Mover): Promise<unknown> => restic(mover, 'begin');
 
-/** Reads all data that was added since `beginSnapshots`. */
+/** Verifies the data that was added to the repository since `beginSnapshots`, by reading it all back. */
 export const readSnapshotsBack = (mover: Mover): Promise<unknown> => restic(mover, 'read-back');
 
 interface SnapshotOrder {
@@ -108,7 +108,10 @@ export async function saveSnapshot(mover: Mover, order: SnapshotOrder): Promise<
   };
 }
 
-/** With `verify`, restic reads the restored files again, and compares them with the snapshot. */
+/**
+ * Restores a restic snapshot onto the mover's volumes. With `verify`, restic then reads the restored files, and
+ * compares them with the snapshot.
+ */
 export const loadSnapshot = (mover: Mover, snapshot: string, volumes: readonly string[], verify: boolean) =>
   restic(mover, 'load', snapshot, verify ? '--verify' : '', ...volumes);
 

@@ -34,7 +34,10 @@ function timeoutOf(text: string, where: string): number {
   throw new OperationError(`${where} must be a duration such as 90s or 5m, not "${text}"`);
 }
 
-/** The hook in annotations such as `pre.hook.backup.velero.io/command`. */
+/**
+ * Reads a hook from a pod's annotations. For example, with the prefix `pre.hook.backup.velero.io`, the command is in
+ * `pre.hook.backup.velero.io/command`.
+ */
 export function annotatedHook({ metadata, spec }: Pod, prefix: string): Hook | undefined {
   const value = (key: string): string | undefined => metadata.annotations?.[`${prefix}/${key}`];
   const where = (key: string): string => `the annotation ${prefix}/${key} of pod ${metadata.name}`;
@@ -49,8 +52,8 @@ export function annotatedHook({ metadata, spec }: Pod, prefix: string): Hook | u
 }
 
 /**
- * The pre and post hooks both come from the first source that defines either hook. The order is: the caller, Perdure's
- * annotations, Velero's annotations, the profile.
+ * Chooses the hooks that run before and after a pod's claims are copied. Both come from the first source that defines
+ * either hook. The order is: the caller, Perdure's annotations, Velero's annotations, the profile.
  */
 export function hooksFor(pod: Pod, container: string, given: HookCommands, ofProfile: HookCommands = {}): Hooks {
   const from = (commands: HookCommands) => (stage: Stage) => {

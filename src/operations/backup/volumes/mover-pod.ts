@@ -10,8 +10,9 @@ export const MOVER = 'mover';
 export const VOLUMES = '/volumes';
 export const ALIVE_FILE = '/mover/alive';
 /**
- * The mover pod's main script. If the process that started the mover dies, the script exits within ten minutes, which
- * releases the volumes.
+ * The mover pod's main script. It deletes `ALIVE_FILE` every five minutes, and exits if the file is missing. The
+ * process that started the mover keeps recreating the file. If that process dies, the script therefore exits within ten
+ * minutes, which releases the volumes.
  */
 const WAIT = `trap "exit 0" TERM; touch ${ALIVE_FILE}; while rm ${ALIVE_FILE}; do sleep 300 & wait $!; done`;
 /** The requests are small, because a mover that runs beside a member must fit on a node that may already be full. */
@@ -85,7 +86,8 @@ const intersection = (a: NodeSelector, b: NodeSelector): NodeSelector => ({
 });
 
 function placementOf({ set, token, node, within = [], placesMember }: MoverSpec): object {
-  // Drop the member's node constraints. The node's labels may have changed since the member was scheduled.
+  // When pinning the mover to a node, drop the node constraints that it inherits from the member. The node's labels may
+  // have changed since the member was scheduled, and the kubelet would then reject the mover.
   if (node !== undefined) return { nodeName: node, nodeSelector: undefined, affinity: undefined };
   if (placesMember) return spreadLike(set, { [MOVER_LABEL]: token });
   if (within.length === 0) return {};
@@ -102,8 +104,9 @@ function placementOf({ set, token, node, within = [], placesMember }: MoverSpec)
 }
 
 /**
- * Variants of an idle pod that mounts claims, the best first. Limits slow a copy down, so the first variant has no
- * limits.
+ * Builds variants of a mover pod, which mounts the claims and then idles until commands are run in it. The variants
+ * differ in their resources, and the caller uses the first that the cluster admits. Limits slow a copy down, so the
+ * first variant has no limits.
  */
 export function moverPods(mover: MoverSpec): readonly KubeObject[] {
   const member = memberResources(mover.set);

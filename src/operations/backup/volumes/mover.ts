@@ -36,11 +36,14 @@ export class MoverUnavailable extends OperationError {}
 export interface Mover extends Member {
   /** Waits for the pod's IP address. */
   address(): Promise<string>;
-  /** With `wait`, resolves only when the pod has released its volumes. */
+  /** Deletes the pod. With `wait`, resolves only when the pod is gone and has released its volumes. */
   stop(wait?: boolean): Promise<void>;
 }
 
-/** The repository's credentials. They are sent on each command's stdin, so no object or command line contains them. */
+/**
+ * Returns the restic repository's credentials as environment variables. They are sent on each command's stdin, so no
+ * Kubernetes object or command line contains them.
+ */
 function secretsOf(access: MoverAccess | null): Secrets {
   if (access === null) return {};
   const files = Object.entries(access.files).map(([name, content]) => [`PERDURE_FILE_${name}`, content]);
@@ -80,7 +83,7 @@ export class Movers {
   async #pod(wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>): Promise<KubeObject> {
     const { context, journal } = this.#run;
     const set = await this.#workload();
-    // The name ends in a letter, so that the pod is never mistaken for a member.
+    // The name ends in a letter, so that the random suffix is never mistaken for a StatefulSet member's ordinal.
     const name = `${set.metadata.name}-${nameSuffix(context.random, 5)}-mover`;
     const image = this.#options.moverImage ?? IMAGES[this.access === null ? 'tar' : 'restic'];
     const variants = moverPods({ ...wanted, set, name, image, token: journal.state.token });

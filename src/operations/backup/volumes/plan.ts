@@ -38,7 +38,10 @@ interface VolumeOrder {
    * only preserves files that are about to be replaced.
    */
   readonly isDatabaseBackup: boolean;
-  /** If set, only these claims are copied. Maps their current names to the names that the workload used. */
+  /**
+   * If set, only these claims are copied. They hold data that a restore replaced, and are kept under new names. The map
+   * goes from those names to the names that the workload used.
+   */
   readonly keptClaims?: ReadonlyMap<string, string> | undefined;
   isCovered(volume: Volume): boolean;
 }
@@ -54,7 +57,10 @@ export class CopyRefused extends OperationError {}
 
 export type Claim = Selected & ClaimState;
 
-/** Finds the state of a group of claims, given these pods. @throws OperationError if the group must not be copied */
+/**
+ * Determines which of `pods` use each claim of a group, which hooks apply, and in which pod the hooks run.
+ * @throws OperationError if the group must not be copied
+ */
 export function inspect(plan: VolumePlan, group: Group, pods: readonly Pod[]) {
   const { set, profile, options, isDatabaseBackup, snapshotClasses } = plan;
   const claims = group.volumes.map((each): Claim => {

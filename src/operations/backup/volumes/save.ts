@@ -110,8 +110,8 @@ async function saveGroup(
   if (clones.size > 0) {
     for (const [{ claim }, clone] of clones)
       await claimFromSnapshot(session, claim, clone).catch((error: unknown) => {
-        // If some of the member's claims are already in the backup, fail: it is too late to start over without
-        // snapshots.
+        // If the cluster rejects the temporary claim, `saveVolumes` normally starts this member over without snapshots.
+        // That is too late if some of the member's claims are already in the backup, so fail instead.
         if (direct.length > 0) failedTo(context, `the snapshot of claim ${claim.metadata.name} cannot be read`)(error);
         throw error;
       });
@@ -141,7 +141,10 @@ async function saveGroup(
   });
 }
 
-/** Copies one member after the other. */
+/**
+ * Copies the planned claims, one member at a time. If a quota or policy rejects a member's snapshots, its claims are
+ * copied without snapshots, unless the options require them.
+ */
 export async function saveVolumes(session: Session, plan: VolumePlan, into: Into): Promise<readonly SavedVolume[]> {
   const saved: SavedVolume[] = [];
   for (const group of plan.groups) {

@@ -95,7 +95,10 @@ export function selectClaims({ set, claims, pods, isCovered }: Found): Selection
   return { groups: [...groups].map(([name, volumes]) => ({ name, volumes })), omitted };
 }
 
-/** `names` maps the present names of claims to those under which the workload used them. */
+/**
+ * Selects the claims that a restore replaced and kept under new names. `names` maps those names to the names that the
+ * workload used. The workload's other claims are reported as omitted.
+ */
 export function selectKeptClaims(
   set: StatefulSet,
   all: readonly KubeObject[],

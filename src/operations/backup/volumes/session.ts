@@ -12,7 +12,10 @@ import { type Hook, type Hooks, runHook } from './hooks.ts';
 import { type MoverOptions, Movers } from './mover.ts';
 
 interface SessionState extends JournalState {
-  /** Recorded before the pre hook runs, so that an application does not stay frozen if this process is killed. */
+  /**
+   * The post hook that still has to run. It is recorded before the pre hook runs. If this process is killed, the next
+   * backup runs it, so that the application does not stay frozen.
+   */
   readonly postHook?: { readonly pod: string; readonly uid: string; readonly hook: Hook } | undefined;
 }
 
