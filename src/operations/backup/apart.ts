@@ -22,7 +22,7 @@ interface Apart {
   readonly objects: readonly KubeObject[];
   /** The places in the objects where a value was rewritten. The values are not listed, because they may be secret. */
   readonly changed: readonly string[];
-  /** What the copy would still share with its source. */
+  /** Describes what the restored copy would still share with the database that was backed up. */
   readonly shares: readonly string[];
 }
 
@@ -33,7 +33,7 @@ const withArguments = (workload: KubeObject, edit: (words: readonly string[]) =>
     ...(args && { args: edit(args) }),
   }));
 
-/** Rewrites a backup's objects so that the copy neither joins nor disturbs its source. */
+/** Rewrites a backup's objects so that the restored copy neither joins nor disturbs the original database. */
 export function setApart(saved: readonly KubeObject[], { from, to, profile, test, peers = [] }: Move): Apart {
   const { rewrite = [], shares: signs = [], namespaceVariable } = ownBackupOf(profile) ?? {};
   const { rewrite: quiet = [], editArguments } = (test ? QUIET.get(profile?.name) : undefined) ?? {};
@@ -72,7 +72,7 @@ function addressRules(
   from: string,
   to: string,
 ): readonly { match: string; to: string }[] {
-  // Names of Services and namespaces contain no regular expression syntax.
+  // The names need no escaping, because Service and namespace names cannot contain regular expression syntax.
   const services = saved.filter(({ kind }) => kind === 'Service').map(({ metadata }) => `(?<![\\w-])${metadata.name}`);
   return [
     { match: `(?<=(?:[)}]|\\$\\w+)\\.)${from}(?=\\.svc\\b)`, to },
@@ -92,7 +92,10 @@ function withAddresses(value: unknown, edit: (text: string) => string, key = '')
   return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, withAddresses(each, edit, field)]));
 }
 
-/** Edits every string that configures a member. */
+/**
+ * Applies `edit` to the strings that can configure a database: a workload's commands, environment variables, hooks and
+ * probes, and the values of a ConfigMap or Secret.
+ */
 export function withTexts(object: KubeObject, edit: Edit): KubeObject {
   const { kind, metadata } = object;
   if (isWorkload(object))
@@ -149,7 +152,8 @@ function withNamespaceIn(name: string, set: KubeObject, profile: DataProfile | u
 }
 
 /**
- * Strips a Service's external addresses, load balancer and DNS names, so that a test cannot take them from the source.
+ * Strips a Service's external addresses, load balancer and DNS names, so that the copy made by a restore test cannot
+ * take them over from the original Service.
  */
 function unpublished(service: KubeObject): KubeObject {
   if (service.spec.type === 'ExternalName') return service;

@@ -32,8 +32,8 @@ import {
 import { type Destination, streamSource, writeBackup } from './write.ts';
 
 /**
- * How many pieces of the archived log each log backup checks. Checking every piece would take longer and longer as the
- * log grows.
+ * The log is archived in pieces, one per call of `backupLog`. Each call checks at most this many of them for damage and
+ * gaps. Checking every piece would take longer and longer as the log grows.
  */
 const CHECKED_PIECES = 30;
 
@@ -64,7 +64,7 @@ interface Archive {
   readonly destination: Destination;
   readonly source: Source;
   readonly set: SetOfLog;
-  /** The name of the newest backup. The field `span` is the range of the database's log that the backup covers. */
+  /** The name of the newest backup. `span`, below, is the range of the database's log that this backup covers. */
   readonly base: string;
   readonly span: LogSpan;
   /** Newest first. */
@@ -128,8 +128,8 @@ async function saveByDriver(context: Context, archive: Archive, driver: LogDrive
   const described =
     last &&
     (await describedIn(destination.store, last.name).catch((error: unknown) => {
-      // Ignore a damaged piece that ends before the newest backup. Otherwise that piece would block log archiving
-      // permanently.
+      // The last archived piece cannot be read. Ignore that if the piece ends before the newest backup, because the log
+      // can continue from that backup. Otherwise one damaged piece would block archiving permanently.
       if (last.to >= span.from) throw error;
     }));
   const previous = described?.status.log;
@@ -166,8 +166,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const [backup] = backups;
   const span = backup?.status.log;
   if (backup === undefined || span === undefined) {
-    // First check that the server keeps a usable log. If it does not, the error below would tell the user to take a new
-    // backup, which would not help.
+    // There is no backup that the log can start from. Before advising the user to take one, call `logEndOf`, which
+    // throws if the server keeps no usable log. A new backup would not help in that case.
     if (isLogDriver(log)) await logEndOf(source, log, []);
     if (isLogDriver(log) && backup?.status.consistency === 'live')
       throw new OperationError(

@@ -10,12 +10,12 @@ export interface Listed {
   readonly files: readonly string[];
 }
 
-/** The complete backups in a store: of all StatefulSets, or of those with one name. */
+/** Lists the complete backups in a store. With `set`, lists only the backups of StatefulSets with that name. */
 export async function backupsIn(store: BackupStore, set?: string): Promise<readonly Listed[]> {
   return (await readBackups(store, await store.list(set ?? ''), set)).found;
 }
 
-/** The complete backups in a listing, and an error for each description that cannot be read. */
+/** Reads the complete backups in a store's listing. Also returns an error for each unreadable `backup.yaml`. */
 export async function readBackups(store: BackupStore, listing: Listing, set: string | undefined) {
   const found: Listed[] = [];
   const errors: string[] = [];
@@ -76,7 +76,10 @@ export async function backupsOfSet(store: BackupStore, { statefulSet, uid }: Set
 
 const allParts = ({ status: { parts = [], sharedClaims = [] } }: Backup) => [...parts, ...sharedClaims];
 
-/** Whether all of a backup's files still have their recorded size. Only a restore test rereads their content. */
+/**
+ * Whether all of a backup's files still have their recorded size. Their content is not checked; a restore test does
+ * that.
+ */
 export async function hasItsSize(store: BackupStore, backup: Backup): Promise<boolean> {
   for (const { file, bytes } of dataFilesOf(backup))
     if ((await store.sizeOf(backup.metadata.name, storedName(backup, file)).catch(() => null)) !== bytes) return false;

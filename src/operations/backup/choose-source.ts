@@ -9,8 +9,8 @@ type Choice =
   | { readonly refusal: string; readonly mayPass: boolean; readonly areFollowers?: boolean };
 
 /**
- * A driver reports these reason codes when a replica might have transactions that its primary lacks. A single stray
- * write to the replica is enough to cause them, so they only produce a warning.
+ * A database's driver reports these reason codes when a follower might have transactions that the leader lacks. A
+ * single stray write to the follower is enough for that, so the backup goes ahead with a warning.
  */
 const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource', 'GaleraLeftOut'];
 
@@ -62,7 +62,8 @@ export function chooseSource(data: SetDataFacts): Choice {
   }
   const lost = whyDataLost(data);
   if (lost !== null) doubts.push(`this backup may lack data that earlier ones have: ${lost.message}`);
-  // Mark the backup only if there is a sign of lost data. A member that is merely down is no such sign.
+  // A `lossId` marks the backup as possibly lacking data. Set it only if there is a sign of lost data, and not because
+  // a member is merely down.
   const loss = (lost !== null || members.some(hasMore)) && { lossId: lossIdOf(data) };
   if (unknown.length > 0)
     doubts.push(

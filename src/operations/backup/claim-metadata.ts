@@ -1,16 +1,17 @@
-// Saves the labels and annotations that members' claims have in addition to those of their templates.
+// A member's claim can have labels and annotations that its volumeClaimTemplate lacks. This file records them in a
+// backup, so that a restore can put them back.
 import type { KubeObject } from '../../schema/object.ts';
 import type { Labels } from '../../schema/selectors.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { isClaimOf } from './claims.ts';
 import type { Marks } from './owners.ts';
 
-/** Set on the StatefulSet's manifest in a backup, never on a live object. */
+/** Holds `ClaimMetadata` as JSON. It is set on the StatefulSet's manifest in a backup, never on a live object. */
 const ANNOTATION = 'perdure.dev/claim-metadata';
 /** Keys that are not saved, because they describe one particular volume or its data. */
 const LOCAL = /^((pv|volume|kubectl)\.(alpha\.|beta\.)?kubernetes\.io|perdure\.dev)\//;
 
-/** Keyed by `TEMPLATE/ORDINAL`. */
+/** The extra labels and annotations of each claim, keyed by volumeClaimTemplate and ordinal, such as `data/0`. */
 export type ClaimMetadata = Readonly<Record<string, Marks>>;
 
 const added = (own: Labels = {}, given: Labels = {}): Labels =>

@@ -8,7 +8,7 @@ import { until } from './pods/wait.ts';
 import { memberOf } from './transfer/member.ts';
 import { runningPods } from './workload.ts';
 
-/** A backup can wait longer for a busy member than a rollout gate does. */
+/** The timeout for a query to a member. A backup can wait longer for a busy member than a rollout's checks do. */
 const ANSWER_MS = 20_000;
 
 /**

@@ -30,7 +30,10 @@ export function chooseCompression(store: BackupStore, wanted?: Compression | 'no
   return wanted ?? (createZstdCompress === undefined ? 'gzip' : 'zstd');
 }
 
-/** Chooses a block's gzip level: no compression if none of four samples shrinks, as gzip is slowest on such data. */
+/**
+ * Chooses a block's gzip level by compressing four samples of it. If none shrinks, the level is 0 (no compression),
+ * because gzip is slowest on incompressible data.
+ */
 function levelFor(block: Buffer): number {
   const shrinks = (quarter: number): boolean => {
     const sample = block.subarray(Math.floor((block.length * quarter) / 4)).subarray(0, SAMPLE_BYTES);
@@ -57,9 +60,9 @@ async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
 }
 
 /**
- * Wraps data in a zstd frame without compressing it (RFC 8878). When containers compress a backup's data with zstd, the
- * small files that this process writes must be in the same format. An older Node.js has no zstd compressor, so it uses
- * this function for those files.
+ * Wraps data in a zstd frame without compressing it (RFC 8878), for Node.js versions that have no zstd compressor. A
+ * backup has one compression method. So if its data was compressed with zstd inside the pods, the small files that this
+ * process adds must be valid zstd too.
  */
 export async function* rawZstdFrame(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   // The magic number, no optional fields, and a window of 128 KiB.

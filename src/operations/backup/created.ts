@@ -1,4 +1,4 @@
-// The objects that a backup or restore creates, and has to find again after a crash.
+// Creates objects for a backup or restore, and records them so that a later run can find them after a crash.
 import type { Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
@@ -8,7 +8,7 @@ import type { Created, JournalState } from './journal.ts';
 import { nullIfMissing } from './manifests.ts';
 import { deleteVolumeWith } from './pods/claims.ts';
 
-/** An operation that keeps a journal. */
+/** An operation with a journal: a ConfigMap that outlives the process and lists the objects created so far. */
 export interface Recorded {
   readonly context: Context;
   readonly journal: { readonly state: JournalState; save(change: Pick<JournalState, 'created'>): Promise<void> };
@@ -39,8 +39,8 @@ export async function create(run: Recorded, target: Target, object: Named): Prom
 }
 
 /**
- * Deletes an object if it is marked with this token, and returns whether it was deleted. Deleting a claim also deletes
- * its volume; `onRetained` is called if the volume may be left behind.
+ * Deletes an object if its annotation shows that the operation with this `token` created it. Returns whether it was
+ * deleted. Deleting a claim also deletes its volume; `onRetained` is called if the volume may be left behind.
  */
 export async function deleteIfMarked(
   context: Context,

@@ -6,8 +6,8 @@ import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 /** Matches a backup's name, which is the name of a workload or application followed by a timestamp. */
 export const NAME = /^(.+)-\d{8}t\d{6}z$/;
 /**
- * Matches the name of a backup or of a backup's part. It captures the workload or application, the date, and the part's
- * suffix.
+ * Matches the name of a backup, or of one workload's part of an application backup, such as
+ * `shop-20260115t123000z.sts.db`. It captures `shop`, the year, month and day, and the suffix `.sts.db`.
  */
 export const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(\.(?:sts|deploy)\..+)?$/;
 
@@ -38,8 +38,8 @@ type DataFile = Omit<StoredFile, 'source'>;
 export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
 
 /**
- * Returns the name under which a backup driver's file is stored. Because of the prefix, retention never mistakes a
- * user's file, such as `data.sql`, for a driver's file.
+ * Returns the stored name of a file that a database's backup driver produces. The prefix lets retention tell such
+ * files, which it may delete, from files that a user has put in the store, such as `data.sql`.
  */
 export const driverFile = (name: string): string => `data.file.${name}`;
 
@@ -53,7 +53,7 @@ export const dataFilesOf = (backup: Backup): readonly DataFile[] => [
   ...(backup.status.volumes ?? []).flatMap(({ archive }) => archive ?? []),
 ];
 
-/** The snapshots that restic took in a mover pod. */
+/** The IDs of the backup's restic snapshots that were taken in a mover pod, the helper pod that copies volumes. */
 export const snapshotsOf = ({ status }: Backup): readonly string[] =>
   [status.databaseFiles, ...(status.volumes ?? []).map(({ restic }) => restic)].flatMap((each) => each?.snapshot ?? []);
 

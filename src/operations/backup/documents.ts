@@ -4,8 +4,8 @@ import { isRecord } from '../../base/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
- * Reads the YAML files of a backup. Every format was written as YAML 1.2, so a bare `yes` or `1_000` is a string here, unlike in
- * the manifests that kubectl reads.
+ * Parses a YAML file of a backup. All versions of the backup format use YAML 1.2, in which an unquoted `yes` or `1_000`
+ * is a string. kubectl differs: it reads manifests as YAML 1.1, where these are a boolean and a number.
  */
 export function parseDocuments(text: string): readonly KubeObject[] {
   return [...parseAllDocuments(text, { version: '1.2', logLevel: 'silent' })].flatMap((document, index) => {
@@ -18,7 +18,10 @@ export function parseDocuments(text: string): readonly KubeObject[] {
   });
 }
 
-/** Characters that YAML 1.1 takes for line breaks, or does not allow, and JSON leaves unescaped. */
+/**
+ * Characters that have to be escaped for kubectl, because YAML 1.1 either forbids them or treats them as line breaks.
+ * `JSON.stringify` does not escape them, so `formatDocument` does.
+ */
 const UNSAFE = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
 const escaped = (character: string): string => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
@@ -37,8 +40,8 @@ function formatDocument(object: object): string {
 }
 
 /**
- * YAML that both `parseDocuments` and kubectl read as these objects.
- * @throws Error if they do not survive the round trip
+ * Serializes objects as YAML that means the same to `parseDocuments` (YAML 1.2) and to kubectl (YAML 1.1).
+ * @throws Error if parsing the result does not give the same objects
  */
 export function formatDocuments(objects: readonly object[]): string {
   const plain: readonly object[] = JSON.parse(JSON.stringify(objects));

@@ -15,7 +15,7 @@ export const LATEST_FORMAT = 4;
 
 export type Compression = 'gzip' | 'zstd';
 
-/** The content of `backup.yaml`. A piece of the log is described in the same way. */
+/** A backup's description, stored as `backup.yaml`. Each archived piece of a database's log has one too. */
 export interface Backup {
   readonly apiVersion: 'perdure.dev/v1alpha1';
   readonly kind: 'Backup';
@@ -43,8 +43,8 @@ export interface Backup {
 }
 
 /**
- * The inherited length and checksum describe the `data` file. A backup without that file has the total length and a
- * combined checksum of its volumes or parts instead.
+ * The inherited `bytes` and `sha256` describe the `data` file. A volume or application backup has no such file. There,
+ * they are the total length and a combined checksum of its volumes or parts.
  */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by this time. */
@@ -63,7 +63,7 @@ export interface BackupStatus extends Measured {
    * the stored file, which may be compressed or encrypted.
    */
   readonly source?: Measured;
-  /** Whether the files were read back from the store, and matched. */
+  /** Whether the files were read back from the store after writing, and matched what was written. */
   readonly readBack?: boolean;
   /** Set only if the backup is not encrypted. */
   readonly manifestsSha256?: string;
@@ -73,9 +73,15 @@ export interface BackupStatus extends Measured {
   readonly consistency?: Consistency;
   /** The files that a backup driver saved. `data` then has the driver's index, as JSON. */
   readonly files?: readonly StoredFile[];
-  /** The other StatefulSets of the cluster. `files`, `volumes` and the manifests cover these too. */
+  /**
+   * If the database spans several StatefulSets, these are the ones other than `spec.statefulSet`. `files`, `volumes`
+   * and the manifests cover them too.
+   */
   readonly partners?: readonly Partner[];
-  /** The StatefulSet that holds the cluster's metadata. Only its manifests are saved, and a restore starts it empty. */
+  /**
+   * The StatefulSet that holds the database's metadata, such as Kafka's ZooKeeper. Only its manifests are saved, and a
+   * restore starts it empty.
+   */
   readonly metadataStore?: { readonly name: string; readonly profile: string };
   /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
@@ -123,7 +129,7 @@ export interface ResticSnapshot {
   readonly fileBytes: number;
 }
 
-/** One claim. It has either `archive` or `restic`. */
+/** The saved contents of one claim. Either `archive` or `restic` is set, depending on how the claim was copied. */
 export interface SavedVolume {
   readonly claim: string;
   /** The name of the volume in the pod spec. */
@@ -164,7 +170,7 @@ export interface TestStatus {
   readonly verifiedBy?: readonly string[];
   /** The time from the start of the verifying restore test to the database's first answer. */
   readonly restoreSeconds?: number;
-  /** Set while the latest test has failed. */
+  /** When the latest restore test failed. Absent if that test did not fail. */
   readonly testFailedAt?: string;
 }
 
@@ -236,8 +242,8 @@ export interface Reading extends Measured {
 }
 
 /**
- * Removes the names and counts of tables. Used for the readable description of an encrypted backup, and for records in
- * the cluster.
+ * Removes the names and counts of tables from a backup's description. The result is used where they should not be
+ * revealed: in the unencrypted `backup.yaml` of an encrypted backup, and in Backup objects in the cluster.
  */
 export function withoutObjects(backup: Backup): Backup {
   if (backup.status.contents === undefined) return backup;

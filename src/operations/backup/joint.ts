@@ -1,4 +1,5 @@
-// One backup of several StatefulSets: how their descriptions are joined, and split again for a restore.
+// A joint backup covers a database that spans several StatefulSets, such as a sharded MongoDB. This file merges the
+// descriptions of those StatefulSets for the backup, and splits them again for a restore.
 import type { KubeObject } from '../../schema/object.ts';
 import { setsOf } from '../base/data-policy.ts';
 import type { Backup, Inventory, Partner, SavedVolume } from './format.ts';
@@ -50,8 +51,8 @@ interface Restorable {
 }
 
 /**
- * Splits a joint backup into one backup for each StatefulSet to restore. Every StatefulSet can read all of the driver's
- * files.
+ * Splits a joint backup into one backup for each StatefulSet to restore. The volumes are divided among them. The files
+ * that the backup driver saved are not, so each StatefulSet of the database can read all of them.
  */
 export function splitSets<T extends Restorable>(whole: T): readonly T[] {
   const { backup, manifests } = whole;
@@ -101,7 +102,10 @@ function splitPartners<T extends Restorable>(whole: T): readonly T[] {
   ];
 }
 
-/** Whether `splitSets` made this description for a set other than the first. The first set's restore runs the driver. */
+/**
+ * Whether `splitSets` made this description for a partner, which is a StatefulSet other than the one that the backup is
+ * named after. Only the restore of that named StatefulSet runs the backup driver.
+ */
 export const isPartner = ({ spec, status }: Backup): boolean =>
   status.partners?.some(({ name }) => name === spec.statefulSet) === true;
 

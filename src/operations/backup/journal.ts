@@ -29,7 +29,10 @@ export interface JournalKey {
 }
 
 const HEARTBEAT_MS = 3000;
-/** An operation counts as dead if its journal has not changed for this long, by the observer's clock. */
+/**
+ * An operation counts as dead if its journal has not changed for this long. The process that watches the journal
+ * measures this time on its own clock.
+ */
 export const SILENCE_MS = 12_000;
 
 export const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
@@ -57,7 +60,8 @@ export async function findJournal<State>({ client }: Context, key: JournalKey): 
 }
 
 /**
- * Waits until the journal of an earlier run has stopped being updated.
+ * Returns the journal that an earlier run left behind, or null if there is none. If that run did not release the
+ * journal, this first watches it for `SILENCE_MS`, to make sure that the run is dead.
  * @throws OperationError if that run is still running
  */
 export async function abandonedJournal<State extends JournalState>(
@@ -81,7 +85,7 @@ export async function abandonedJournal<State extends JournalState>(
 }
 
 /**
- * A restore and a change (such as a resize) must not run on the same workload at once.
+ * Checks that a restore and a change (such as a resize) do not run on the same workload at once.
  * @throws OperationError if an operation of the other kind is running or unfinished
  */
 export async function checkNoRival(context: Context, key: JournalKey): Promise<void> {

@@ -1,4 +1,5 @@
-// Lists the volumes that operations have replaced, puts them back into service, and releases them.
+// When an operation such as a restore replaces a workload's volumes, it keeps the old ones under other claims. This
+// file lists those kept volumes, puts them back into service, and deletes them.
 
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
@@ -41,7 +42,7 @@ export interface VolumesOptions {
 }
 
 export interface ReleaseVolumesOptions extends VolumesOptions {
-  /** Releases the volumes even if the workload that replaced them is not Ready. */
+  /** Releases the kept volumes even if the workload is not Ready on its new volumes. */
   readonly force?: boolean | undefined;
 }
 
@@ -86,8 +87,9 @@ async function find(context: Context, { namespace, name }: VolumesOptions) {
 }
 
 /**
- * Deletes mover pods left by a killed safety copy, which would hold the claims.
- * @throws OperationError if another pod holds them
+ * Frees the kept claims by deleting the mover pods that still mount them. Such pods are left behind if a restore is
+ * killed while it takes its safety copy, the backup of the volumes that it replaced.
+ * @throws OperationError if any other pod mounts the claims
  */
 async function unmount(context: Context, set: VolumeSet): Promise<void> {
   const { namespace } = set;

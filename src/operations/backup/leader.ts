@@ -20,8 +20,8 @@ export interface Leader {
 export class OnlyFollowers extends OperationError {}
 
 /**
- * Thrown if the members report a topology that needs another profile. In such a topology, a copy of one leader would
- * not be a complete backup.
+ * Thrown if the members turn out to run in a topology that has its own profile, such as Redis Cluster instead of Redis.
+ * In such a topology, a copy of one leader would not be a complete backup.
  */
 export class OtherTopology extends OperationError {
   readonly profile: DataProfile;

@@ -20,7 +20,7 @@ export interface ListedBackup extends Backup {
    * have been lost between the two backups.
    */
   readonly shrunkSince?: string;
-  /** How far the archived log reaches. Set only on a StatefulSet's newest backup. */
+  /** The latest time that the archived log can restore. Set only on a StatefulSet's newest backup. */
   readonly logUntil?: string;
   /** The first piece of the archived log that is damaged or follows a gap. */
   readonly logBrokenAt?: string;

@@ -1,4 +1,5 @@
-// Records where a backup is in its database's log.
+// Records the database's log positions before and after a backup. Point-in-time recovery needs them to replay the
+// archived log onto that backup.
 import { parseTime } from '../../base/time.ts';
 import type { Context } from '../base/context.ts';
 import type { LogCommands } from '../databases/backup-profile.ts';
@@ -8,7 +9,10 @@ import { logSourceOf } from './log-source.ts';
 import { markLog, type Source } from './source.ts';
 import type { Member } from './transfer/member.ts';
 
-/** Called after the copy, with what `save` wrote to stderr. */
+/**
+ * Returns the range of the log that the backup covers. Call it after the data has been copied. `messages` is what the
+ * profile's `save` command wrote to stderr.
+ */
 type Finish = (copy: { readonly messages: string; readonly isConsistent: boolean }) => Promise<LogSpan | undefined>;
 
 async function byCommands(member: Member, { mark }: LogCommands): Promise<Finish> {

@@ -4,8 +4,8 @@ import type { LogPlace, LogSpan } from './log.ts';
 import { type BackupStore, DESCRIPTION, type Listing } from './stores/store.ts';
 
 /**
- * Identifies the StatefulSet that a log belongs to. The UID is included, so a restored set never writes to its source's
- * log.
+ * Identifies the StatefulSet that an archived log belongs to. A restored copy can have the same name as the original,
+ * so the UID is included to keep their archives separate.
  */
 export type SetOfLog = Pick<Backup['spec'], 'statefulSet' | 'uid'>;
 
@@ -15,7 +15,7 @@ interface Piece extends LogPlace {
   readonly files: readonly string[];
 }
 
-/** The prefix of the logs of all StatefulSets with this name. */
+/** The name prefix, in the store, of the archived logs of all StatefulSets with this name. */
 export const logsOf = (statefulSet: string): string => `log.${statefulSet}.`;
 const prefixOf = ({ statefulSet, uid }: SetOfLog): string => `${logsOf(statefulSet)}${uid}.`;
 const REST = /^(\w+)\.(\d+)-(\d+)-[0-9a-f]{4}$/;

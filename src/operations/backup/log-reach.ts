@@ -9,15 +9,15 @@ import { AccessDenied, type BackupStore } from './stores/store.ts';
 const RESTIC_PIECES = 3;
 
 interface LogReach {
-  /** The time of the last piece before any break. */
+  /** The latest time that can be restored: the end of the last piece before any damage or gap. */
   readonly until: string | undefined;
   /** The first piece that is damaged, or that follows a gap. */
   readonly brokenAt?: string;
 }
 
 /**
- * Finds how far a backup's archived log reaches. Only the descriptions and sizes of the latest pieces are checked.
- * `newest` is the number of pieces to check.
+ * Finds how far the archived log continues after a backup. The log is stored in pieces, and `newest` is how many of the
+ * latest pieces to check. The check reads their descriptions and file sizes, but not their content.
  */
 export async function logReachOf(
   store: BackupStore,

@@ -1,4 +1,4 @@
-// Connects a log driver to a member.
+// Lets a log driver, the database-specific code that archives a transaction log, run commands in a member's pod.
 import { PassThrough } from 'node:stream';
 import type { LogSource } from '../databases/log-driver.ts';
 import type { Member } from './transfer/member.ts';

@@ -1,12 +1,15 @@
 import { parseTime } from '../../base/time.ts';
 
-/** A point in a log. After a failover, the same position may exist in two terms. */
+/**
+ * A point in a database's transaction log. `to` is the position. A failover starts a new term (a timeline in
+ * PostgreSQL), and the same position may exist in both the old and the new term.
+ */
 export interface LogPlace {
   readonly term: number;
   readonly to: number;
 }
 
-/** What the leader reports after writing the current time into its log. */
+/** A mark is a log record with the current time. The leader reports these values after writing such a record. */
 export interface Mark {
   /**
    * The database's ID, which is the same on all members. It changes when the database is recreated and positions start
@@ -21,7 +24,7 @@ export interface Mark {
   readonly marked: number;
   readonly position: number;
   readonly term: number;
-  /** The end position of each ancestor term. */
+  /** For each earlier term in this log's history, the position at which that term ended. */
   readonly termEnds: Readonly<Record<string, number>>;
   /** The start of the log that the member still retains. */
   readonly oldest: number;
@@ -29,7 +32,10 @@ export interface Mark {
   readonly keeps?: number;
 }
 
-/** The range of a log piece. For a backup, the log positions before and after the copy. */
+/**
+ * The range of the log that one archived piece covers. For a backup, `from` and `to` are the log positions before and
+ * after the data was copied.
+ */
 export interface LogSpan extends LogPlace, Pick<Mark, 'database' | 'time' | 'marked' | 'termEnds'> {
   readonly from: number;
   /** Set only if a log driver archives the log. See `cursorSpan`. */
@@ -113,9 +119,10 @@ export interface CursorPlace {
 }
 
 /**
- * Builds the span for a log that a driver archives. The span's positions are times in milliseconds, which serve only to
- * order the spans and link them together. When a piece is saved, the driver uses the cursors to prove that the piece
- * continues the log. `after` is a position that the span's end must exceed, even if a new leader's clock is behind.
+ * Builds the span for a log that is archived by a database-specific driver. Such a driver identifies points in the log
+ * by opaque cursors, and uses them to prove that a new piece continues the log. Spans also need numeric positions to be
+ * ordered and linked, so times in milliseconds serve as positions. The span always ends later than the position
+ * `after`, even if a new leader's clock is behind.
  */
 export function cursorSpan(
   from: CursorPlace,
@@ -128,11 +135,11 @@ export function cursorSpan(
 }
 
 /**
- * Returns the places where the next piece of a driver's log may begin, best first. `backups` has the newest backup,
- * followed by all other backups that ended after the last piece.
- *
- * A backup may hold writes that the leader no longer has, for example after a failover. A restore must not replay the
- * new piece onto such a backup, so the piece has to begin after that backup's end.
+ * Returns the places where the next archived piece may begin, for a log that uses cursors: preferably the end of the
+ * `last` piece, or else the start of the newest backup. `backups` has the newest backup, followed by all others that
+ * ended after `last`. `diverged` lists the cursors that are not in the leader's history, for example after a failover.
+ * A backup that ends at such a cursor holds writes that the leader no longer has. A restore must not replay the new
+ * piece onto that backup, so the piece has to begin after that backup's end.
  */
 export function cursorStarts(
   backups: readonly [LogSpan, ...LogSpan[]],

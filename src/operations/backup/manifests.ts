@@ -137,8 +137,8 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   );
   const { configMaps, secrets } = namesNeeded(typed);
   const named = await tryRead(here(DATA_POLICIES), isDeployment(set) ? [] : [name]);
-  // A DataPolicy that covers several StatefulSets might be named after another set. Only listing finds such a policy.
-  // Errors are ignored, because a backup does not require the list permission.
+  // A DataPolicy that covers several StatefulSets might be named after another set, so list all policies if none has
+  // this set's name. Errors are ignored, because a backup must also work without permission to list them.
   const others = named.length > 0 || isDeployment(set) ? [] : await read(here(DATA_POLICIES)).catch(() => []);
   const policies = [policyFor(set.metadata.namespace ?? '', name, [...named, ...others]) ?? []].flat();
   const logins = policies.map((policy) => policySpec(policy).connection.secret?.name);

@@ -26,8 +26,9 @@ interface Surroundings {
 }
 
 /**
- * Whether a restore can replace the namespace in a Service's host name. That needs both the setting and the host name
- * in the saved manifests, and not only in the image, for example. The namespace may be a variable.
+ * Whether a restore into another namespace can rewrite a host name such as `zookeeper.shop`. A restore edits only the
+ * saved manifests. They must therefore contain both the host name and the setting that names the metadata store; a
+ * value that is built into the image cannot be changed. A variable may stand in place of the namespace.
  */
 function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
   const lines = settingsOf(manifests).map(({ line }) => line);
@@ -70,8 +71,9 @@ function setsBehind(host: string, surroundings: Surroundings): readonly Stateful
 }
 
 /**
- * Returns the StatefulSet that all hosts lead to. `title` is the name of its program, for messages.
- * @throws OperationError if a restored copy could reach the source's metadata
+ * Returns the one StatefulSet that all of the metadata store's host names lead to. `title` names the store in messages,
+ * for example "ZooKeeper".
+ * @throws OperationError if a restored copy could reach the original database's metadata
  */
 export function metadataStoreAt(hosts: readonly string[], title: string, surroundings: Surroundings): StatefulSet {
   const found = hosts.map((host) => setsBehind(host, surroundings));

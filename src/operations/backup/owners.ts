@@ -1,4 +1,5 @@
-// The marks by which Helm, kubectl and GitOps controllers recognise the objects that they may change and prune.
+// Helm, kubectl and GitOps controllers recognise the objects that they may change and prune by certain labels and
+// annotations. This file removes or adapts these ownership marks on restored copies.
 import type { KubeObject } from '../../schema/object.ts';
 import type { Labels } from '../../schema/selectors.ts';
 
@@ -12,14 +13,14 @@ const CLUSTER_WIDE = [
   /^(applyset\.kubernetes\.io|kapp\.k14s\.io|objectset\.rio\.cattle\.io|configmanagement\.gke\.io|configsync\.gke\.io)\//,
   /^config\.k8s\.io\/owning-inventory$/,
 ];
-/** `kubectl apply --prune` deletes only what has a last-applied configuration. */
+/**
+ * The ownership marks that apply only within a namespace. The last-applied configuration counts as one, because
+ * `kubectl apply --prune` deletes only objects that have this annotation.
+ */
 const WITHIN_NAMESPACE =
   /^(meta\.helm\.sh\/.*|app\.kubernetes\.io\/managed-by|kubectl\.kubernetes\.io\/last-applied-configuration)$/;
 
-/**
- * Whether a label or annotation key marks an object as owned by a deployment tool, even if the object is in another
- * namespace.
- */
+/** Whether a label or annotation key is one by which a deployment tool claims an object in any namespace. */
 export const isOwnerMark = (key: string): boolean => CLUSTER_WIDE.some((mark) => mark.test(key));
 
 export type Marks = Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
@@ -34,7 +35,7 @@ function without<T extends Marks>(metadata: T, isMark: (key: string) => boolean)
   };
 }
 
-/** Removes the ownership marks from a renamed copy, which no chart or repository describes. */
+/** Removes all ownership marks from a copy restored under a new name, since no chart or Git repository defines it. */
 export const disowned = <T extends Marks>(metadata: T): T =>
   without(metadata, (key) => isOwnerMark(key) || WITHIN_NAMESPACE.test(key));
 

@@ -53,7 +53,7 @@ export async function readPartners(
   return partnersAmong(set, items as unknown as readonly StatefulSet[], policy === null ? [] : setsOf(policy));
 }
 
-/** Whether the members report that they are a part of a sharded cluster. Null if no member says. */
+/** Whether the members report that they are part of a sharded cluster. Null if none of them gives an answer. */
 export async function isSharded(
   context: Context,
   set: StatefulSet,

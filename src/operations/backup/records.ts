@@ -31,8 +31,8 @@ export class Records {
 
   async #try(write: () => Promise<unknown>): Promise<void> {
     await write().catch((error: Error) => {
-      // Do not warn if the CRD is missing. Do not warn about Forbidden either: a user without permission gets that
-      // error even if the CRD is missing.
+      // The CRDs are optional, so do not warn if they are missing. Do not warn about Forbidden either: a user without
+      // permission gets that error even on a cluster that lacks the CRDs.
       if (!isMissing(error) && !isStatus(error, 'Forbidden'))
         this.#warn(`it was not recorded in the cluster: ${(error as Error).message}`);
     });

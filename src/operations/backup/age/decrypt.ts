@@ -6,7 +6,10 @@ import { CHUNK, macOf, nonceOf, payloadKey, TAG, unseal, wrappingKey } from './p
 const MOST_HEADER = 64 * 1024;
 const NONCE = 16;
 const INTRO = 'age-encryption.org/v1\n';
-/** A stanza's body consists of lines of 64 characters, followed by one shorter line. */
+/**
+ * Matches a stanza, the header entry that holds the file key for one recipient. It starts with `->` and its arguments.
+ * Its base64 body consists of lines of 64 characters, followed by one shorter line.
+ */
 const STANZA = /-> ([!-~]+(?: [!-~]+)*)\n((?:[\w+/]{64}\n)*[\w+/]{0,63})\n/y;
 
 const damagedHeader = (): Error => new Error('its header is damaged');
@@ -23,7 +26,7 @@ interface Header {
   readonly mac: Buffer;
 }
 
-/** Null unless the encoding is canonical, as the format requires. */
+/** Decodes unpadded base64. Returns null for a non-canonical encoding, because the age format forbids those. */
 function fromBase64(base64: string): Buffer | null {
   const found = Buffer.from(base64, 'base64');
   return found.toString('base64').replace(/=+$/, '') === base64 ? found : null;
@@ -53,7 +56,8 @@ function fileKeyFor({ words: [type, share = '', ...more], body }: Stanza, identi
   try {
     key = wrappingKey(identity.secret, bytes, bytes, identity.recipient);
   } catch {
-    // The stanza's share is a low-order point, which would give every recipient the same key.
+    // The key exchange fails if `share`, the sender's ephemeral public key, is a low-order point. Such a point would
+    // give every recipient the same key.
     throw damagedHeader();
   }
   return unseal(key, nonceOf(0, false), body);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { OperationError } from '../../base/context.ts';
 import { fromBech32 } from './bech32.ts';
 
-/** The DER prefix of a 32-byte key (RFC 8410). */
+/** The prefixes that turn a raw 32-byte X25519 key into the DER encoding that Node.js reads (RFC 8410). */
 const PUBLIC = Buffer.from('302a300506032b656e032100', 'hex');
 const PRIVATE = Buffer.from('302e020100300506032b656e04220420', 'hex');
 

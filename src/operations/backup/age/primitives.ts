@@ -4,7 +4,7 @@ import { publicKey } from './keys.ts';
 const CIPHER = 'chacha20-poly1305';
 export const TAG = 16;
 const NONCE = 12;
-/** The size of a chunk. */
+/** The age format encrypts its payload in chunks of this many plaintext bytes. */
 export const CHUNK = 64 * 1024;
 
 export const derive = (key: Buffer, salt: Buffer, purpose: string): Buffer =>
@@ -15,7 +15,7 @@ export function seal(key: Buffer, nonce: Buffer, plain: Buffer): Buffer {
   return Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()]);
 }
 
-/** Null if the data was modified or the key is wrong. */
+/** Decrypts the output of `seal`. Returns null if the data was modified or the key is wrong. */
 export function unseal(key: Buffer, nonce: Buffer, sealed: Buffer): Buffer | null {
   if (sealed.length < TAG) return null;
   const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG });
@@ -38,8 +38,8 @@ export function nonceOf(index: number, isLast: boolean): Buffer {
 }
 
 /**
- * The key that wraps a file key. The sender derives it from the ephemeral secret, and the recipient from the
- * recipient's secret key.
+ * Derives the key that encrypts the file key for one recipient. `share` is the sender's ephemeral public key. Each side
+ * passes its own secret key as `secret` and the other side's public key as `other`, and both get the same result.
  */
 export function wrappingKey(secret: KeyObject, other: Buffer, share: Buffer, recipient: Buffer): Buffer {
   const common = diffieHellman({ privateKey: secret, publicKey: publicKey(other) });

@@ -42,7 +42,7 @@ interface Application {
 interface SavedPart {
   readonly workload: Workload;
   readonly backup: Backup;
-  /** Claims that the workload shares with a database. Their non-database files are not in this part. */
+  /** The claims that the workload shares with a database. The workload's own files on them are not in `backup`. */
   readonly unsavedClaims: readonly string[];
 }
 
@@ -69,8 +69,9 @@ export async function findApplication(context: Context, options: ApplicationOpti
 const partnersIn = ({ status }: Backup): readonly string[] => (status.partners ?? []).map(({ name }) => `sts/${name}`);
 
 /**
- * Saves each workload, databases first. Database rows can refer to files in other workloads. Copying those files later
- * ensures that the backup has them. The order also makes the databases start first after a restore.
+ * Saves each workload, databases first. A database row can refer to a file in another workload, such as an upload.
+ * Because the files are copied later, the backup has the files that its rows refer to. A restore follows the same
+ * order, so it also starts the databases first.
  */
 async function saveParts(
   context: Context,

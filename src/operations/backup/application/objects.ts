@@ -25,7 +25,7 @@ export interface Membership {
   readonly selector?: string | undefined;
 }
 
-/** Helm's own record of a release. */
+/** Whether the object is a Secret in which Helm records a release. */
 export const isReleaseRecord = ({ kind, type }: KubeObject): boolean =>
   kind === 'Secret' && type === 'helm.sh/release.v1';
 

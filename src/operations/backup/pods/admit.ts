@@ -10,7 +10,10 @@ import { helperLabels, selectorsIn } from './labels.ts';
 export const isRejection = (error: unknown): error is StatusError =>
   error instanceof StatusError && [400, 403, 422].includes(error.code);
 
-/** Yields the pod variants unchanged, then with member-like labels, then with the member's annotations as well. */
+/**
+ * Yields the pods to try: first the variants unchanged, then with labels derived from the workload's pod template, then
+ * with the template's annotations as well.
+ */
 async function* candidates({ client }: Context, workload: StatefulSet, variants: readonly KubeObject[]) {
   yield* variants;
   const choices = helperLabels(workload, await selectorsIn(client, workload.metadata.namespace ?? ''));
@@ -29,9 +32,10 @@ async function* candidates({ client }: Context, workload: StatefulSet, variants:
 }
 
 /**
- * Returns the first variant of a helper pod that passes a dry run in the workload's namespace. The pod gets labels only
- * if an admission policy requires them.
- * @throws OperationError
+ * Returns the first variant of a helper pod that passes a dry run in the workload's namespace. An admission policy may
+ * require certain labels or annotations. So if all variants are rejected, they are tried again with labels and
+ * annotations derived from the workload's pods.
+ * @throws OperationError if every attempt is rejected
  */
 export async function admitted(
   context: Context,

@@ -4,7 +4,10 @@ import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 import { nullIfMissing } from '../manifests.ts';
 
-/** The label that marks a mover pod. Its value is the operation's token. */
+/**
+ * The label that marks a mover pod, which mounts claims to copy their files. Its value is the token that identifies the
+ * backup or restore.
+ */
 export const MOVER_LABEL = 'perdure.dev/mover';
 
 export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<KubeObject | null> =>

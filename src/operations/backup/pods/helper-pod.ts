@@ -9,7 +9,10 @@ import type { StatefulSet } from '../../base/observed.ts';
  * counts it as healthy, even if the budget selects all pods.
  */
 const NEVER_READY = { conditionType: 'perdure.dev/never-ready' };
-/** Annotations that are not copied, because they name a container or an address that only the member has. */
+/**
+ * Pod template annotations that a helper pod does not inherit, because they name a container or an IP address that only
+ * the workload's own pods have.
+ */
 const MEMBER_ANNOTATION = /^container\.(apparmor|seccomp)\.|^cni\.projectcalico\.org\/ipAddrs/;
 const COMPUTE = ['cpu', 'memory', 'ephemeral-storage'];
 

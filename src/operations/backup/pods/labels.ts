@@ -1,4 +1,5 @@
-// Labels that satisfy an admission policy without making a helper pod look like a member.
+// Chooses the labels of a helper pod, which a backup or restore runs beside a workload. An admission policy may require
+// the labels that the workload's pods have. An exact copy of them would make selectors match the helper too.
 import type { Client } from '../../../client/client.ts';
 import { NETWORK_POLICIES, POD_DISRUPTION_BUDGETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
@@ -8,7 +9,7 @@ import { unlessForbidden } from '../manifests.ts';
 import { INSTANCE_LABEL, isOwnerMark } from '../owners.ts';
 
 const HELPER = 'perdure-helper';
-/** Keys that request sidecar injection. A sidecar would keep a Job from completing. */
+/** Label keys that request sidecar injection. They are not copied, as a sidecar would keep a Job from completing. */
 const INJECTS = /inject|^istio\.io\//;
 
 /** Returns a matcher for the pod selector of a Service, PodDisruptionBudget, NetworkPolicy or workload. */
@@ -37,8 +38,9 @@ function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
 }
 
 /**
- * Variants of the member's labels that no selector matches, the safest first. If the selectors are unknown, every label
- * gets a different value.
+ * Returns label sets for a helper pod, the safest first. Each is derived from the workload's pod labels, changed so
+ * that no selector matches. `live` has the namespace's selectors. If it is null, they are unknown, so the value of
+ * every label is changed.
  */
 export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
   const member = workload.spec.template.metadata?.labels ?? {};

@@ -12,8 +12,8 @@ export interface PodState {
 }
 
 /**
- * The restart count that indicates a crash loop. The third restart comes about 30 s after the first start. Some
- * databases exit once or twice while they wait for a peer.
+ * The restart count that indicates a crash loop. Fewer restarts do not, because some databases exit once or twice while
+ * they wait for a peer. The third restart comes about 30 s after the first start.
  */
 const CRASH_LOOP_RESTARTS = 3;
 const ORDINARY_WAITS = ['ContainerCreating', 'PodInitializing', 'CrashLoopBackOff'];
@@ -26,7 +26,7 @@ export interface PodEvent {
   readonly about: 'pod' | 'claim' | 'clone';
 }
 
-/** The gRPC codes with which a CSI driver reports that it is still working, and the codes of permanent errors. */
+/** The gRPC codes in a CSI driver's error message. `UNFINISHED`: it is still working. `FINAL`: it failed for good. */
 const UNFINISHED = /code = (Aborted|DeadlineExceeded)\b/;
 const FINAL =
   /code = (InvalidArgument|NotFound|OutOfRange|PermissionDenied|ResourceExhausted|Unauthenticated|Unimplemented)\b/;

@@ -10,16 +10,16 @@ import { claimIn } from './claims.ts';
 import { type PodEvent, type PodState, stateOf } from './stuck.ts';
 
 /**
- * Polling starts at a short interval and then slows down. A member can be down during the wait, so quick first polls
- * shorten the downtime.
+ * Polling starts at a short interval and then slows down. Some callers keep a database member stopped while they wait,
+ * so noticing the result early shortens the downtime.
  */
 const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 /** The timeout for work that the control plane does by itself. */
 const SOON_MS = 5 * 60_000;
 const LOG_LINES = 5;
 /**
- * Events count from this long before a pod's creation. The pod's claims are created first, so their events can be
- * slightly older than the pod.
+ * Events up to this much older than a pod are still used to explain its state. The pod's claims are created first, so
+ * their events can be slightly older than the pod.
  */
 const CLAIMS_FIRST_MS = 5000;
 
@@ -65,7 +65,7 @@ interface PodWait {
   /** The pod's StatefulSet, which is examined if the pod is missing. */
   readonly owner?: string | undefined;
   readonly withinMs: number;
-  /** How long the pod may stay blocked. */
+  /** How long the pod may stay blocked, for example as unschedulable, before the wait fails. */
   readonly patienceMs: number;
   holds(pod: Pod): boolean;
 }
@@ -73,7 +73,10 @@ interface PodWait {
 const claimsOf = (pod: Pod | null): readonly string[] =>
   (pod?.spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
 
-/** The events about a pod and its unbound claims, without those of an earlier restore; null if they cannot be read. */
+/**
+ * Returns the events about a pod and its unbound claims, or null if events cannot be read. Old events are left out,
+ * because they are about objects of the same name from an earlier restore.
+ */
 async function eventsOf(context: Context, { namespace, name }: PodWait, pod: Pod): Promise<readonly PodEvent[] | null> {
   const list = await context.client.list<KubeObject>({ ...EVENTS, namespace }).catch(() => null);
   if (list === null) return null;
@@ -139,7 +142,8 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
     const now = clock.monotonic();
     const isLate = now - unblockedAt > patienceMs;
     const events = pod !== null && isLate ? await eventsOf(context, wait, pod) : [];
-    // Wait longer if events cannot be read, because a slow provisioner then looks the same as a missing provisioner.
+    // Allow a blocked pod more time if events cannot be read. Without them, a volume that is being provisioned slowly
+    // looks the same as one that will never be provisioned.
     const isDue = isLate && (events !== null || now - unblockedAt > SOON_MS);
     const found = stateOf(pod, events ?? []);
     if (found.state === 'starting') unblockedAt = now;

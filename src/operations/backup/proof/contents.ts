@@ -19,7 +19,10 @@ const MAX_OBJECTS = 5000;
 
 const numberOf = (text: string | undefined): number | null => (/^\d+$/.test(text ?? '') ? Number(text) : null);
 
-/** Rows of `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. If two rows have the same name, the later row wins. */
+/**
+ * Parses rows of `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`, as a profile's `count` command prints them. Each
+ * row describes a database, table or keyspace. If two rows have the same name, the later row wins.
+ */
 export function countedIn(rows: readonly (readonly string[])[]): readonly Counted[] {
   const entries = rows.map(([name = '', count, atLeast = count ?? '0', exact, checksum]): [string, Counted] => [
     name,
@@ -48,8 +51,9 @@ export function contentsOf(all: readonly Counted[]): Contents {
 }
 
 /**
- * A restored database must have every expected object, with at least the expected number of rows or keys. If the source
- * was idle during the backup and no client has used the restored database, the counts must match exactly.
+ * Checks that a restored database has every expected object, such as a table, with at least the expected number of rows
+ * or keys. If the source was idle during the backup and no client has used the restored database, the counts must match
+ * exactly.
  */
 export function compareCounts(expected: readonly Counted[], restored: readonly Counted[], hasClients = true): Outcome {
   const found = new Map(restored.map((each) => [each.name, each.count]));
@@ -80,7 +84,10 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
   };
 }
 
-/** Compares checksums once the counts have matched. If clients had access, their writes may explain a difference. */
+/**
+ * Compares the checksums of the source and the restored database, once their counts have matched. If clients could
+ * write to the restored database, they may have caused a difference, so the result is `unknown` instead of `failed`.
+ */
 function compareValues(recorded: Contents, restored: readonly Counted[], counts: string, hasClients: boolean): Outcome {
   const { objects = [], objectCount = objects.length } = recorded;
   const found = new Map(restored.map((each) => [each.name, each]));
@@ -110,8 +117,8 @@ function compareValues(recorded: Contents, restored: readonly Counted[], counts:
 }
 
 /**
- * Compares a restored database with the recorded contents of its source. `promised` has further expected counts, from
- * the checks of the backup's files.
+ * Compares a restored database with the recorded contents of its source. The database must also reach the counts in
+ * `promised`, which were found by inspecting the backup's files before the database started.
  */
 export function compareContents(
   recorded: Contents,

@@ -2,7 +2,10 @@ import type { Outcome } from './contents.ts';
 
 export interface Check extends Outcome {
   readonly name: string;
-  /** `contents`: the check looked at the data in the restored database. No backup is verified without such a check. */
+  /**
+   * What the check is evidence for. `contents` means that it looked at the data in the restored database. No backup
+   * counts as verified without such a check.
+   */
   readonly proves: 'bytes' | 'placement' | 'contents';
 }
 
@@ -10,8 +13,8 @@ const WEAKEST_FIRST = ['none', 'counted', 'query', 'bytes', 'values'] as const;
 
 /**
  * The kind of evidence that the restored data equals the source's data. `values`: checksums of all values match.
- * `bytes`: the backup holds the values as they were stored, its checksums match, and the workload accepts it. `query`:
- * the user's query. `counted`: only counts or sizes.
+ * `bytes`: the backup is a verbatim copy, its checksums match, and the workload accepts it. `query`: a query that the
+ * user supplied has passed. `counted`: only counts or sizes were compared.
  */
 export type Evidence = (typeof WEAKEST_FIRST)[number];
 

@@ -14,7 +14,7 @@ interface Source {
    */
   readonly pod?: Pod;
   readonly container?: Container;
-  /** Null if the profile has no `survey` command. */
+  /** Where the database reports that it keeps its files. Null if the profile has no `survey` command. */
   readonly survey: Survey | null;
   /**
    * Has an entry for each volume that was to be copied. The value says why some of its claims were not copied, or is
@@ -71,15 +71,18 @@ function missingOf({ pod, container, survey, copied }: Source, { name }: Volume)
 }
 
 /**
- * Whether the database-native backup includes data from this volume. Without a survey, every volume that the container
- * mounts counts.
+ * Whether the database-native backup includes data from this volume. Without a survey, the database's paths are
+ * unknown, so this is assumed for every volume that its container mounts.
  */
 export const holdsDatabase = (container: Container, survey: Survey | null, { name }: Volume): boolean =>
   survey === null
     ? (container.volumeMounts ?? []).some((mount) => mount.name === name)
     : survey.data.some(({ volume }) => volume === name);
 
-/** Accounts for every volume of every container, every ConfigMap and Secret, and what the database keeps outside its backup. */
+/**
+ * Lists what a backup saves and what it omits. The list covers the workload's volumes, ConfigMaps and Secrets, and any
+ * data of the database that its native backup leaves out.
+ */
 export function inventoryOf(source: Source): Inventory {
   const { set, pod, survey, manifests, unread } = source;
   const saved: string[] = [];

@@ -8,7 +8,10 @@ import type { Omission } from '../format.ts';
  */
 const CLUSTER_ROLE = /(--|clusterRole\W+|"value":")(shardsvr|configsvr)\b/;
 
-/** What a copy of the claims lacks, if they belong to one part of a sharded MongoDB. */
+/**
+ * If the StatefulSet is a shard or config server of a sharded MongoDB, reports that a backup of its claims omits the
+ * rest of the cluster. Returns an empty list for any other workload.
+ */
 export function otherShards(set: StatefulSet, manifests: readonly KubeObject[]): readonly Omission[] {
   const settings = [set.spec.template, ...manifests.filter(({ kind }) => kind === 'ConfigMap')];
   if (!CLUSTER_ROLE.test(JSON.stringify(settings))) return [];

@@ -13,7 +13,7 @@ interface Placed {
 
 /** What a running database says about its storage. */
 export interface Survey {
-  /** The paths that the profile's `save` command backs up, each with its role. */
+  /** The paths that the profile's `save` command backs up. Each `name` is the path's role, such as `wal`. */
   readonly data: readonly Placed[];
   /** Other files that the database reads. */
   readonly uses: readonly Placed[];
@@ -24,7 +24,7 @@ export interface Survey {
   readonly altered: readonly string[];
   /** False if `save` reads some data while that data can still change. */
   readonly isConsistent: boolean;
-  /** The container's mounts without symbolic links, the innermost first. */
+  /** The container's mounts, with symbolic links in their paths resolved. A nested mount comes before its parent. */
   readonly mounts: readonly { readonly name: string; readonly path: string; readonly subPath?: string | undefined }[];
   readonly identity: string | undefined;
   /** State that is passed to the profile's `count` command. */

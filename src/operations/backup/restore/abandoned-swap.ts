@@ -1,4 +1,5 @@
-// What a restore does about a swap of volumes that an earlier command did not finish.
+// An in-place restore swaps a workload's volumes for restored ones. This file handles a swap that an earlier command
+// did not finish.
 import { type Context, OperationError } from '../../base/context.ts';
 import type { FoundJournal } from '../journal.ts';
 import { unlessForbidden } from '../manifests.ts';

@@ -1,4 +1,5 @@
-// Hands the pod in which the data was loaded over to its controller, and lets the database start.
+// Some restores create the first member's pod themselves, and load the data through an extra init container, the
+// loader. This file makes the workload's controller adopt that pod, and ends the loader so that the database starts.
 import { controllerOf } from '../../../client/meta.ts';
 import { PODS, REPLICA_SETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -58,10 +59,7 @@ export async function joinReplicaSet(run: DatabaseRun): Promise<void> {
   });
 }
 
-/**
- * Tells the loader's init container to exit, so that the pod can start. Does nothing if an earlier run has already
- * ended that container.
- */
+/** Tells the loader to exit, so that the pod can start. Does nothing if an earlier run has already ended the loader. */
 export async function releaseLoader(run: DatabaseRun): Promise<void> {
   const { context, target } = run;
   await until(context, 'the loader has ended', async () => {

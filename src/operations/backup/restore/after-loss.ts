@@ -1,12 +1,13 @@
-// Detects backups taken after a data loss. A schedule keeps running, so the newest backup may lack the data.
+// Detects backups taken after a data loss. Scheduled backups continue after data is lost, so the newest backup may lack
+// the very data that the user wants to restore.
 import type { Listed } from '../catalog.ts';
 import type { Backup } from '../format.ts';
 import { byAge } from '../retention.ts';
 import { ACCEPTED } from '../stores/store.ts';
 
 /**
- * Finds the newest earlier backup with more than twice as much data. `earlier` must be sorted newest first. Returns
- * undefined if the user has accepted the decrease.
+ * Finds the newest backup in `earlier` that has more than twice as many rows or keys as `backup`. `earlier` must be
+ * sorted newest first. Returns undefined if there is none, or if the user accepted the decrease with --accept-change.
  */
 export function lastBeforeLoss(backup: Backup, earlier: readonly Backup[], all: readonly Listed[]): Backup | undefined {
   const now = backup.status.contents?.total;

@@ -8,12 +8,15 @@ import { CheckFailed } from './checks.ts';
 import type { Run } from './run.ts';
 
 /**
- * How long the other members are watched. This is long enough to see a crash loop. The restore does not wait for them
- * to finish copying a large database.
+ * How long to wait for each replica to become Ready. This is long enough to see a crash loop. A replica that is copying
+ * a large database can take longer, and the restore then continues with a warning.
  */
 const WATCH_MS = 90_000;
 
-/** Watches the other members start, because a leader with synchronous replicas accepts no writes until they join. */
+/**
+ * Checks that the replicas start after the first member has been restored. This matters because a leader with
+ * synchronous replicas accepts no writes until they join.
+ */
 export async function checkMembers({ context, target, found, patienceMs }: Run): Promise<void> {
   const { namespace, set } = target;
   const { name: owner } = set.metadata;

@@ -53,7 +53,10 @@ function throwIfFailed({ found }: DatabaseRun): void {
   if (found.checks.some(({ result }) => result === 'failed')) throw new CheckFailed(found.checks);
 }
 
-/** Runs the profile's verifiers, and returns the row or key counts that they predict for the restored database. */
+/**
+ * Runs the verifiers of one stage, which are the integrity checks in the profile's `checks`. Returns the row or key
+ * counts that they predict for the restored database.
+ */
 async function runVerifiers(
   run: DatabaseRun,
   stage: 'files' | 'server',

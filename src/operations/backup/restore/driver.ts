@@ -1,4 +1,5 @@
-// Connects a profile's backup driver to a running restore.
+// A backup driver is the database-specific code for a backup that needs several members or custom logic. This file
+// gives the driver access to the backup's files and to the pods of a running restore.
 
 import { json } from 'node:stream/consumers';
 import { OperationError } from '../../base/context.ts';
@@ -74,7 +75,7 @@ export async function loadAccess(run: Run, { loader, member, members, values }: 
 export async function restoreAccess(run: DatabaseRun): Promise<RestoreAccess<unknown>> {
   const { context, target, found } = run;
   const { namespace, profile } = target;
-  // Read the live workload, because its pods are found by its UID.
+  // Read the workload from the cluster. Its pods are found by their owner's UID, which the saved manifest lacks.
   const live = async (saved: StatefulSet): Promise<StatefulSet> =>
     (await context.client.get({ ...resourceOf(saved), namespace }, nameOf(saved))) as unknown as StatefulSet;
   const partners = await Promise.all((run.cluster ?? []).slice(1).map(live));

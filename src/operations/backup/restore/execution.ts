@@ -78,7 +78,8 @@ export class Execution {
     if (!this.#hasBegun) await this.#begin();
     while (this.#steps.length > 0 && this.#steps[0]!.name !== before) {
       const step = this.#steps.shift()!;
-      // A restore test learns only at run time whether it is isolated enough to start the workload.
+      // Skip the steps that start the workload if it has to stay stopped. They are in the plan because a restore test
+      // learns only while it runs whether its copy is isolated well enough from the source.
       if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
       this.#begun.add(step.name);
@@ -93,7 +94,7 @@ export class Execution {
     }
   }
 
-  /** Whether clients may have written to the restored workload. Such a workload is never deleted. */
+  /** Whether clients may have written to the restored workload. If so, a failed restore does not delete it. */
   async #mayHaveClients(): Promise<boolean> {
     const { context, target, journal } = this.#run;
     if (target.test) return false;
@@ -110,10 +111,11 @@ export class Execution {
     const { target, journal, ownsNamespace } = this.#run;
     const context = uncancellable(this.#run.context);
     if (journal.state.created.length > 0) this.#announce(CLEAN_UP);
-    // An in-place restore keeps the Services and configuration, because the next restore needs them.
+    // An in-place restore deletes only the pods that it created. The next attempt needs the Services and configuration.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
-    // Keep the journal if there is a safety copy, so that the next run can find the replaced data.
+    // Keep the journal if it records a safety copy, the backup of the replaced data, so that the next run finds that
+    // copy.
     await journal.release(this.safetyCopy !== undefined);
     if (ownsNamespace)
       await context.client
@@ -130,8 +132,8 @@ export class Execution {
 
   async #abortSwap(): Promise<Run['undoes']> {
     const { context, journal } = this.#run;
-    // Do not swap back if an earlier run put the restored data into service, perhaps long ago. Also do not swap back
-    // once the last step has begun, because the data has then passed its checks.
+    // A failed restore normally swaps the old volumes back in. Do not do that if an earlier run put the restored data
+    // into service, perhaps long ago, or once the last step has begun, because the data has then passed its checks.
     const stays =
       this.#plan.state.rtoSeconds !== undefined ||
       this.#begun.has('finish') ||
@@ -141,7 +143,7 @@ export class Execution {
 
   /**
    * Deletes the objects that the restore created, unless clients may have written to the restored data. A result other
-   * than undefined tells the caller to restore the safety copy.
+   * than undefined tells the caller to undo an in-place restore by restoring `safetyCopy`.
    */
   async abort(): Promise<Run['undoes']> {
     const { context, target, journal, stored, undoes } = this.#run;

@@ -10,11 +10,11 @@ import { ordinalIn } from './choose-volumes.ts';
 import { type BackupChoice, findBackup } from './find.ts';
 
 export interface ExtractOptions extends BackupChoice {
-  /** A file or directory: absolute as in the container, or `VOLUME/PATH`. */
+  /** The file or directory to extract: either its absolute path in the container, or `VOLUME/PATH`. */
   readonly path: string;
   /** A local directory that is empty or does not exist. The path is restored there under its base name. */
   readonly to: string;
-  /** Needed if several members have that path. */
+  /** The member whose claim is read. Required if several members have `path`. */
   readonly member?: string | undefined;
 }
 

@@ -4,7 +4,10 @@ import { type BackupStore, storeOf } from '../stores/index.ts';
 import { momentOf } from './moment.ts';
 
 export interface BackupChoice {
-  /** A backup's path, or a custom store and a name. Omit the timestamp to get the newest backup and its later log. */
+  /**
+   * A backup's path, or a custom store and a name. A name without a timestamp selects the workload's newest backup,
+   * together with the transaction log that was archived after it.
+   */
   readonly backup: string | { readonly store: BackupStore; readonly name: string };
   /** A time with its time zone. Writes after this time are not restored. */
   readonly at?: string | undefined;

@@ -37,7 +37,10 @@ export async function replacedClaims(context: Context, target: Target, backup: B
   );
 }
 
-/** Whether the claims get new volumes. If they have to be overwritten instead, a warning is reported. */
+/**
+ * Whether the restore can fill new volumes and then swap them for the current ones. If the current volumes have to be
+ * overwritten instead, this warns the user.
+ */
 export async function canSwap(context: Context, target: Target, backup: Backup): Promise<boolean> {
   const claims = await replacedClaims(context, target, backup);
   if (claims.length === 0) return false;

@@ -9,8 +9,9 @@ import type { Measured } from '../transfer/receipt.ts';
 import type { Streams } from '../transfer/transfer.ts';
 
 /**
- * Prepares a stored file as the input of a command. Where possible, the file is decompressed in the container instead
- * of in this process. `file.source` is undefined in backup format 1.
+ * Prepares a backup's file as the input of a command in a pod. The file is decompressed in the container if that is
+ * possible and faster, and otherwise in this process. `file.source` has the length and checksum before compression;
+ * version 1 of the backup format did not record them.
  */
 export async function inputFor(
   context: Pick<Context, 'signal' | 'report'>,
@@ -20,8 +21,8 @@ export async function inputFor(
 ): Promise<Streams> {
   const { source, bytes } = file;
   const method = compressionOf(stored.backup);
-  // The container's gzip is slower than this process's zlib. So the container decompresses the data only if that at
-  // least halves the transfer.
+  // Decompressing in the container sends less data, but the container's gzip is slower than this process's zlib. For
+  // gzip, it therefore pays off only if it at least halves the transfer.
   const isFaster = source !== undefined && (method === 'zstd' || bytes < source.bytes / 2);
   return method !== undefined && isFaster && (await supports(member, method))
     ? { input: withProgress(context, stored.decrypted(file), bytes), source, filter: DECOMPRESS[method] }

@@ -1,5 +1,6 @@
-// The steps that isolate a restore test. `isolate` runs before any container of the workload starts.
-// `stopBackgroundWork` runs before the database starts.
+// A restore test starts a temporary copy of a workload, which must not disturb the original (its source). Two steps see
+// to that: `isolate` runs before any container of the workload starts, and `stopBackgroundWork` before the database
+// starts.
 import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo } from '../../base/context.ts';
@@ -27,8 +28,9 @@ async function reportedEnforcement({ client }: Context): Promise<Enforcement | u
 }
 
 /**
- * Whether the test is isolated. NetworkPolicies are additive, so another policy can reopen traffic. Such a policy may
- * come from the user, or from a controller that adds a policy to each namespace.
+ * Finds out whether the test's NetworkPolicy blocks traffic. Policies are additive, so another one can allow that
+ * traffic again, whether it comes from the user or from a controller that adds one to each namespace. If there is such
+ * a policy, the nodes' report is not enough, and a real connection is tried.
  */
 async function enforcementFor(run: Run): Promise<Enforcement> {
   const { context, target } = run;
@@ -46,7 +48,10 @@ async function enforcementFor(run: Run): Promise<Enforcement> {
 
 const configuration = (kind: string | undefined) => (kind === 'Secret' ? SECRETS : CONFIG_MAPS);
 
-/** The ConfigMaps and Secrets that this workload uses and that other parts of the application have restored. */
+/**
+ * Reads the ConfigMaps and Secrets that this workload uses but that were restored with another workload of the same
+ * application.
+ */
 async function otherConfiguration(
   { client }: Context,
   { namespace, set, peers }: Run['target'],

@@ -25,8 +25,9 @@ function egressPolicy(name: string, podSelector: object | null, egress: readonly
 export const needsApi = (profile: DataProfile | undefined): boolean => profile?.backup?.stateAnnotations !== undefined;
 
 /**
- * The NetworkPolicies of a restore test. The test's pods can reach each other and DNS. They can also reach the API
- * server if the database needs it. They cannot reach mover pods, which probe.ts uses to test enforcement.
+ * The NetworkPolicies of a restore test. The test's pods can reach each other and DNS, and the API server if the
+ * database needs it. Mover pods, the helpers that fill volumes, are not restricted, and the test's pods cannot reach
+ * them. probe.ts relies on that to find out whether the policies are enforced.
  */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };
@@ -71,8 +72,8 @@ const withoutHosts = (container: Container): Container =>
   );
 
 /**
- * Removes host namespaces and host ports, and replaces external volumes (except read-only configuration) with
- * emptyDirs.
+ * Removes what a copy would share with the original workload. It drops host namespaces and host ports, and replaces
+ * external volumes such as hostPath or NFS with emptyDirs, unless they hold read-only configuration.
  */
 export function unshared(set: StatefulSet): Confined {
   const { hostNetwork, hostPID, hostIPC, ...spec } = set.spec.template.spec;
@@ -140,7 +141,7 @@ const writtenBy = (set: StatefulSet, { volumeMounts = [] }: Container): readonly
 const prepares = (set: StatefulSet, init: Container): boolean =>
   writtenBy(set, init).length > 0 || init.volumeDevices !== undefined;
 
-/** Keeps only the containers that can supply files to the database, such as its configuration or certificates. */
+/** Keeps the database's container and those that can supply it with files, such as configuration or certificates. */
 export function withoutBystanders(set: StatefulSet, profile: DataProfile): Confined {
   const database = containerFor(set, profile)!;
   const isSupply = (volume: Volume): boolean =>

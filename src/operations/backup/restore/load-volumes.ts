@@ -16,7 +16,7 @@ import { loaderPodName } from './loader.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { firstMember, memberClaims } from './storage.ts';
 
-/** Creates a claim, unless this restore has already created it or reuses it in place. */
+/** Creates a claim, unless this restore has already created it, or is an in-place restore that reuses the claim. */
 export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
   const { context, target, journal } = run;
   const { namespace, inPlace } = target;
@@ -27,8 +27,9 @@ export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
 }
 
 /**
- * Returns the settings with which mover pods reach the backup's restic repository, or null if the backup has no restic
- * snapshots. @throws OperationError if pods cannot reach the repository
+ * Returns the settings with which mover pods, the helpers that fill claims, reach the backup's restic repository.
+ * Returns null if the backup has no restic snapshots.
+ * @throws OperationError if pods cannot reach the repository
  */
 export async function accessFor({ stored }: Pick<Run, 'stored'>) {
   if (snapshotsOf(stored.backup).length === 0) return null;
@@ -85,7 +86,10 @@ async function volumesToLoad({ context, target }: Run): Promise<readonly PlacedV
   return volumes.filter((_, index) => !kept[index]);
 }
 
-/** Creates the claims that were saved, and fills them. All movers run together, so that the scheduler spreads them like members. */
+/**
+ * Creates the claims that were saved, and fills them through one helper pod (a mover) per member. Each mover keeps
+ * running until all have finished, so that the scheduler spreads them, and with them the volumes, like the members.
+ */
 export async function loadVolumes(run: Run): Promise<void> {
   const { context, target, verify, found } = run;
   const { set, storage } = target;
@@ -113,8 +117,8 @@ export async function loadVolumes(run: Run): Promise<void> {
           return [...claims, ...shared].some(({ metadata }) => metadata.name === claim) ? { volume, claim } : [];
         },
       );
-      // This ordinal may have been scaled away, leaving only its claims. The members' placement rules could then
-      // require a spare node that does not exist, so they are not applied.
+      // Skip the members' placement rules for an ordinal that a scale-down has removed, leaving only its claims. The
+      // rules could require a spare node for it that does not exist.
       const placesMember = replicas === 0 || (ordinal >= start && ordinal < start + replicas);
       const mover = await movers.start({
         mounts,
@@ -138,7 +142,10 @@ export async function loadVolumes(run: Run): Promise<void> {
   });
 }
 
-/** Adds the files that restic copied to those that the loader has unpacked. */
+/**
+ * Restores the database files that restic copied directly from the volumes. They are added to the rest of the backup,
+ * which the loader pod has already unpacked onto the same volumes.
+ */
 export async function loadDatabaseFiles(run: DatabaseRun): Promise<void> {
   const { context, target, stored, verify } = run;
   const { namespace, set } = target;

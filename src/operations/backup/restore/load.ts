@@ -25,13 +25,16 @@ import type { Recovered } from './state.ts';
 import { firstMember, loadedMembers, startingAt } from './storage.ts';
 import type { Target } from './target.ts';
 
-/** The timeout for the loader pod to start. It allows for an image pull and for the init containers. */
+/**
+ * The timeout for starting the loader pod, in which the backup is loaded onto a member's volumes. It allows for an
+ * image pull and for the init containers.
+ */
 const LOADER_MS = 15 * 60_000;
 
 export const loaderOf = ({ context, target }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, loaderPodName(target), LOADER);
 
-/** The argument `{locations}` of a profile's commands. */
+/** The value of the placeholder `{locations}` in a profile's commands: the role and path of each data location. */
 export const locationsOf = ({ stored }: DatabaseRun): { readonly locations: string } => ({
   locations: (stored.backup.status.inventory?.locations ?? []).map(({ role, path }) => `${role}\t${path}`).join('\n'),
 });
@@ -68,8 +71,9 @@ export async function provideOtherClaims(run: Run): Promise<void> {
 }
 
 /**
- * Whether the loader pods decide where the volumes of several members are provisioned. They do not if a restore in place
- * reuses the volumes, or puts each new volume beside its running member.
+ * Whether the loader pods must be spread across nodes like the members, because each volume is provisioned where its
+ * loader runs. That is unnecessary for a single member. It is also unnecessary if an in-place restore reuses the
+ * volumes, or puts each new volume beside its running member.
  */
 function placesMembers(run: DatabaseRun): boolean {
   const { target, staging } = run;
@@ -116,8 +120,8 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
 }
 
 /**
- * Loads every member except the first, one at a time. If the loader pods place the volumes, each pod keeps running until
- * the last member is loaded, so that the scheduler can spread them.
+ * Loads every member except the first, one at a time. If the loader pods must be spread across nodes, each keeps
+ * running until the last member is loaded, so that the scheduler takes it into account when placing the others.
  */
 export async function loadOthers(run: DatabaseRun): Promise<void> {
   const { target } = run;
@@ -189,7 +193,8 @@ export async function recover(run: DatabaseRun): Promise<void> {
   const recovered: Recovered = await loaderOf(run)
     .json(target.commands.recover!, values)
     .catch(failedTo(context, 'the data could not be recovered'));
-  // Check how far the replay got, because a database treats the first unreadable record as the end of its log.
+  // Check that the replay reached the end of the archived log. A database treats the first unreadable record as the end
+  // of its log, so damage would otherwise go unnoticed.
   if (end !== undefined && at === undefined && (recovered.position ?? 0) < end.marked)
     throw new OperationError(
       `the log extends to ${end.time}, but could only be replayed to ${recovered.time}. Choose an earlier time with --at.`,

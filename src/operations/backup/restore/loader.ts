@@ -53,7 +53,7 @@ export function asMember(set: StatefulSet, container: Container): Container {
   return { ...container, ...(env && { env }) };
 }
 
-/** Resolves the member's DNS names to loopback. */
+/** Returns a `hostAliases` entry that resolves the first member's DNS names to loopback. */
 function ownAlias(set: StatefulSet): object {
   const { namespace } = set.metadata;
   const name = [firstMember(set), set.spec.serviceName].filter(Boolean).join('.');
@@ -61,7 +61,10 @@ function ownAlias(set: StatefulSet): object {
   return { ip: '127.0.0.1', hostnames: domains.map((domain) => name + domain) };
 }
 
-/** Builds a copy of the database's container that runs no server. The copy can write only to new volumes. */
+/**
+ * Builds a copy of the database's container that only waits, so that the restore can run commands in it. The workload's
+ * volumes are mounted read-only, except those in `storage.writable`.
+ */
 function loaderContainer({ set, profile, storage }: Loading): object {
   const { image, imagePullPolicy, env, envFrom, resources, securityContext, workingDir, volumeMounts, volumeDevices } =
     asMember(set, containerFor(set, profile)!);
@@ -79,11 +82,10 @@ function loaderContainer({ set, profile, storage }: Loading): object {
 }
 
 /**
- * A pod that has the first member's volumes, user and variables, and has run its init containers, but starts no
- * database. With `loadsInMember`, this is the member's own pod: an extra init container keeps it waiting, and the
- * workload's controller adopts it later.
- *
- * Loader pods with the same `group` are spread across the nodes like the members.
+ * Builds the pod in which a backup is loaded. It has the first member's volumes, user, variables and init containers,
+ * but starts no database. With `loadsInMember`, it is the member's own pod: an extra init container keeps it waiting,
+ * and the workload's controller adopts it later. Loader pods with the same `group` are spread across the nodes like the
+ * members.
  */
 export function loaderPod(target: Loading, group?: string): KubeObject {
   const { set, storage } = target;
@@ -116,7 +118,8 @@ export function loaderPod(target: Loading, group?: string): KubeObject {
     metadata: {
       name,
       annotations: metadata?.annotations,
-      // Set the labels at creation, so that the ReplicaSet controller has cached them before it counts pods.
+      // Label a Deployment's pod at creation. The ReplicaSet controller then has the labels in its cache before it
+      // counts its pods, and does not start a second pod.
       ...(isDeployment(set) && { labels: memberLabels(set) }),
     },
     spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },

@@ -14,7 +14,10 @@ const LOOPBACK = '127.0.0.1';
  * version numbers.
  */
 const PRIVATE = String.raw`(?:10\.\d+|172\.(?:1[6-9]|2\d|3[01])|192\.168|100\.(?:6[4-9]|[7-9]\d|1[01]\d|12[0-7])|127\.[1-9]\d*)\.\d+\.\d+`;
-/** Matches a private host address. Outside a URL, a prefix length or netmask marks a network, as in pg_hba.conf. */
+/**
+ * Matches the private IP address of a single host. Outside a URL, an address followed by a prefix length or netmask
+ * names a network, as in pg_hba.conf, and does not match.
+ */
 export const HOST_ADDRESS = new RegExp(String.raw`(?<=//|@)${PRIVATE}|(?<![\w.])${PRIVATE}(?![\w.]|/\d|\s+255\.)`, 'g');
 export const SERVICE_DOMAIN = /\.([a-z0-9-]+)\.svc(?:\.[a-z0-9.-]*[a-z])?(?![\w-])/g;
 const LOOKS_UP = /\b(getent +a?hosts|nslookup|dig +[+"$]|wait_for_dns_lookup|peer-finder)/;
@@ -32,7 +35,7 @@ interface Offline {
   readonly set: StatefulSet;
   /** The ConfigMaps and Secrets that have changed. */
   readonly changed: readonly KubeObject[];
-  /** DNS stays enabled, because the database needs it to find its own members at startup. */
+  /** True if DNS stays enabled, because the database needs it to find its own members at startup. */
   readonly keepsDns: boolean;
 }
 
@@ -50,7 +53,10 @@ function ownNames(set: StatefulSet, objects: readonly KubeObject[]): string[] {
   ];
 }
 
-/** Removes DNS and host aliases, and strips private IPs and other namespaces' Services from the configuration. */
+/**
+ * Replaces private IP addresses and other namespaces' Services in a workload's configuration with a name that never
+ * resolves. Also removes host aliases for other hosts, and turns off DNS unless the database needs it.
+ */
 export function offline(
   given: StatefulSet,
   objects: readonly KubeObject[],

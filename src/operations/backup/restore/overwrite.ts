@@ -22,9 +22,9 @@ import type { Target } from './target.ts';
 const STOP_MS = 30 * 60_000;
 
 /**
- * A new restore takes over the rollback state of an interrupted restore, and this function returns that state. The
- * result is empty if the workload was recreated and the restore was abandoned long ago, because clients may have
- * written to the claims since.
+ * Returns what a new restore takes over from an interrupted one in order to roll back: the record of the replaced
+ * workload, and the backup of its data (the safety copy). Nothing is taken over if the workload was recreated and the
+ * interruption was long ago. Clients may have written to the claims since, so the safety copy would be out of date.
  */
 export async function inheritedFrom(
   context: Context,
@@ -109,8 +109,8 @@ export async function stopAndCopy(run: Run): Promise<void> {
 }
 
 /**
- * Deletes the workload and empties its claims. The workload is later recreated with a new UID, so it never appends to
- * the archived log of the replaced data.
+ * Deletes the workload and empties its claims. Archived logs are kept per workload UID. The recreated workload has a
+ * new UID, so it never appends to the archived log of the replaced data.
  */
 export async function clearPlace(run: Run): Promise<void> {
   const { context, target, stored } = run;

@@ -1,5 +1,5 @@
-// Splits a restore into one restore per workload. An application can have several workloads, and so can a database
-// cluster.
+// Splits a restore into one restore per workload, called a part. An application can have several workloads, and so can
+// a database cluster.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -13,8 +13,8 @@ import type { Request } from './plan.ts';
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;
 
 /**
- * Whether an object must be left out of a restored copy. The listed kinds would take the source's traffic or repeat its
- * jobs. Helm's release records are left out because they describe the source.
+ * Whether an object must be left out of a copy that runs while the original application still exists. The listed kinds
+ * would take the original's traffic or repeat its jobs. Helm's release records describe only the original.
  */
 const belongsToSource = (object: KubeObject): boolean =>
   ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);

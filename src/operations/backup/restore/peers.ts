@@ -1,4 +1,4 @@
-// Checks whether a restored copy would try to connect to the source's members as its peers.
+// Checks whether a restored copy of a database would try to join the members of the original (its source).
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
@@ -26,8 +26,8 @@ export function settingsOf(objects: readonly KubeObject[]) {
 }
 
 /**
- * Lists the reasons why a copy could still connect to the source's peers. The addresses of the copy's own Services must
- * already have been rewritten in these objects.
+ * Lists the reasons why a copy could still connect to the source's members. `namesPeers` recognizes a setting that
+ * lists a database's peers. The caller must already have rewritten the addresses of the copy's own Services.
  */
 export function sharedPeers(
   objects: readonly KubeObject[],

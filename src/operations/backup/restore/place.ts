@@ -32,7 +32,7 @@ const affectsPods = ({ set, profile }: Target, object: KubeObject): boolean =>
   ['Service', 'NetworkPolicy', 'PodDisruptionBudget'].includes(object.kind ?? '') ||
   isLeaderRecord({ set, profile }, object);
 
-/** The objects of built-in kinds. */
+/** Pairs each object to restore with the API resource that it is written to. Custom resources are left out. */
 const placed = ({ objects, namespace }: Target): readonly Placed[] =>
   objects.flatMap((object) => {
     const target = targetOf({ ...object, metadata: { namespace } });
@@ -102,7 +102,10 @@ export async function checkSecrets({ client }: Context, { namespace, set, object
 const rejected = (context: Context, { kind, metadata }: KubeObject) =>
   failedTo(context, `nothing was changed, because ${kind} ${metadata.name} would be rejected`);
 
-/** The objects that exist, and that `prepare` would change. @throws OperationError if the API rejects one in a dry run */
+/**
+ * Finds the existing objects that `prepare` would change, by applying the backup's objects as a dry run.
+ * @throws OperationError if the API server rejects any of them
+ */
 export async function changedObjects(context: Context, target: Target): Promise<readonly KubeObject[]> {
   const { client } = context;
   const options = { fieldManager: FIELD_MANAGER, force: true, dryRun: true };
@@ -141,8 +144,8 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
 }
 
 /**
- * Creates the namespace, the journal, and all objects that the pods need. With the scope `missing`, a workload is still
- * running, so only the objects that the loader lacks are created.
+ * Creates the namespace, the restore's journal, and all objects that the pods need. The scope `missing` is for use
+ * while the old workload is still running. It creates only the missing objects that loading the data may need.
  */
 export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;
@@ -169,8 +172,8 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
       if (isShared && exists) continue;
       if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
-      // A rollback deletes only marked objects. Outside a test, an existing object is left unmarked so that it survives
-      // a rollback.
+      // `marked` annotates an object as created by this restore, and a rollback deletes only such objects. Outside a
+      // test, an existing object is left unmarked so that it survives a rollback.
       const applied = exists && !test ? object : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
@@ -187,7 +190,10 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       warn(`the ${sourceOf(volume)} volume ${volume.name} is not restored: the copy mounts whatever is there`);
 }
 
-/** Creates the DataProfile and DataPolicy unless they exist. The StatefulSet can run without them. */
+/**
+ * Creates the DataProfile and DataPolicy unless they exist. A failure is only a warning, because the StatefulSet can
+ * run without them.
+ */
 export async function applyPolicy({ client, warn }: Context, { namespace, objects }: Target): Promise<void> {
   const targets = { DataProfile: DATA_PROFILES, DataPolicy: { ...DATA_POLICIES, namespace } };
   for (const [kind, target] of Object.entries(targets))

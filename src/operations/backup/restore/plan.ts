@@ -48,8 +48,8 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
   readonly overwrite?: boolean | undefined;
   /**
-   * An in-place restore keeps the old volumes, and also backs them up to the store. False skips that backup. Volumes
-   * that have to be overwritten are always backed up.
+   * An in-place restore keeps the old volumes, and also backs them up to the store. Set this to false to skip that
+   * backup. Volumes that have to be overwritten are always backed up.
    */
   readonly safetyCopy?: boolean | undefined;
 }
@@ -162,8 +162,8 @@ async function startOf(
       (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
   const { safetyCopy, replaced } =
     target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
-  // If an earlier run has begun to overwrite the claims, overwrite them again. A swap would only preserve
-  // half-overwritten volumes.
+  // If an earlier run has begun to overwrite the claims, overwrite them again. Swapping in new volumes is meant to
+  // preserve the old ones, and those are already half overwritten.
   const overwrites =
     options.overwrite ||
     (replaced ?? safetyCopy) !== undefined ||
@@ -183,7 +183,10 @@ async function startOf(
   return { state, swaps, staging, ...(abandoned && { abandoned }) };
 }
 
-/** Reads the store and the cluster, and changes neither. @throws OperationError for whatever would make the restore fail at once */
+/**
+ * Plans the restore of one workload. It reads the store and the cluster, and changes neither.
+ * @throws OperationError for any problem that would make the restore fail at once
+ */
 export async function planOf(context: Context, request: Request): Promise<Plan> {
   const { options, stored, isNamed, at, namespace, test, startedAt, part } = request;
   const { backup, address, isEdited } = stored;
@@ -253,7 +256,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     stored,
     pieces,
     at,
-    // A swap cannot load data in the member's own pod, because the old member is still running.
+    // A swap fills new volumes while the old member is still running, so it cannot load the data in the member's own
+    // pod.
     target: swaps ? { ...target, storage: { ...target.storage, loadsInMember: false } } : target,
     ...(swaps && { swaps: { savesCopy: options.safetyCopy ?? true } }),
     ...(staging && { staging, adaptPod: podAdapter(context, namespace, staging) }),

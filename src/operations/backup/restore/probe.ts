@@ -11,21 +11,24 @@ const PORT = '7391';
 /** How long the network plugin is given to apply the NetworkPolicy after a pod's labels change. */
 const SETTLE_MS = 10_000;
 const RETRY_MS = 300;
-/** Several connections in a row must fail, because a single failure may be a lost packet. */
+/** How many connections in a row must fail to count as blocked. A single failure may be a lost packet. */
 const BLOCKED_IN_A_ROW = 2;
 
 export type Enforcement = { readonly is: 'enforced' | 'ignored' } | { readonly is: 'unknown'; readonly why: string };
 
 /** A connection between two pods. The NetworkPolicy forbids this connection while the client pod is confined. */
 export interface Link {
-  /** @throws Error if the attempt itself failed */
+  /**
+   * Tries to connect, and returns false if the connection is blocked.
+   * @throws Error if the attempt could not be made or gave no result
+   */
   connects(): Promise<boolean>;
   confine(isConfined: boolean): Promise<void>;
 }
 
 /**
- * A NetworkPolicy counts as enforced only if the connection works without the policy, fails with the policy, and then
- * works again without it.
+ * Tests whether the NetworkPolicy is enforced. It counts as enforced only if the connection works without the policy,
+ * fails with the policy, and then works again without it.
  */
 export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: Link): Promise<Enforcement> {
   const settlesAt = async (wanted: boolean, times = 1): Promise<boolean> => {
@@ -47,8 +50,9 @@ export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: 
 }
 
 /**
- * Tests the NetworkPolicy by connecting one mover pod to another. The policy does not apply to pods with the mover
- * label. Removing that label from the connecting pod should therefore block the connection.
+ * Tests the NetworkPolicy with two mover pods, the helpers that normally fill volumes. The policy exempts pods with the
+ * mover label, and forbids all other pods to connect to them. Removing that label from the connecting pod should
+ * therefore block the connection.
  */
 export async function probeEnforcement(run: Run): Promise<Enforcement> {
   const { context, target, journal } = run;

@@ -12,9 +12,9 @@ import { FIELD_MANAGER } from './place.ts';
 import type { Target } from './target.ts';
 
 /**
- * Restores the `managedFields` that the objects had at the source. Otherwise the next server-side apply by Helm or a
- * GitOps controller would conflict with the restore's field manager, and would not remove fields that a new chart has
- * dropped.
+ * Restores the `managedFields` that the objects had when they were backed up. Otherwise the restore would own their
+ * fields. The next server-side apply by Helm or a GitOps controller would then report conflicts, and would not remove
+ * fields that a new chart has dropped.
  */
 export async function releaseFields({ client, warn }: Context, target: Target, token: string): Promise<void> {
   const { namespace, objects, set, storage, fieldManagers } = target;

@@ -6,7 +6,10 @@ import { disowned, INSTANCE_LABEL, isOwnerMark } from '../owners.ts';
 import { selectorOf } from '../pods/labels.ts';
 import { isWorkload } from '../workload.ts';
 
-/** The kinds that are renamed. All other kinds are shared with the source, or cluster-scoped. */
+/**
+ * The kinds that are renamed when a workload is restored under another name. Objects of all other kinds are shared with
+ * the original workload (the source), or are cluster-scoped.
+ */
 const RENAMED =
   /^(StatefulSet|Deployment|Service|ConfigMap|Secret|PersistentVolumeClaim|PodDisruptionBudget|NetworkPolicy|DataPolicy)$/;
 /** The pod template and DataPolicy fields that refer to another object. Each maps to `[kind, name field]`. */
@@ -26,7 +29,7 @@ interface Renamed {
   readonly objects: readonly KubeObject[];
   /** The new names, keyed by `KIND/NAME`. */
   readonly names: ReadonlyMap<string, string>;
-  /** The places that still contain a name from the source. The name may or may not be an address there. */
+  /** The places where a Service's old name was left unchanged, because it may or may not be a host name there. */
   readonly mentions: readonly string[];
 }
 

@@ -35,7 +35,7 @@ export const inClass = (objects: readonly KubeObject[], storageClass: KubeObject
   ),
 ];
 
-/** Asks Perdure's provisioner for a layout of the new volumes. Other provisioners ignore the annotation. */
+/** Annotates all claims with the volume layout that Perdure's provisioner should use. Other provisioners ignore it. */
 export const withLayout = (objects: readonly KubeObject[], layout: VolumeLayout): readonly KubeObject[] =>
   withClaims(objects, ({ metadata, ...claim }) => ({
     ...claim,

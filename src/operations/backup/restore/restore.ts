@@ -92,7 +92,10 @@ export async function restore(options: RestoreOptions, given: OperationContext):
   }
 }
 
-/** Restores the safety copy of a failed restore in place, and returns whether that succeeded. */
+/**
+ * Undoes a failed in-place restore by restoring its safety copy, the backup of the data that it replaced. Returns
+ * whether that succeeded.
+ */
 async function putBack(
   context: Context,
   { stored: { store }, options, undoes }: Request,
@@ -124,14 +127,16 @@ async function putBack(
 async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
   const { stored, test, options } = request;
   const executions = plans.map((plan) => new Execution(plan));
-  // A partial test, which covers one member or starts no pod, must not clear the recorded failure of a full test.
+  // Only a full test is recorded as passed. A test that covers one member or starts no pod must not clear the recorded
+  // failure of an earlier full test.
   const isJudged = test && options.member === undefined && options.start !== false;
   try {
     for (const each of executions) await each.advance('start');
-    // Members exit if they cannot reach their metadata store, so the store must be Ready first.
+    // Start a metadata store, such as Kafka's ZooKeeper, first. The database's members exit if they cannot reach it.
     for (const [index, { run }] of plans.entries())
       if (isMetadataStore(run.stored.backup)) await executions[index]!.advance('finish');
-    // The first set of a cluster waits for the members of its partners, so the partners start first.
+    // If a database spans several StatefulSets, the restore of the first one waits for the members of the others (its
+    // partners). So the partners have to start before it.
     for (const [index, { run }] of plans.entries())
       if (isPartner(run.stored.backup)) await executions[index]!.advance('check');
     for (const before of ['check', undefined]) for (const each of executions) await each.advance(before);
@@ -143,7 +148,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
       await recordTest(context, stored, { testFailedAt: rfc3339(context.clock.now()) }).catch(() => {});
     if (corrupt !== undefined)
       context.warn(`to find an earlier backup: perdure backup list ${stored.store.address('')}`);
-    // Abort in reverse order, because the first execution owns a test's namespace.
+    // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();
       const { safetyCopy } = each;

@@ -147,7 +147,7 @@ export function resultOf(run: Run): RestoreResult {
   };
 }
 
-/** An application is verified if all its workloads that have data are verified. */
+/** Combines the results of an application's workloads. The application is verified if all workloads with data are. */
 export function applicationResult(
   { stored: { backup, address }, namespace, test, at, startedAt }: Request,
   parts: readonly { readonly run: Pick<Run, 'target'>; readonly result: RestoreResult }[],

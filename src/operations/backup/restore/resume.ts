@@ -13,16 +13,19 @@ export interface Leftovers {
 }
 
 /**
- * What to do about an abandoned restore. `resume`: go on from where it stopped. `roll-back`: delete what it created,
- * and start over. `ignore`: start over, and treat what it created like any other data, which is never overwritten.
- * `unfinished`: it has to be finished or deleted first.
+ * What a new restore does about an abandoned one. `resume`: continue where the old restore stopped. `roll-back`: delete
+ * the old restore's objects, and start over. `ignore`: start over, and treat those objects like any other data, which
+ * is never overwritten. `unfinished`: refuse until the user has finished or deleted the old restore.
  */
 type Decision = 'resume' | 'roll-back' | 'ignore' | 'unfinished';
 
-/** Once a restore has been abandoned for this long, someone may have used its claims for real data. */
+/**
+ * How long the leftovers of an abandoned restore are assumed to be untouched. After that time, someone may have used
+ * its claims for real data.
+ */
 export const TRUSTED_MS = 3_600_000;
 
-/** `id` identifies the data that the new restore is to load. */
+/** Decides what a new restore does about an abandoned one. `id` identifies the data that the new restore is to load. */
 export function decideOnLeftovers(
   { state, silentMs, set, hasVolumes }: Leftovers,
   id: string,
@@ -36,7 +39,7 @@ export function decideOnLeftovers(
   return isSame && state.reached === 'loaded' && hasVolumes ? 'resume' : 'roll-back';
 }
 
-/** What an abandoned swap of volumes has left. */
+/** What an in-place restore has left behind if it was abandoned while swapping the old volumes for restored ones. */
 interface SwapLeftovers {
   readonly state: Pick<RestoreState, 'id' | 'swap' | 'reached' | 'logPieces'> | undefined;
   readonly silentMs: number;
@@ -60,7 +63,7 @@ export function decideOnSwap(
   const isCurrent = isSame && state.logPieces === wanted.logPieces;
   if (unfinished !== undefined) {
     const { incoming, outgoing } = unfinished;
-    // Do not resume if the old workload has kept running, because the swap's record may then be out of date.
+    // Do not resume if the old workload has kept running. What the swap recorded about it may then be out of date.
     const isServing = current !== null && current.spec.replicas !== 0;
     if (isCurrent && incoming.isUnused && !isServing) return { resumes: true };
     return { resumes: false, back: incoming.isUnused ? outgoing : incoming };
