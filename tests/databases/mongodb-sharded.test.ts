@@ -157,7 +157,7 @@ describe.skipIf(!kubectl || !image)('a sharded MongoDB', () => {
       spec: { connection: { secret: { name: 'saver', usernameKey: 'username' } } },
     });
     onTestFinished(async () => {
-      await db.kube.ok(['delete', 'datapolicy', '--all', '--all-namespaces']);
+      await db.kube.in('').ok(['delete', 'datapolicy', '--all', '--all-namespaces']);
       await db.kube.ok(['delete', 'namespace', 'limited', '--ignore-not-found']);
     });
     await run('router-0', { shardCollection: 'trial.twins', key: { n: 1 } });
