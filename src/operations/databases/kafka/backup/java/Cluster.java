@@ -67,7 +67,7 @@ final class Cluster {
     return admin.describeConfigs(List.of(resource)).all().get().get(resource);
   }
 
-  /** The high watermarks or, for READ_COMMITTED, the first offsets of open transactions. */
+  /** Returns each partition's end offset: the last stable offset for READ_COMMITTED, and otherwise the high watermark. */
   Map<TopicPartition, Long> ends(List<TopicPartition> partitions, IsolationLevel level) throws Exception {
     var wanted = new HashMap<TopicPartition, OffsetSpec>();
     for (var partition : partitions) wanted.put(partition, OffsetSpec.latest());

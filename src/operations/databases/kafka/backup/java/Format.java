@@ -15,15 +15,16 @@ import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
 
 /**
- * The stored format, which every later release must read. Numbers are big-endian. Bytes and UTF-8 text follow their 32-bit length,
- * which is -1 for null. A list follows its 32-bit size.
+ * The stored format, which every later release must be able to read. Numbers are big-endian. A byte array or UTF-8 string
+ * starts with its 32-bit length, which is -1 for null. A list starts with its 32-bit size. The file contains, in order:
  *
  * <pre>
- * MAGIC, the cluster's settings
- * topics: name, partitions, replication factor, settings
- * for each partition: its records, each after its offset in the source; then END
- * groups: name, and offsets: topic, partition, translated offset, metadata
- * ACLs: resource type, name, pattern type, principal, host, operation, permission
+ * MAGIC
+ * the cluster's settings
+ * a list of topics (name, partitions, replication factor, settings)
+ * for each partition, a series of (source offset, record), terminated by END
+ * a list of consumer groups (name, a list of (topic, partition, translated offset, metadata))
+ * a list of ACLs (resource type, name, pattern type, principal, host, operation, permission)
  * </pre>
  */
 final class Format {
@@ -82,7 +83,7 @@ final class Format {
     return new ProducerRecord<>(partition.topic(), partition.partition(), timestamp, key, value, headers);
   }
 
-  /** The number and the CRC-32 of a sequence of records, without their offsets. */
+  /** Counts a sequence of records and computes their CRC-32. Offsets are not part of the checksum. */
   static final class Digest {
     private final CRC32 crc = new CRC32();
     private final DataOutputStream out;

@@ -21,7 +21,7 @@ import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** Restores a backup. It deletes nothing, and continues after the records that an interrupted run has written. */
+/** Restores a backup. It deletes nothing. If an earlier run was interrupted, it resumes where that run stopped. */
 final class Load {
   private static final String MAX_BYTES = String.valueOf(64 << 20);
   private static final String UNLIMITED = String.valueOf(Long.MAX_VALUE);
@@ -48,11 +48,11 @@ final class Load {
     this.cluster = cluster;
     this.in = in;
     reader = new Reader(cluster);
-    // With several requests in flight, a new partition could reject the first batch and accept the second.
+    // Send one request at a time. Otherwise a new partition could reject the first batch and accept the second.
     var settings = Map.of(
         "enable.idempotence", "true",
         "max.in.flight.requests.per.connection", "1",
-        // Consumers receive the batches as they were written, and gzip is the only codec that every client library has.
+        // Use gzip, because consumers must decompress these batches, and every client library supports gzip.
         "compression.type", "gzip",
         "compression.gzip.level", "1",
         "batch.size", "524288",
@@ -88,7 +88,7 @@ final class Load {
     return new Refusal("a client has created or written to topic " + topic + ". Stop the clients, delete the topic, and restore again");
   }
 
-  /** The brokers learn of a new topic one by one. */
+  /** Retries a query about a new topic, because the topic takes a moment to reach every broker. */
   private static <T> T onceKnown(Callable<T> query) throws Exception {
     for (int attempt = 0; ; attempt++) {
       try {
@@ -101,7 +101,7 @@ final class Load {
   }
 
   private void create(NewTopic saved) throws Exception {
-    // The dry run proves that the saved settings are valid, and lists those that this version has.
+    // The dry run proves that the saved settings are valid, and lists the settings that this Kafka version knows.
     var known = cluster.admin.createTopics(List.of(saved), new CreateTopicsOptions().validateOnly(true)).config(saved.name()).get();
     var settings = new HashMap<>(LOADING);
     settings.keySet().removeIf(name -> known.get(name) == null);

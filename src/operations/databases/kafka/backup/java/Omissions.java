@@ -4,7 +4,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 
-/** Reports what the cluster has and a backup leaves out. */
+/** Reports the parts of the cluster that a backup does not save, such as client quotas. */
 final class Omissions {
   static void report(Cluster cluster, Report report) throws Exception {
     if (!cluster.admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().isEmpty())
@@ -25,7 +25,7 @@ final class Omissions {
         if (group.protocol().equals("share") || group.protocol().equals("streams"))
           report.row("missing", group.protocol() + " group " + group.groupId(), "only the offsets of consumer groups are saved");
     } catch (NoSuchMethodError error) {
-      // Kafka 3 has neither these groups nor this method.
+      // The method is missing in Kafka 3, which has no such groups to report.
     }
   }
 }

@@ -9,7 +9,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /** Reads the committed records of one partition at a time. It joins no group, and leaves nothing in the cluster. */
 final class Reader {
-  /** Longer than a transaction with the default timeout can stay open. */
+  /** How long a read may stall. An open transaction blocks reading, and times out after 60 s by default. */
   private static final Duration STALL = Duration.ofSeconds(90);
 
   interface Sink {
@@ -29,8 +29,8 @@ final class Reader {
   }
 
   /**
-   * Reads all records before `end`. With `catchesUp`, it goes on until a fetch has reached the end of the log: compaction may
-   * have replaced a record before `end` with a later one, and that key would otherwise be lost.
+   * Reads all records before the offset `end`. In a compacted topic, a newer record may replace one of those records
+   * during the read, and its key would be lost. Pass `catchesUp` to prevent that by reading on to the end of the log.
    */
   void read(TopicPartition partition, long end, boolean catchesUp, Sink sink) throws Exception {
     if (end == 0) return;

@@ -6,11 +6,11 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
 import org.apache.kafka.common.config.ConfigResource;
 
-/** Without the retention settings of single brokers, a restored cluster could delete records that the source keeps. */
+/** Saves per-broker retention overrides, so that a restored cluster does not delete records that the source keeps. */
 final class Retention {
   private static final String POLICY = "log.cleanup.policy";
 
-  /** Turns those settings into cluster defaults. If the brokers disagree about a limit, the default is no limit. */
+  /** Converts the overrides into cluster defaults. If the brokers disagree about a limit, the default is no limit. */
   static Map<String, String> ofBrokers(Cluster cluster) throws Exception {
     var brokers = new ArrayList<Config>();
     for (var node : cluster.admin.describeCluster().nodes().get())

@@ -16,7 +16,7 @@ final class Save {
   private final DataOutputStream out;
   private final Report report;
   private final Map<String, Map<TopicPartition, OffsetAndMetadata>> groups = new TreeMap<>();
-  /** For each committed offset, the number of saved records before it. That is its offset after a restore. */
+  /** Maps each committed offset to its value after a restore, which is the number of saved records before it. */
   private final Map<TopicPartition, Map<Long, Long>> translations = new HashMap<>();
 
   Save(Cluster cluster, DataOutputStream out, Report report) {
