@@ -58,8 +58,8 @@ function brokenAuthority({ spec }: KubeObject): string | undefined {
 }
 
 /**
- * Rejects an update that replaces the valid conversion webhook caBundle of an established CRD with an invalid one. The
- * check is skipped if the stored caBundle is already invalid, for example because it is a placeholder.
+ * Rejects an update to an established CRD if it makes the conversion webhook's caBundle invalid. The check is skipped
+ * if the stored caBundle is already invalid, as a placeholder would be.
  */
 function validateAuthority(object: KubeObject, old: KubeObject, errors: FieldErrors): void {
   const bundle = brokenAuthority(object);

@@ -66,9 +66,10 @@ function tooExpensive(what: string, cost: number, limit: number): string {
 }
 
 /**
- * The position of a node in a CRD schema. `count` is the maximum number of times that the node's value can occur in one
- * object, or null if there is no bound. `unrelated` is the outermost enclosing list whose items cannot be paired with
- * their old values in an update, or null if there is no such list.
+ * The position of a node in a CRD schema.
+ * - `count`: how many times the node's value can occur in one object, or null if there is no bound.
+ * - `unrelated`: the path of the outermost enclosing list that has no map keys, or null if there is none. An update
+ *   cannot pair the items of such a list with their old values, so rules inside the list cannot use `oldSelf`.
  */
 interface Place {
   readonly field: string;

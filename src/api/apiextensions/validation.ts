@@ -138,8 +138,9 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
   const selectable = version.selectableFields === undefined ? null : once('selectableFields');
   if (selectable !== null) {
     const at = `${selectable}.selectableFields`;
-    // Upstream moves a setting from `spec.versions[i]` up to `spec` if all versions share it. The schema and the
-    // selectable fields can therefore end up at different levels. Upstream then reports the schema as missing.
+    // Upstream moves a setting from `spec.versions[i]` up to `spec` if all versions share it. It then looks for the
+    // schema at the same level as `selectableFields`. If just one of the two was moved, upstream finds no schema there
+    // and rejects `selectableFields`. This code does the same.
     if (schema !== undefined && selectable === fieldOf(versions, 'schema', i))
       validateSelectable(version.selectableFields, schema, at, errors);
     else if (selectable === 'spec') errors.invalid(at, '', 'may only be set when validations.schema is included');

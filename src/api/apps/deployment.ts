@@ -86,7 +86,10 @@ const COUNTS = [
 ];
 const PARTS = ['updatedReplicas', 'readyReplicas', 'availableReplicas'];
 
-/** apps/v1 Deployment. Annotation changes also increment its generation, because annotations hold the revision history. */
+/**
+ * apps/v1 Deployment. Its generation is incremented when the spec or the annotations change. Annotations count because
+ * they hold the revision history.
+ */
 export const deployment: KindDefinition = defineKind({
   group: 'apps',
   version: 'v1',

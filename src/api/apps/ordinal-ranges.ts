@@ -5,8 +5,8 @@ export interface OrdinalRange {
 }
 
 /**
- * The highest ordinal that a StatefulSet may reserve (skip). Pods get the ordinals after a reserved range instead, and
- * the ordinal in a pod name must fit in an int32, so the limit leaves room for those pods.
+ * The highest ordinal that a StatefulSet may reserve. The controller skips reserved ordinals and gives the pods higher
+ * ones instead. This limit is low enough that the higher ordinals still fit in an int32, as pod ordinals must.
  */
 const MAX_ORDINAL = 1_000_000_000;
 const ADVICE = `use comma-separated ordinals from 0 to ${MAX_ORDINAL} or ranges, for example "1,4-6"`;

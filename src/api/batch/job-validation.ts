@@ -73,9 +73,9 @@ function validateCompletions(spec: Json, old: Json, errors: FieldErrors): void {
 }
 
 /**
- * While a Job is suspended and has no active pods, an update may change its template's scheduling fields, labels and
- * resources. This function returns the new pod spec with the allowed changes undone. If the result still differs from
- * the old pod spec, the update changed something immutable.
+ * Returns the pod spec of `template`, with its scheduling fields and container resources reset to those of `old`. Like
+ * the template's labels, these fields may change while a Job is suspended and has no active pods. If the result still
+ * differs from the old pod spec, the update changed an immutable field.
  */
 function withPlacementOf(template: Json, old: Json): Json {
   const spec = { ...template.spec };

@@ -73,9 +73,9 @@ function inDay([minutes, hours]: Fields, midnight: number, after: number, zone: 
 }
 
 /**
- * Returns the schedule's first firing time that is later than `after`. Cron fields are matched against wall-clock time.
- * Times are in milliseconds since the epoch. Returns null if the schedule does not fire within five years. `zone`
- * applies if the schedule specifies no time zone.
+ * Returns the schedule's first firing time that is later than `after`, or null if there is none within five years. Both
+ * times are in milliseconds since the epoch. Cron fields are matched against wall-clock time in the schedule's own time
+ * zone, or in `zone` if the schedule has none.
  */
 export function nextTime(schedule: Schedule, after: number, zone = 'UTC'): number | null {
   if ('everyMs' in schedule) return Math.floor(after / 1000) * 1000 + schedule.everyMs;

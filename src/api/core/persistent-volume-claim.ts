@@ -30,8 +30,8 @@ function isClaimOrSnapshot(source: Json): boolean {
 }
 
 /**
- * Keeps `dataSource` and `dataSourceRef` in sync: if only one is set, it is copied to the other (KEP-1495). A newly set
- * `dataSource` that is neither a PVC nor a VolumeSnapshot is dropped instead of copied.
+ * Keeps `dataSource` and `dataSourceRef` in sync by copying the field that is set to the field that is missing
+ * (KEP-1495). A newly set `dataSource` that is neither a PVC nor a VolumeSnapshot is dropped instead of copied.
  */
 function alignDataSources({ spec }: Draft, old: Json): void {
   // Drop a new `dataSourceRef` that names a namespace, because the feature gate for cross-namespace data sources is

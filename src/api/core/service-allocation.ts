@@ -126,8 +126,8 @@ export class ServiceAllocator {
   }
 
   /**
-   * Fills in the cluster IPs, IP families, node ports and health check port of a Service on create (`old` is null) or update. Runs before
-   * validation, as upstream does.
+   * Fills in a Service's cluster IPs, IP families, node ports and health check port. `old` is the stored Service on
+   * update, and null on create. As upstream, allocation runs before validation.
    * @throws StatusError 422 for a value that is in use, out of range or unavailable; nothing is allocated in that case
    */
   allocate(draft: Draft, old: KubeObject | null): Allocation {
@@ -232,7 +232,10 @@ export class ServiceAllocator {
     }
   }
 
-  /** Allocates node ports on update. Unlike on create, ports with the same number are assigned separate node ports. */
+  /**
+   * Allocates node ports on update. Unlike on create, entries of `spec.ports` with the same `port`, such as 53/TCP and
+   * 53/UDP, are assigned separate node ports.
+   */
   #updateNodePorts(draft: Draft, old: KubeObject, taken: (() => void)[]): void {
     const ports: ServicePort[] = draft.spec.ports ?? [];
     const mine = ownNodePorts(old);

@@ -70,8 +70,8 @@ export function carryAllocated(draft: Draft, old: KubeObject): void {
 }
 
 /**
- * Fills in each omitted node port from the stored port of the same name. Skips a node port that the update assigns to
- * another port.
+ * Fills in each omitted `nodePort` from the stored `spec.ports` entry of the same name. The stored value is not copied
+ * if the update gives that node port to another entry.
  */
 function carryNodePorts(ports: ServicePort[], before: readonly ServicePort[]): void {
   const now = usedNodePorts(ports);

@@ -13,8 +13,8 @@ export interface ServicePort {
 type Service = KubeObject | Draft;
 
 /**
- * The predicates in this file classify a Service, to determine which of its fields apply
- * (pkg/registry/core/service/strategy.go).
+ * Whether the Service has the cluster IP `None`. This and the predicates below determine which of a Service's fields
+ * apply (pkg/registry/core/service/strategy.go).
  */
 export function isHeadless({ spec }: Service): boolean {
   return spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';

@@ -8,7 +8,10 @@ import { validateSubdomain } from '../shared/validation.ts';
 const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', 'proxy', 'update', 'watch'];
 const SUBJECTS = { Group: 'group', ServiceAccount: 'serviceAccount', User: 'user' } as const;
 const MAX_QUEUES = 10_000_000;
-/** The number of bits in a flow's hash that are available for choosing its queues. */
+/**
+ * API Priority and Fairness picks `handSize` queues for each flow of requests from a hash of the flow. This is the
+ * number of hash bits available for that choice, which limits `queues` and `handSize`.
+ */
 const HASH_BITS = 60;
 
 function validateSubject(subject: Json, field: string, errors: FieldErrors): void {
@@ -31,8 +34,9 @@ function validateSubject(subject: Json, field: string, errors: FieldErrors): voi
 }
 
 /**
- * Checks that a list containing `*` has no other item. Returns the items, or an empty list if `*` is present. `missing`
- * is the error message for an empty `list`.
+ * Validates a list in which `*`, if present, must be the only item. Returns the items that the caller still has to
+ * validate: all of them, or none if `*` is present. `missing` is the error message for an empty `list`, or null if the
+ * list may be empty.
  */
 function literalItems(
   list: Json,

@@ -21,7 +21,7 @@ interface ListRules {
   readonly key?: (item: Json) => unknown;
 }
 
-/** Validates a list's length, items and uniqueness. If the list is too long, only that is reported. */
+/** Validates a list's length, items and uniqueness. The items of a list that is too long are not checked. */
 export function validateList(
   list: readonly Json[] | undefined,
   { max = Infinity, key }: ListRules,

@@ -96,8 +96,8 @@ export function validateLabelKeys(term: Json, field: string, errors: FieldErrors
   validateKeys(match, labelSelector, `${field}.matchLabelKeys`, errors);
   validateKeys(mismatch, labelSelector, `${field}.mismatchLabelKeys`, errors);
   if (match.length === 0) return;
-  // By the time a new pod is validated, the server has already added each of its matchLabelKeys to the selector. A key
-  // therefore conflicts with the user's own selector only if it appears there twice.
+  // Reject a key that the user put in both matchLabelKeys and the selector. Before a new pod is validated, the server
+  // itself adds the matchLabelKeys to the selector, so one occurrence there is expected. A second one is the conflict.
   const repeated = repeats();
   for (const key in labelSelector?.matchLabels) repeated(key);
   for (const { key } of labelSelector?.matchExpressions ?? []) {

@@ -18,9 +18,9 @@ export function nonNegative(value: number | undefined, field: string, errors: Fi
 }
 
 /**
- * Adds an `Unsupported value` error that lists the supported values in the given order, whereas `errors.notSupported`
- * sorts them. Use whichever matches upstream's message for the field: upstream sorts the values only where its code
- * keeps them in a set.
+ * Adds an `Unsupported value` error that lists the supported values in the given order. `errors.notSupported` adds the
+ * same error, but sorts the values. To match upstream's message, use `errors.notSupported` where upstream's code keeps
+ * the values in a set, and this function elsewhere.
  */
 export function notOneOf(field: string, value: unknown, supported: readonly string[], errors: FieldErrors): void {
   errors.add('notSupported', field, value, `supported values: ${supported.map(quote).join(', ')}`);

@@ -58,8 +58,8 @@ export const endpointIpRule = (endpoints: KubeObject): typeof validateIp =>
   isApiEndpoint(endpoints) ? validateIp : validateEndpointIp;
 
 /**
- * Checks that an endpoint's IP can be reached from other hosts. Rejects unspecified, loopback and link-local addresses.
- * Addresses in LOOPBACK_PODS are allowed.
+ * Validates an endpoint's IP. Unspecified, loopback and link-local addresses are rejected, because other hosts cannot
+ * reach them. The exception is LOOPBACK_PODS, the part of the loopback range that Perdure may use for pod IPs.
  */
 export function validateEndpointIp(text: string, field: string, errors: FieldErrors): void {
   validateIp(text, field, errors);

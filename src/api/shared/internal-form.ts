@@ -114,9 +114,9 @@ function shown(type: TypeRef, value: Json, pointer: boolean, indent: string): st
 }
 
 /**
- * Formats a core value as indented JSON, the way upstream prints its internal (unversioned) type. Every field appears
- * under its Go name, in the order of the Go type. An unset field prints as null or zero. If `only` names an embedded
- * struct, just that struct's fields are printed.
+ * Formats a core/v1 value as indented JSON, the way upstream prints the corresponding internal (unversioned) Go type.
+ * Every field appears under its Go name, in the order of the Go type. An unset field prints as null or zero. To print
+ * just the fields of one embedded struct, pass that struct's Go name as `only`.
  */
 export function internalForm(definitionName: string, value: Json, only?: string): string {
   const struct = structOf(definitionName);

@@ -68,9 +68,12 @@ function raiseTo(target: Amounts, amounts: Amounts): void {
 }
 
 /**
- * A pod's effective requests or limits (pkg/kubelet/kuberuntime/kuberuntime_manager.go, KEP-753, KEP-2837). The result
- * is the peak over the pod's life: each init container runs together with the sidecars declared before it, and the
- * regular containers run together with all sidecars. Pod-level values take precedence, and the overhead is added.
+ * Returns a pod's effective requests or limits (pkg/kubelet/kuberuntime/kuberuntime_manager.go, KEP-753, KEP-2837). For
+ * each resource, this is the largest total among the groups of containers that run at the same time:
+ * - each init container, with the sidecars declared before it;
+ * - all regular containers, with all sidecars.
+ *
+ * A pod-level CPU or memory value in `spec.resources` replaces that total. `spec.overhead` is added last.
  */
 // biome-ignore lint/suspicious/noExplicitAny: a pod spec as stored
 export function podRequests(spec: any, field: 'requests' | 'limits' = 'requests'): Amounts {

@@ -135,8 +135,8 @@ function containerWarnings(spec: Json, field: string, out: string[]): void {
 }
 
 /**
- * Warns about each legacy seccomp or AppArmor annotation whose replacement, a `securityContext` field, is not set. Only
- * pod templates get the AppArmor warning. `prefix` is the template's path, and is empty for a pod.
+ * Warns about a legacy seccomp or AppArmor annotation if the `securityContext` field that replaces it is not set. The
+ * AppArmor warning is given for pod templates, but not for pods. `prefix` is the template's path, or empty for a pod.
  */
 function annotationWarnings(spec: Json, annotations: Json, prefix: string, out: string[]): void {
   if (annotations === undefined) return;

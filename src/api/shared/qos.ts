@@ -13,9 +13,12 @@ function sum(totals: Map<string, Quantity | string>, name: string, amount: strin
 }
 
 /**
- * Returns the QoS class of a pod spec. Guaranteed requires CPU and memory limits on every container, and total requests
- * that equal the total limits. BestEffort means that no container specifies any CPU or memory. All other pods are
- * Burstable. If the pod-level `spec.resources` is set, even to `{}`, it is used instead of the containers' resources.
+ * Returns the QoS class of a pod spec:
+ * - Guaranteed: every container has CPU and memory limits, and the total requests equal the total limits.
+ * - BestEffort: no container specifies any CPU or memory.
+ * - Burstable: all other pods.
+ *
+ * If the pod-level `spec.resources` is set, even to `{}`, it is used instead of the containers' resources.
  */
 export function qosClass(spec: Json): 'Guaranteed' | 'Burstable' | 'BestEffort' {
   const podLevel = spec.resources !== undefined;

@@ -1,15 +1,16 @@
 import type { KubeObject } from '../../schema/object.ts';
 
 /**
- * The annotation for self-fencing, in which a node that cannot renew its Lease stops its own stateful pods (the "fenced
- * pods", see `isFencedPod`) so that they can be replaced safely. On a Node, the value `true` turns this on. On the
- * Lease, the node's agent sets the annotation to a deadline: the pods will have stopped this many seconds after the
- * last renewal. The control plane acts only on the Lease annotation.
+ * The annotation for self-fencing. A self-fencing node that cannot renew its Lease stops its own stateful pods, called
+ * "fenced pods", so that they can be replaced safely. The annotation has two uses:
+ * - On a Node, the value `true` turns self-fencing on.
+ * - On the node's Lease, it is a deadline set by the node's agent (Perdure's kubelet): the fenced pods will have
+ *   stopped this many seconds after the last renewal. The control plane acts on this value, not on the Node's.
  */
 export const SELF_FENCING = 'perdure.dev/self-fencing';
 /**
- * A Lease annotation that records when the control plane began to replace the node's fenced pods. Only the node's agent
- * removes the annotation, after those pods have stopped.
+ * A Lease annotation that records when the control plane began to replace the node's fenced pods. The control plane
+ * never removes the annotation. The node's agent removes it once the fenced pods have stopped.
  */
 export const GIVEN_UP = 'perdure.dev/given-up';
 /** This taint marks a node whose fenced pods are being replaced. The taint is removed when the node returns. */

@@ -80,8 +80,8 @@ function validateInitiator(name: string, field: string, unknown: string, errors:
 }
 
 /**
- * Returns the validator for an iSCSI source. If `prefixes` is true, the error for a malformed name lists the valid
- * prefixes (iqn, eui and naa). Pod volumes use that wording, and PersistentVolumes do not.
+ * Returns the validator for an iSCSI source. If `prefixes` is true, the error for a malformed initiator or target name
+ * lists the valid prefixes (iqn, eui and naa). Pass true for a pod's volume, and false for a PersistentVolume.
  */
 export const validateIscsi =
   (prefixes: boolean): SourceCheck =>

@@ -19,8 +19,8 @@ interface Requirements {
 }
 
 /**
- * Checks both the requests and the limits against a LimitRange's minimum or maximum, and returns the violations. A
- * missing value can be a violation too: with `needed: 'limit'`, for example, the limit must be set.
+ * Checks both the requests and the limits against a LimitRange's minimum or maximum, and returns the violations.
+ * `needed` says whether a request or a limit must be set. If that value is missing, it counts as a violation.
  */
 function boundViolations(
   amounts: Requirements,

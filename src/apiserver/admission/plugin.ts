@@ -46,7 +46,7 @@ export interface Judge {
   validate(attributes: Attributes): Promise<void> | null;
 }
 
-/** A callback that adds an admitted object's usage to a ResourceQuota's status. See `AdmissionPlugin.charge`. */
+/** A callback that adds an admitted object's usage to a ResourceQuota's status. `AdmissionPlugin.charge` returns it. */
 export type Booking = () => void;
 
 /** An admission plugin. `resources` holds plural names, optionally with `/subresource`; `*` matches every resource. */
@@ -59,9 +59,9 @@ export interface AdmissionPlugin {
   /** Validates the final object; denies the request by throwing a StatusError. */
   validate?(attributes: Attributes): void;
   /**
-   * Runs after all other admission has passed. Throws a StatusError if the object exceeds the remaining quota. Returns
-   * callbacks that record the usage. The caller must first submit the object to the store and then run the callbacks,
-   * all in the same event loop turn as this check.
+   * Checks the object against its ResourceQuotas, once all other admission has passed. Throws a StatusError if a quota
+   * would be exceeded. Otherwise returns callbacks that record the usage. The caller must submit the object to the
+   * store and then run the callbacks, both in the same event loop turn as this check.
    */
   charge?(attributes: Attributes): readonly Booking[];
 }

@@ -45,8 +45,8 @@ function warn(attributes: Attributes, standard: Standard, spec: Spec, annotation
 }
 
 /**
- * Whether two pod specs have the same number of containers and the same images. Pod Security does not re-evaluate an
- * update that changes neither.
+ * Whether two pod specs have the same number of containers and the same images. If so, an update from one spec to the
+ * other skips the Pod Security checks.
  */
 function isSame(spec: Spec, old: Spec): boolean {
   return ['containers', 'initContainers', 'ephemeralContainers'].every((list) => {

@@ -10,8 +10,8 @@ const GROUP = 'rbac.authorization.k8s.io';
 const RESOURCES = ['roles', 'clusterroles', 'rolebindings', 'clusterrolebindings'];
 
 /**
- * Whether the user may grant permissions that they do not hold. To put such permissions in a role, the user needs the
- * verb `escalate` on the role. To bind a role that has them, the user needs the verb `bind` on the role.
+ * Whether the user is authorized for `verb` on the named role. Two verbs let users grant permissions that they do not
+ * hold: `escalate` allows adding such permissions to the role, and `bind` allows binding a role that contains them.
  */
 function mayDo({ core, user, namespace }: Attributes, verb: string, resource: string, name: string): boolean {
   return core.rbac.authorize({
@@ -40,8 +40,8 @@ function checkAggregation(attributes: Attributes): void {
 }
 
 /**
- * Whether only ownerReferences or finalizers change. Such an update skips the escalation check, because the garbage
- * collector must edit these fields even on roles whose permissions it does not hold.
+ * Whether an update changes nothing but ownerReferences or finalizers. Such an update skips the escalation check,
+ * because the garbage collector must edit these fields even on roles whose permissions it does not hold.
  */
 function changesOnlyForCollection(object: Draft, old: KubeObject): boolean {
   const { ownerReferences, finalizers, managedFields } = old.metadata;

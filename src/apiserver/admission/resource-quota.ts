@@ -67,9 +67,9 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // A new limit is not enforced until the quota controller copies it from `spec.hard` to `status.hard`. Record usage
-  // against it anyway: if the controller has already begun counting the existing objects, its total will not include
-  // the object that is being admitted.
+  // Record usage even for a new limit in `spec.hard`, although the limit is not enforced until the quota controller
+  // copies it to `status.hard`. The controller may already be counting the existing objects, in which case its total
+  // will miss the object that is being admitted.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -6,8 +6,9 @@ import type { Attributes } from './plugin.ts';
 const SCALE = { group: 'autoscaling', version: 'v1', kind: 'Scale' };
 
 /**
- * Returns the attributes of a `/scale` write with the objects converted to Scales, which policies and webhooks expect.
- * Internally, the server treats the write as an update of the scaled object.
+ * The server handles a `/scale` write as an update of the scaled object, such as a StatefulSet, but admission policies
+ * and webhooks expect a Scale. This function returns the write's attributes with `object` and `old` converted to
+ * Scales. The attributes of any other request are returned unchanged.
  */
 export function withScale(attributes: Attributes): Attributes {
   const { subresource, kind, object, old } = attributes;

@@ -64,8 +64,8 @@ function mountToken(pod: Draft, random: Random): void {
 
 const SECRET_FIELDS = /^(secret|secretName|secretRef|secretKeyRef|nodePublishSecretRef|imagePullSecrets)$/;
 /**
- * Matches the fields that `namesSecret` does not search. Users choose the keys of these maps, so a key such as `secret`
- * in a nodeSelector is not a reference to a Secret.
+ * Matches the fields to skip when searching a pod spec for references to Secrets. These fields hold maps whose keys the
+ * user chooses, so a key such as `secret` in a nodeSelector is not a reference to a Secret.
  */
 const FREE_MAPS = /^(metadata|nodeSelector|matchLabels|volumeAttributes|options|limits|requests|overhead)$/;
 
@@ -75,8 +75,9 @@ const namesSecret = (value: unknown): boolean =>
   Object.entries(value).some(([key, inner]) => SECRET_FIELDS.test(key) || (!FREE_MAPS.test(key) && namesSecret(inner)));
 
 /**
- * Returns why a mirror pod is rejected, as text that completes "a mirror pod may not …", or null if it is allowed.
- * Nodes create mirror pods, and must not be able to gain access to Secrets or tokens by referring to them there.
+ * Checks that a mirror pod refers to no ServiceAccount, Secret or token. Nodes create mirror pods, and could use such a
+ * reference to gain access to credentials. Returns null if the pod is allowed, and otherwise text that completes "a
+ * mirror pod may not …".
  */
 function mirrorProblem({ spec }: Draft): string | null {
   if (spec.serviceAccountName) return 'reference service accounts';

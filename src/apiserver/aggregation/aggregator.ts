@@ -40,9 +40,8 @@ const LOCAL: Availability = {
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
 /**
- * The availability of an APIService for which this server answers in place of the extension API server. That happens if
- * the extension server's pods are simulated, and so cannot respond, and this server implements the same API group
- * itself (for example, metrics.k8s.io).
+ * An extension API server whose pods are simulated cannot respond. If Perdure's API server implements the same API
+ * group (for example, metrics.k8s.io), it answers the requests itself, and the APIService gets this availability.
  */
 const STAND_IN: Availability = {
   status: 'True',

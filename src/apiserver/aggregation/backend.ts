@@ -69,8 +69,8 @@ const DROPPED = new Set([
 ]);
 
 /**
- * Builds the headers that carry the user's identity (requestheader authentication). An extension API server trusts
- * these headers only if this API server sent them.
+ * Builds the headers that pass the user's identity to an extension API server (requestheader authentication). That
+ * server trusts the headers only on requests from the main API server.
  */
 function userHeaders({ name, uid, groups, extra = {} }: UserInfo): Record<string, string | string[]> {
   const out: Record<string, string | string[]> = { 'x-remote-user': name, 'x-remote-group': [...groups] };

@@ -9,9 +9,9 @@ import { remove } from '../resources/delete.ts';
 const RESOURCE = { group: 'apiregistration.k8s.io', version: 'v1', resource: 'apiservices' };
 const PREFIX = `${RESOURCE.group}/${RESOURCE.resource}/`;
 /**
- * This label marks the APIServices that this server manages. With the value `onstart`, the APIService is created at
- * startup and then left to the administrator. With `true`, the APIService exists as long as the corresponding CRD
- * exists.
+ * The label on the APIServices that the API server creates for its own API groups. The value is one of:
+ * - `onstart`: for a built-in group. The APIService is created at startup and then left to the administrator.
+ * - `true`: for a CRD's group. The APIService exists as long as the CRD does.
  */
 const MANAGED = 'kube-aggregator.kubernetes.io/automanaged';
 const CUSTOM = { groupPriorityMinimum: 1000, versionPriority: 100 };

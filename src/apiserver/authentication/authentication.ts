@@ -38,8 +38,8 @@ export class Authentication {
   }
 
   /**
-   * Authenticates a token. Returns the user and the requested audiences for which the token is valid. If `requested` is
-   * empty, the API server is the audience.
+   * Authenticates a token for the audiences in `requested`, or for the API server if that list is empty. Returns the
+   * user and the audiences for which the token is valid, or null if it is valid for none of them.
    */
   async review(
     token: string,

@@ -43,8 +43,8 @@ function wantedOf(headers: IncomingHttpHeaders): Wanted | null {
 }
 
 /**
- * Returns the groups to impersonate. If the request names a service account and no groups, these are the account's
- * default groups.
+ * Returns the groups to impersonate, which are normally those that the request names. A request that impersonates a
+ * service account and names no groups gets the account's default groups.
  */
 function groupsOf(wanted: Wanted): readonly string[] {
   if (wanted.groups.length > 0 || !wanted.user.startsWith(ACCOUNT)) return wanted.groups;

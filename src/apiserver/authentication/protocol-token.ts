@@ -4,9 +4,9 @@ const PREFIX = 'base64url.bearer.authorization.k8s.io.';
 const HEADER = 'sec-websocket-protocol';
 
 /**
- * Extracts a bearer token sent as a WebSocket subprotocol (upstream: ProtocolAuthenticator). Browsers send tokens this
- * way because they cannot set headers. Removes the token from the header so that it is never echoed back. Returns
- * undefined if there is no token, and null if it is malformed.
+ * Extracts a bearer token from the Sec-WebSocket-Protocol header (upstream: ProtocolAuthenticator). Browsers cannot set
+ * an Authorization header on a WebSocket, so they send the token as a subprotocol. The token is removed from `headers`,
+ * so that the server never echoes it back. Returns undefined if there is no token, and null if it is malformed.
  */
 export function takeProtocolToken(headers: IncomingHttpHeaders): string | null | undefined {
   const all = (headers[HEADER] ?? '').split(',').map((name) => name.trim());

@@ -111,7 +111,7 @@ export class ServiceAccountTokens {
       .sign(this.issuer.privateKey);
   }
 
-  /** Signs the token for a Secret of type service-account-token. It is valid as long as the Secret exists. */
+  /** Signs the token for a Secret of type service-account-token. The token is valid as long as the Secret holds it. */
   async signForSecret({ metadata: secret }: KubeObject, { metadata: account }: KubeObject): Promise<string> {
     const { SignJWT } = await import('jose');
     const claims = {
@@ -128,9 +128,10 @@ export class ServiceAccountTokens {
   }
 
   /**
-   * Returns the token's user, and the subset of `audiences` that the token is valid for. Returns null for an invalid
-   * token. A valid token was issued by this server, has not expired, and matches a requested audience. The objects that
-   * it refers to must still exist.
+   * Returns the token's user, and the subset of `audiences` that the token is valid for. Returns null unless the token:
+   * - was issued by this server and has not expired;
+   * - is valid for at least one of `audiences`;
+   * - has not outlived its ServiceAccount, or the pod or Secret that it is bound to.
    */
   async authenticate(
     token: string,

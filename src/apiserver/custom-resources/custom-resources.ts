@@ -65,8 +65,9 @@ export class CustomResources {
   }
 
   /**
-   * Registers default CRDs. Their kinds are served, but the CRDs are not stored, so a client can still create a CRD of
-   * the same name. While such a stored CRD exists, it overrides the default CRD. Call this method before `start`.
+   * Serves the kinds that `crds` define, without storing the CRDs themselves. A client can therefore still create a CRD
+   * with the same name as one of these defaults. The client's CRD then overrides the default until the client deletes
+   * it. Call this method before `start`.
    */
   addDefaults(crds: readonly KubeObject[]): void {
     for (const crd of crds) {

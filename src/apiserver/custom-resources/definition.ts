@@ -134,8 +134,8 @@ function strategies(
   const checked = withoutMetadataRules(schema);
   const eachEmbedded = embeddedResources(schema);
   const check = (object: KubeObject, old: KubeObject | undefined, errors: FieldErrors): void => {
-    // Validate only the embedded resources that this write changes. An unchanged one may be invalid, because earlier
-    // Perdure releases stored them without validation.
+    // Earlier Perdure releases stored embedded resources (nested Kubernetes objects) without validation, so a stored
+    // one may be invalid. Validate only the embedded resources that this write changes.
     const stored = new Map<string, unknown>();
     eachEmbedded?.(old, '', (resource, path) => stored.set(path, resource));
     eachEmbedded?.(object, '', (resource, path) => {
@@ -157,8 +157,8 @@ function strategies(
 
 function takeStatus(draft: Draft, old: KubeObject): void {
   takeStatusWithoutMetadata(draft, old);
-  // Drop `status: null` if the stored object has no status. Validation does not count the step from a missing status to
-  // null as a change, so it would not reject the null, and the null would be stored.
+  // Drop `status: null` if the stored object has no status. Otherwise the null would be stored: validation treats it as
+  // equal to the missing status, and does not reject unchanged values.
   if (draft.status === null && old.status === undefined) delete draft.status;
 }
 

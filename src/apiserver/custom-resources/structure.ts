@@ -15,9 +15,9 @@ const DEDUCED: TypeRef = {
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
 /**
- * The type for string fields whose schema has a `format`. If such a field holds another scalar, such as a number, the
- * error should come from validation and not from server-side apply. Apply accepts any scalar for the type `time`, so
- * that type is used even for formats that have nothing to do with time.
+ * The type for string fields whose schema has a `format`. If such a field holds a non-string scalar, such as a number,
+ * server-side apply should let it pass, so that validation reports the error. The scalar type is therefore `time`,
+ * whatever the format, because server-side apply accepts any scalar for that type.
  */
 const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {

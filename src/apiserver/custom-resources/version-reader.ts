@@ -38,8 +38,8 @@ export class VersionReader {
   }
 
   /**
-   * Applies the defaults of the version in which the object was stored, then prunes the fields that this version does
-   * not define.
+   * Applies the defaults of the version in which the object was stored, then prunes the fields that the target version
+   * (`#apiVersion`) does not define.
    */
   #make(object: KubeObject): KubeObject {
     const own = this.#schemas.get(this.#apiVersion)!;
@@ -52,10 +52,10 @@ export class VersionReader {
   }
 
   trust(object: KubeObject): void {
-    // The object was just written under the current schema, so cache it as the result of `read`. The exception is an
-    // object that lacks the schema's default status, which happens because a write to the main resource drops the
-    // status after defaulting. Leave that object out of the cache, so that `read` adds the default status, as upstream
-    // does.
+    // The object was just written under the current schema, so `read` can return it unchanged. Cache it as that result.
+    //
+    // There is one exception. A write to the main resource drops the status after defaulting, so the object may lack
+    // the schema's default status. Do not cache such an object, so that `read` adds the default, as upstream does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

@@ -57,8 +57,8 @@ export interface Exchange {
 type Settable = Record<string, string | string[]>;
 
 /**
- * A body of this size or more, plus its headers, may fill the connection's 16 KiB write buffer. Such a response is
- * ended with `endOnceDrained`.
+ * The body size at which a response, including its headers, may fill the connection's 16 KiB write buffer. A response
+ * with such a body is not ended until the buffer has drained.
  */
 const LARGE_BYTES = 8 * 1024;
 

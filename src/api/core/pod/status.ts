@@ -21,8 +21,8 @@ const OWN_CONDITIONS: ReadonlySet<string> = new Set([
 const NOT_BACK = 'may not be transitioned to non-terminated state';
 
 /**
- * Rejects a status update that takes a container out of the terminated state, unless `restarts` returns true for the
- * container's name and exit code.
+ * Rejects a status update that takes a container out of the terminated state, unless the container may restart. The
+ * `restarts` callback decides that from the container's name and exit code.
  */
 function validateTransitions(
   statuses: readonly Json[],

@@ -44,8 +44,8 @@ const ephemeralContainers: UpdateStrategy = {
 };
 
 /**
- * Adds a `struct` (the description of the request body's fields) to a subresource whose body is not a Pod, such as an
- * Eviction. It is a getter, so that the description is not built at startup.
+ * Returns `info` with a `struct`, which describes the fields of the request body. A subresource needs this if its body
+ * is not a Pod but, for example, an Eviction. `struct` is a getter, so that it is not built at startup.
  */
 function withStruct(info: SubresourceInfo, structName: string): SubresourceInfo {
   return Object.defineProperty({ ...info }, 'struct', { enumerable: true, get: () => structOf(structName) });
