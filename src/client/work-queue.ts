@@ -134,10 +134,11 @@ export class WorkQueue {
         this.#begin(next.value);
       }
     };
-    // Do not call `run` synchronously, so that all watch events of one store commit are queued first and handled in one
-    // pass. A microtask is late enough for that. With a real-time clock (one that has `isTurnOver`), yield to the event
-    // loop instead, which under load also batches several commits. With a simulated clock, still yield after
-    // KEYS_PER_TURN keys, or a queue that never empties would starve the process.
+    // Call `run` asynchronously, so that all watch events of one store commit are queued first and handled in one pass.
+    // - With a real-time clock (one that has `isTurnOver`), yield to the event loop. Under load, this batches several
+    //   commits.
+    // - With a simulated clock, use a microtask, but yield to the event loop after KEYS_PER_TURN keys. Otherwise a
+    //   queue that never empties would starve the process.
     //
     // For the microtask, a resolved promise is cheaper than `queueMicrotask`, which creates an async resource per call.
     if (this.#begun < KEYS_PER_TURN && clock.isTurnOver === undefined) void SETTLED.then(run);

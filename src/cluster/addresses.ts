@@ -8,8 +8,8 @@ export interface Addresses {
   /** The address advertised to pods and other clients, in Node status and in the API server's Endpoints. */
   readonly node: string;
   /**
-   * An extra address on which the API server listens, for pods and for clients on this host. Null if both can reach the
-   * `--host` address.
+   * An extra address on which the API server listens when pods or clients on this host cannot reach the `--host`
+   * address. Otherwise null.
    */
   readonly inner: string | null;
   /** The names that the API server's certificate must cover. */

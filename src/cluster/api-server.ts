@@ -27,7 +27,7 @@ export interface Parts {
   readonly random: Random;
   readonly made: Credentials;
   readonly addresses: Addresses;
-  /** The network of real pods, or null if there are none. */
+  /** The pod network, or null if the cluster runs no real pods. */
   readonly network: ClusterNetwork | null;
   /** Called with controller errors. */
   readonly onError?: (controller: string, key: string, error: unknown) => void;
@@ -35,7 +35,7 @@ export interface Parts {
   readonly tell?: (text: string) => void;
 }
 
-/** Returns the ranges from which the API server allocates. The Service range comes from `network`, if there is one. */
+/** Returns the ranges for cluster IPs and node ports. If there is a pod network, it supplies the cluster IP range. */
 export function rangesOf(network: ClusterNetwork | null): AllocationRanges {
   return network === null ? DEFAULT_RANGES : { ...DEFAULT_RANGES, serviceCidr: network.serviceRange };
 }

@@ -37,7 +37,10 @@ interface ClusterEvents {
   onWarning(text: string): void;
   /** Reports the progress of a slow operation, such as an image pull. */
   onProgress?(text: string): void;
-  /** Called when another process has taken over the data directory. All pods have been stopped, and this process must exit. */
+  /**
+   * Called after another process has taken over the data directory and all pods have been stopped. The handler must
+   * exit the current process.
+   */
   onTakenOver?(): void;
 }
 
@@ -64,8 +67,8 @@ async function openNetwork(directory: DataDirectory, options: ClusterOptions): P
 }
 
 /**
- * Returns the API ports to try first: the last used port, then the default. If the data directory is a copy, the last
- * used port is skipped. The original cluster's kubeconfig points to that port, and must not reach the copy.
+ * Returns the API ports to try first: the last used port, then the default. A cluster whose data directory is a copy
+ * skips the last used port. Otherwise clients with the original cluster's kubeconfig would connect to the copy.
  */
 function usualPorts(directory: DataDirectory): number[] {
   const last = directory.last();
@@ -90,8 +93,8 @@ async function apiPort(
 }
 
 /**
- * Opens the API port. The port was free when it was chosen, but another process may have taken it since. In that case,
- * this function throws, unless the `any` parameter allows it to pick a different port.
+ * Starts listening, and returns the port. Another process may have taken `at.port` since it was chosen. In that case,
+ * picks a different port if `any` is true, and throws otherwise.
  */
 async function listen(api: ApiServer, any: boolean, at: ListenOptions): Promise<number> {
   try {

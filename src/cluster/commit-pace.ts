@@ -10,9 +10,9 @@ interface Pace {
 }
 
 /**
- * Returns the store's commit scheduler. It normally commits at the end of the current event loop turn. If the process
- * is busy and no client is waiting, it delays the commit to collect more writes. Larger batches help because every
- * commit blocks the main thread for one fsync, regardless of the number of writes.
+ * Returns the function that decides when the store commits its pending writes. Each commit blocks the main thread for
+ * one fsync, however many writes it holds, so large batches are cheaper. A commit normally runs at the end of the
+ * current event loop turn. While `mayLinger` is true, the commit waits up to LINGER_MS to collect more writes.
  */
 export function commitPace({ monotonic, afterTurn, mayLinger }: Pace): (commit: () => void) => void {
   return (commit) => {

@@ -9,15 +9,16 @@ const run = promisify(execFile);
 const IN_ENGLISH = { env: { ...process.env, LC_ALL: 'C' } };
 
 /**
- * The options to try for cp, in order. The first set needs GNU cp, and makes reflinks and preserves holes. The second
- * set preserves at least links, owners, modes and times.
+ * The sets of cp options to try, in order. The first needs GNU cp, and uses reflinks and keeps sparse files sparse. The
+ * fallback still preserves links, owners, modes and times.
  */
 const OPTIONS = [['-a', '--reflink=auto', '--sparse=auto'], ['-a']];
 
 /**
- * Makes an exact copy of a directory, preserving holes, hard links, extended attributes, owners, modes and times.
- * `hold` pauses the writers and returns a function that resumes them, so this is a point-in-time copy. The copy gets
- * its final name only once it is complete and synced. Leftovers of an earlier attempt are removed.
+ * Makes an exact, point-in-time copy of a directory, preserving holes, hard links, extended attributes, owners, modes
+ * and times. `hold` must pause the processes that write to `from`, and return a function that resumes them.
+ *
+ * The copy appears at `to` only once it is complete and synced. Leftovers of an earlier attempt are removed.
  */
 export async function copyTree(from: string, to: string, hold: () => () => void): Promise<void> {
   const partial = `${to}.partial`;

@@ -62,10 +62,11 @@ function read(directory: DataDirectory): Credentials | null {
 }
 
 /**
- * Reads the credentials from the data directory, and generates them if they are missing. If `addresses` has a new
- * entry, the leaf certificates are reissued. The CA certificate is renewed shortly before it expires. It is also
- * renewed if it lacks a subject key identifier, which strict clients require. The CA keeps its key and name, so
- * existing copies of the kubeconfig keep working.
+ * Reads the credentials from the data directory, or generates them if they are missing. Stored certificates are
+ * reissued when needed:
+ * - the leaf certificates, if `addresses` has a new entry;
+ * - all certificates, if the CA certificate expires soon or lacks the subject key identifier that strict clients
+ *   require. The CA keeps its key and name, so existing copies of the kubeconfig keep working.
  */
 export function credentials(
   directory: DataDirectory,

@@ -71,7 +71,7 @@ export class DataDirectory {
     return this.file('perdure.log');
   }
 
-  /** Opens the log for appending and returns the file descriptor. Creates the directory as `admit` does. */
+  /** Opens the log for appending and returns the file descriptor. Creates the data directory if it is missing. */
   openLog(): number {
     this.admit();
     return this.#explaining(() => openSync(this.log, 'a', 0o600));
@@ -98,8 +98,8 @@ export class DataDirectory {
   }
 
   /**
-   * The state of the last process, even if it has exited, so that its port can be reused. Returns null if state.json
-   * was not written by Perdure or was lost in a power failure.
+   * The state recorded by the last Perdure process that ran here. It remains after that process exits, so that the next
+   * start can reuse the port. Null if state.json is missing, is another program's, or was lost in a power failure.
    */
   last(): RunningState | null {
     const state = parsedObject<RunningState>(this.read('state.json'));
@@ -154,9 +154,9 @@ export class DataDirectory {
    * Locks the directory and returns its database, which stores the API objects. To release the lock, close the database
    * and call `unlock`. Throws if another process holds the lock.
    *
-   * The lock file names a PID, which says nothing about a process in another container. Opening the database does
-   * detect such a process, so it is done before anything is changed. If two processes race, only one ends up with both
-   * the lock file and the database.
+   * The lock file names a PID, so it cannot detect a Perdure in another container. The database refuses to open while
+   * such a process uses it, so it is opened before anything is changed. If two processes race, only one ends up with
+   * both the lock file and the database.
    */
   async lock(): Promise<Backend> {
     this.admit();

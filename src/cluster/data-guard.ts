@@ -27,7 +27,8 @@ export function judgeWith(guard: Guard | Promise<Guard | null>): Judge {
 }
 
 /**
- * Extends an admission hook so that it admits changes to a StatefulSet's claim sizes. This works without a DataPolicy.
+ * Extends an admission hook so that it admits changes to the storage sizes in a StatefulSet's volumeClaimTemplates. The
+ * StatefulSet does not need a DataPolicy for this.
  */
 export const withResizing = (judge: Judge): Judge => ({
   ...judge,

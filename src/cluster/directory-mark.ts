@@ -5,8 +5,8 @@ import { entriesOf, foreignIn, isFirstRelease, MARK } from './directory-shape.ts
 import { readIfThere, writeDurably } from './durable-file.ts';
 
 /**
- * The data directory format. A release can open this format and all earlier ones. A directory without a marker file has
- * format 1.
+ * The version of the data directory's format. This release can open this version and all earlier ones. A directory
+ * without a marker file (perdure.json) has version 1.
  */
 export const FORMAT = 1;
 
@@ -54,8 +54,9 @@ export function admitDirectory(path: string): void {
 }
 
 /**
- * Writes the marker file, which records the directory's location. `dataDir` is the path recorded by the last process,
- * or null; it is used if there is no marker yet. Returns the identity from which host networks and cgroups are named.
+ * Writes the marker file, and returns what it records: the directory's location, and the instance ID from which host
+ * networks and cgroups are named. `dataDir` is the directory's path at the last start, if known. When there is no
+ * marker yet, that path reveals whether the directory was moved or copied.
  */
 export function markDirectory(path: string, dataDir: string | null): Place {
   const before = readIfThere(join(path, MARK));

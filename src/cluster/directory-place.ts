@@ -27,10 +27,12 @@ const folders = (path: string): string[] =>
   readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
 
 /**
- * Works out the cluster's identity, given that its data directory may have been moved or copied since the last start. A
- * moved directory keeps its instance ID and its pods. A copy gets a new instance ID, and its pod records are deleted,
- * because those pods belong to the original cluster. `before` is the identity at the last start. It is null for
- * directories from the first release, which recorded only their path (`dataDir`).
+ * Works out the cluster's identity, given that its data directory may have been moved or copied since the last start:
+ * - A moved directory keeps its instance ID and its pods.
+ * - A copy gets a new instance ID. Its pod records are deleted, because those pods belong to the original cluster.
+ *
+ * `before` is the identity at the last start. Perdure's first release recorded only a path, so for its directories
+ * `before` is null and `dataDir` has that path.
  */
 export function settle(path: string, before: Place | null, dataDir: string | null): Place {
   const place = placeOf(path)!;

@@ -69,9 +69,8 @@ export function isFirstRelease(path: string, names: readonly string[]): boolean 
 }
 
 /**
- * Deletes the files that Perdure created. Then removes the directory if it is empty. Returns the entries that were
- * kept, such as user files and mount points. Symlinked directories, mount points and the home directory are emptied but
- * not removed.
+ * Deletes the files that Perdure created, and returns the entries that remain, such as user files and mount points. A
+ * directory that ends up empty is removed too, unless it is a symlink, a mount point or the home directory.
  */
 export function clearDirectory(path: string): string[] {
   const root = realpathSync(path);

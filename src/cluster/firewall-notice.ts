@@ -8,8 +8,8 @@ import type { SharedNetwork } from '../node/runtimes/process/shared-network.ts';
 const CHECK_DELAY_MS = 2_000;
 
 /**
- * Checks once that pods can reach the API server's address on the host. The check runs from the first pod that lives
- * long enough. A failure suggests that the host firewall drops pod traffic, so a Node event explains how to allow it.
+ * Warns if the host's firewall seems to drop traffic from pods. The check runs once, from the first pod that lives long
+ * enough. If that pod cannot reach the API server, a Node event explains how to open the firewall.
  */
 export function warnAboutFirewall(
   network: SharedNetwork,

@@ -6,9 +6,10 @@ export function growHeapSlowly(): void {
 }
 
 /**
- * Makes V8 11 shrink an idle heap with one full collection. By default it runs two or three, although only the first
- * frees anything. The flag is specific to that version. Call this after startup, because V8 rejects its code cache once
- * any flag has changed.
+ * Makes V8 shrink an idle heap with one full garbage collection. By default V8 runs two or three, although only the
+ * first frees anything. The flag for this is specific to V8 11.
+ *
+ * Call this after startup, because V8 rejects its code cache once any flag has changed.
  */
 export function shrinkHeapInOnePass(): void {
   if (process.versions.v8.startsWith('11.')) setFlagsFromString('--memory-reducer-single-gc');

@@ -24,8 +24,9 @@ interface Viewpoint {
 export type Holder = { readonly pid: number } | { readonly machine: string } | null;
 
 /**
- * Determines the holder from a lock file's text. The first release wrote only the PID and start time. A copied
- * directory contains the original's lock, which counts as stale.
+ * Determines the holder from a lock file's text, `PID START_TIME PLACE BOOT_ID HOSTNAME`. PLACE identifies the data
+ * directory, so that the lock file in a copied directory counts as stale. Perdure's first release wrote only the first
+ * two fields.
  */
 export function holderOf(text: string, { place, boot, shared, isThere }: Viewpoint): Holder {
   const [pid, ticks, itsPlace, itsBoot = '', machine = ''] = text.split(' ');

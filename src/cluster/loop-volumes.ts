@@ -15,8 +15,9 @@ const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';
 /** The exit status of e2fsck when it has corrected errors. */
 const CORRECTED = 1;
 /**
- * How many times an offline resize checks that the loop device has been released, before it treats the volume as in
- * use. The release can be late, because a pod that is being set up briefly holds a copy of every mount.
+ * How many times an offline resize polls for the loop device to be released after the unmount. After that, the volume
+ * counts as in use. Even an unused volume's device can linger, because any starting pod briefly holds a copy of every
+ * mount.
  */
 const MAX_POLLS = 20;
 const PAUSE_MS = 50;
@@ -162,8 +163,8 @@ export class LoopVolumes {
   }
 
   /**
-   * Resizes the file system offline, if the volume is unused. A pod may still have the volume mounted in its own mount
-   * namespace, in which case the loop device is still attached.
+   * Unmounts the volume and grows its file system offline. Skips the resize if the loop device stays attached after the
+   * unmount, which means that a pod still has the volume mounted in its own mount namespace.
    */
   async #growUnused(path: string): Promise<void> {
     await this.#mount(imageOf(path), path);
@@ -210,7 +211,8 @@ export class LoopVolumes {
       .finally(() => file.close());
     await this.#tool('mkfs.ext4', ['-q', '-F', '-m', '0', '-E', 'nodiscard,lazy_journal_init=1', imageOf(partial)]);
     await this.#mount(imageOf(partial), partial);
-    // Remove lost+found, because `fill` decides whether the volume has that directory. fsck recreates it when needed.
+    // mkfs always creates lost+found. Remove it, so that the volume holds only what `fill` puts there. fsck recreates
+    // the directory when needed.
     await rmdir(join(partial, LOST_AND_FOUND));
     try {
       await layOut(partial, 'open');

@@ -22,7 +22,10 @@ export interface Merged {
   readonly before: string | null;
 }
 
-/** The file that kubectl would write to, skipping Perdure's own kubeconfig. Symlinks are resolved so that writing keeps them. */
+/**
+ * Returns the path of the kubeconfig that kubectl would write to, skipping Perdure's own. A symlink is resolved, so
+ * that a write replaces the link's target and not the link.
+ */
 function userKubeconfig({ kubeconfig }: DataDirectory): string {
   const path =
     process.env.KUBECONFIG?.split(delimiter).find((each) => each !== '' && resolve(each) !== kubeconfig) ??

@@ -29,13 +29,16 @@ interface NodePlane {
   /** Syncs the informer caches without starting any node. */
   follow(): Promise<void>;
   /**
-   * Starts the nodes. `port` is the API server's port. Returns a function that stops the data plane, and that gives
-   * each pod at most `longestGraceMs` to terminate.
+   * Starts the nodes. `port` is the API server's port. Returns a function that stops the nodes, DNS and the Service
+   * proxy, giving each pod at most `longestGraceMs` to terminate.
    */
   run(port: number): Promise<(longestGraceMs: number) => Promise<void>>;
 }
 
-/** Creates the data plane: node agents, volumes, DNS and the Service proxy. They are all clients and work with any API server. */
+/**
+ * Creates the data plane: node agents, volumes, DNS and the Service proxy. These components are ordinary API clients,
+ * so they work with any API server.
+ */
 export function makeNodePlane(parts: Omit<Parts, 'made'>, { client, informers, events }: Api): NodePlane {
   const { options, directory, clock, random, network, addresses } = parts;
   // Create the volume directories even with `options.ephemeral`. That option keeps only the API objects in memory, and

@@ -10,7 +10,7 @@ import type { ClusterNetwork } from './pod-network.ts';
 import type { ProcessNodesOptions } from './process-nodes.ts';
 
 interface OwnNodesOptions extends ProcessNodesOptions {
-  /** The network of real pods, or null if there are none. */
+  /** The pod network, or null if the cluster runs no real pods. */
   readonly network: ClusterNetwork | null;
   readonly events: EventBroadcaster;
   /** Cuts a real node's power, and resolves with a description. Null for simulated nodes. */
@@ -75,9 +75,10 @@ async function launcher(parts: OwnNodesOptions): Promise<Launch> {
 }
 
 /**
- * Starts the agents of the built-in nodes. Real nodes share the image catalog and the pod network. Returns a watcher
- * for the annotations that request node failures. Stop the watcher before the agents. Returns null if there are no
- * nodes.
+ * Starts the agents of the built-in nodes. Real nodes share the image catalog and the pod network.
+ *
+ * Returns the `NodeFailures` that acts on the nodes' failure annotations, or null if there are no nodes. At shutdown,
+ * stop that object before stopping the agents.
  */
 export async function startOwnNodes(parts: OwnNodesOptions): Promise<NodeFailures | null> {
   const { options, manager, informers, events, network, onError } = parts;

@@ -12,9 +12,10 @@ const PORT = 53;
 const readResolver = (path: string): ResolvConf => parseResolvConf(readText(path) ?? '');
 
 /**
- * Sets up DNS for `--egress`. Returns `forward`, with which cluster DNS passes queries to the host's nameservers, and
- * `host`, the host's resolver configuration as pods should see it. In `host`, a nameserver that pods cannot reach, such
- * as 127.0.0.53, is replaced by the cluster DNS address (`gateway`).
+ * Sets up DNS for `--egress`, from the host's resolv.conf at `path`. Returns:
+ * - `forward`: the function with which cluster DNS passes queries to the host's nameservers.
+ * - `host`: the host's resolver configuration as pods should see it. A nameserver that pods cannot reach, such as
+ *   127.0.0.53, is replaced by the cluster DNS address (`gateway`).
  */
 async function forwarding(path: string, gateway: string) {
   const [{ forwarder }, { isRelayed }] = await Promise.all([

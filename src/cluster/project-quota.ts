@@ -6,8 +6,8 @@ const KIBIBYTE = 1024;
 /** Project IDs are 32-bit. */
 const NUMBERS = 2 ** 32;
 /**
- * The size that statfs reports may differ from the quota by this much, because of rounding to blocks. The two are
- * compared to verify the quota, since a quota tool can succeed without setting any limit.
+ * A quota tool can succeed without setting any limit, so each quota is verified against the size that statfs reports.
+ * This is the tolerance of that comparison, since sizes are rounded to blocks.
  */
 const ROUNDING_BYTES = 64 * KIBIBYTE;
 

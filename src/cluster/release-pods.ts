@@ -10,9 +10,9 @@ import { releaseDisks } from './faults/recover.ts';
 import { keptServiceRange, nodesIn, openPodNetwork } from './pod-network.ts';
 
 /**
- * Cleans up pods that outlived a killed control plane. Call it before deleting their directories. It kills their
- * processes, which releases their mounts. It also removes the network namespaces, the bridge and the cgroups. Throws if
- * a pod cannot be stopped.
+ * Cleans up pods that outlived a killed control plane: kills their processes, which releases their mounts, and removes
+ * the network namespaces, the bridge and the cgroups. Call this before deleting the pods' directories. Throws if a pod
+ * cannot be stopped.
  */
 export async function releasePods(directory: DataDirectory): Promise<void> {
   const nodes = nodesIn(directory).filter((node) => existsSync(directory.file('nodes', node, 'sandboxes')));

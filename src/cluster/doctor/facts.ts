@@ -6,7 +6,7 @@ export interface HostFacts {
   readonly architecture: string;
   readonly hasShim: boolean;
   readonly user: string;
-  /** `namespace-root` is root of a user namespace only. */
+  /** `root` is the host's root user. `namespace-root` has UID 0 only inside a user namespace. */
   readonly privilege: 'root' | 'namespace-root' | 'user';
   readonly inContainer: boolean;
   readonly hasSystemd: boolean;
@@ -22,7 +22,7 @@ export interface HostFacts {
   readonly networkFailure: string | null;
   readonly policyFailure: string | null;
   readonly egressFailure: string | null;
-  /** `isWritable`: a cgroup with memory and CPU limits could be created. */
+  /** `isWritable` is true if the test succeeded in creating a cgroup with memory and CPU limits. */
   readonly cgroups: { readonly version: 1 | 2 | null; readonly isWritable: boolean };
   readonly hasSubordinateIds: boolean;
   /** The first ID after all ranges in /etc/subuid and /etc/subgid. */

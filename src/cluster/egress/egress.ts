@@ -18,9 +18,9 @@ export interface Egress {
 
 async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): Promise<void> {
   const network = { gateway: pods.gateway, serviceRange, hostAddresses: outerAddresses().filter((one) => isIPv4(one)) };
-  // Turn off br_netfilter in the hub (the network namespace that holds the pod bridge), because it would pass
-  // pod-to-pod traffic through the egress relay's rules. Since Linux 5.3, this sysctl affects only the namespace in
-  // which it is set.
+  // The hub is the network namespace that holds the pod bridge. There, br_netfilter would pass pod-to-pod traffic
+  // through the egress relay's rules, so turn it off. Since Linux 5.3, this sysctl affects only the namespace in which
+  // it is set.
   if (existsSync(`/proc/sys/${BRIDGE_FILTER}`)) {
     const failure = tryOut([
       ['join', namespaceFile(hub)],
@@ -28,16 +28,16 @@ async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): 
     ]);
     if (failure !== null) throw new Error(failure);
   }
-  // The routes make the hub namespace treat every address as its own. Install the firewall rules first, or the hub
-  // would briefly answer for all of those addresses.
+  // `hubCommands` adds a route that makes the hub treat every address as its own. Install the firewall rules before
+  // that route, or the hub would briefly answer for every address.
   await runNft(namespaceFile(hub), egressRules(network));
   await ipBatch(hubCommands(BRIDGE, network), ['-n', hub]);
 }
 
 /**
  * Starts the egress relay, through which pods in their own network namespaces reach the same destinations as the host.
- * All rules and routes are inside the hub namespace, and disappear with that namespace. The relay exits when this
- * process exits. Throws if the host cannot run the relay.
+ * Throws if the host cannot run the relay. The relay exits when Perdure exits. All rules and routes are inside the hub
+ * namespace, and disappear with that namespace.
  */
 export async function openEgress(
   network: ClusterNetwork,

@@ -9,8 +9,8 @@ const BRIDGE_MAC = '02:52:00:00:00:02';
 const TABLE = 'egress';
 
 /**
- * Traffic to these addresses is never relayed. Some are local to the host. The others include cloud metadata services,
- * which would expose the host's credentials to every pod.
+ * Traffic to these addresses is never relayed, so that pods reach neither the host's loopback interface nor a cloud
+ * metadata service. A metadata service would expose the host's credentials to every pod.
  */
 const BLOCKED = [
   '0.0.0.0/8',
@@ -50,9 +50,9 @@ export const hubCommands = (bridge: string, { gateway }: EgressNetwork): string[
 ];
 
 /**
- * Returns the hub's nftables rules. The bridge diverts outbound packets away from the host. TCP and UDP packets go to
- * the relay. If the relay is not running, the packets are rejected. Rules that a crash leaves behind therefore let no
- * traffic out.
+ * Returns the hub's nftables rules. They intercept the pods' outbound packets on the bridge, before these reach the
+ * host, and pass TCP and UDP to the relay. If the relay is not running, for example after a crash, the packets are
+ * rejected, so leftover rules let no traffic out.
  */
 export function egressRules({ gateway, serviceRange, hostAddresses }: EgressNetwork): string {
   const pods = `${prefixOf(gateway)}.0.0/16`;

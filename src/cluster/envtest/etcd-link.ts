@@ -43,8 +43,8 @@ export async function linkToEtcd(etcd: string, timeoutMs = TIMEOUT_MS): Promise<
 }
 
 /**
- * Rejects when etcd exits and does not come back, so that this API server can exit too. The stored objects are gone at
- * that point. The parent process would normally stop the server, but it may have died along with etcd.
+ * Rejects when the etcd stub exits and does not come back, which means that the stored objects are gone. The caller
+ * then ends the API server, because the parent process that would normally do so may have died along with the stub.
  */
 export async function followEtcd(etcd: string, link: Link, timeoutMs = TIMEOUT_MS): Promise<never> {
   for (let current = link; ; current = await linkToEtcd(etcd, timeoutMs)) await current.ended;

@@ -26,7 +26,10 @@ function fail(error: Error): never {
   process.exit(1);
 }
 
-/** Returns the controllers, scheduler and nodes if PERDURE_ENVTEST asks for them. Null runs only the API server, as upstream. */
+/**
+ * Returns the controllers, scheduler and nodes if PERDURE_ENVTEST asks for them. Otherwise returns null, and the API
+ * server runs alone, as in upstream envtest.
+ */
 async function planesWanted(): Promise<Planes | null> {
   const wanted = process.env.PERDURE_ENVTEST ?? '';
   if (wanted === '') return null;

@@ -38,7 +38,7 @@ export class Planes {
   });
   readonly #administratorToken = Buffer.from(systemRandom.bytes(24)).toString('hex');
   #manager: AgentManager | null = null;
-  /** The CRDs to install by default. The DataPolicy controller does not start until the API server serves them. */
+  /** The CRDs that the API server serves by default. The DataPolicy controller cannot start without them. */
   readonly defaultCrds = CRDS;
 
   /** The CA certificate (PEM). The API server trusts client certificates that it signed. */

@@ -39,8 +39,8 @@ async function powerOff(application: Application): Promise<void> {
   if (shared[0] !== undefined)
     throw new Refusal('Conflict', `volume ${shared[0].name} is also in use on another node. Include that node.`);
   attempt.requireFree(volumes.map(({ resource }) => resource));
-  // The nodes end up off even if a step of the power cut fails, so always set their failure annotation. Healing depends
-  // on it: removing the annotation is what boots a node.
+  // Even if a step of the power cut fails, the nodes end up off. Healing boots a node by removing its failure
+  // annotation, so `failNodes` must set that annotation after an error too.
   await cutPower(host, network, { nodes, volumes }, attempt).finally(() =>
     failNodes(host, application.failures, { nodes, failure: 'power-off' }, attempt),
   );
@@ -61,8 +61,8 @@ export async function apply(fault: Fault, application: Application): Promise<voi
     case 'partition':
       await partition(networkTarget(application), from, fault.direction ?? 'both');
       if (from !== undefined) return;
-      // Disconnect the node agents from the API server even for a one-way partition, because a connection needs both
-      // directions.
+      // Without `from`, the target is cut off from everything, so its node agents lose the API server. That holds even
+      // for a one-way partition, because a connection needs both directions.
       attempt.onHeal(failures.partition(scope.nodes));
       return proveDisconnected(host, scope.nodes, attempt);
     case 'kill':

@@ -6,7 +6,10 @@ import { Helper } from './helper.ts';
 import { endsOf, type NetworkTarget, pathsOf } from './network-faults.ts';
 import { DELAY_PREFIX } from './rules.ts';
 
-/** The number of probe packets to send. At least one should arrive even while a packet-loss fault is active. */
+/**
+ * The number of probe packets that measure the delay. It is high enough that one should arrive even while a packet-loss
+ * fault is active.
+ */
 const PROBES = 20;
 /** Extra time to wait for a probe, because on a busy host the relay that delays packets may run late. */
 const EXTRA_WAIT_MS = 2_000;
@@ -37,8 +40,8 @@ async function replug(
 }
 
 /**
- * Moves pods back to the main bridge and deletes the bridges of delay faults. If `only` names a bridge, the other
- * bridges are left alone.
+ * Undoes delay faults. A delay fault moves its target's pods to an extra bridge, so this function moves the pods back
+ * to the main bridge and deletes the extra bridges. Pass a bridge name as `only` to undo a single fault.
  */
 export async function removeDelays(hub: string, only?: string): Promise<void> {
   const isDelay = (name = ''): boolean => (only === undefined ? name.startsWith(DELAY_PREFIX) : name === only);

@@ -7,7 +7,10 @@ import { podsIn, type RunningPod, type Scope, volumeNamesOf } from './scope.ts';
 import { moveInto, throttle, throttleName, unthrottle } from './throttle.ts';
 import { requireLoop, Volume } from './volume.ts';
 
-/** How many times to try filling a volume. The workload may free space between the fill and the test write. */
+/**
+ * How many times to try filling a volume. Once may not be enough, because the workload can free space before a test
+ * write confirms that the volume is full.
+ */
 const FILLS = 3;
 const BLOCKED_MS = 300;
 /** How often the IOPS limit is reapplied, so that it also covers restarted containers. */
@@ -87,8 +90,8 @@ export async function slowDisks(host: FaultHost, scope: Scope, iops: number, att
   });
   /** Applies the IOPS limit to the pod's containers, and returns the cgroup of one of them. */
   const limit = async (pod: RunningPod): Promise<string | undefined> => {
-    // A power cut can move a volume to a new loop device, which makes the cached devices stale. A power cut also gives
-    // the containers new PIDs, so keying the cache by PIDs forces a fresh lookup.
+    // `seen` caches the devices of the pod's volumes, but a power cut can move a volume to a new loop device. The cache
+    // is keyed by the containers' PIDs, which change in a power cut too, so the devices are then looked up again.
     const key = pod.containers.map(({ pid }) => pid).join();
     const devices = seen.get(key) ?? (await Promise.all(volumesOf(host, [pod]).map((volume) => volume.device())));
     if (healed || key === '' || devices.length === 0) return undefined;

@@ -31,7 +31,10 @@ export class FaultPlane implements Faults {
     await (await injector)?.close();
   }
 
-  /** Handles the power-off annotation: cuts power as fully as this host allows, and resolves with a description. */
+  /**
+   * Cuts the power of a node whose failure annotation is `power-off`, as realistically as this host allows. Resolves
+   * with a message that describes the outcome.
+   */
   readonly cutPower = async (node: string) => (await this.#load()).cutPower(node);
   readonly available = async () => (await this.#load()).available();
   readonly inject = async (fault: Fault) => (await this.#load()).inject(fault);

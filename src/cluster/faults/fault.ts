@@ -1,6 +1,6 @@
 /**
- * The target of a fault. A pod is `NAME` or `NAMESPACE/NAME`. A network fault also applies to a replacement pod of the
- * same name. If it targets a node, it also applies to pods that start there later.
+ * The target of a fault. A pod is `NAME` or `NAMESPACE/NAME`. Network faults extend to pods that start later: a
+ * replacement with the name of a targeted pod, or any new pod on a targeted node.
  */
 export type FaultTarget = { readonly pods: readonly string[] } | NodeTarget;
 
@@ -105,7 +105,7 @@ export type Injection =
   /** The fault was applied, but its effect could not be observed, so it was undone. It may have had some effect. */
   | { readonly status: 'unproven'; readonly fault: Fault; readonly message: string };
 
-/** `evidence` also includes counters collected while the fault was active. */
+/** A fault that has been healed. Its `evidence` now includes the counters collected while it was active. */
 export interface HealedFault extends InjectedFault {
   readonly healedAt: number;
 }

@@ -66,8 +66,8 @@ export class Injector implements Faults {
   }
 
   /**
-   * Cuts a node's power when its `perdure.dev/failure` annotation requests that. This must also work without root or
-   * loop volumes. The result lists any limitations.
+   * Cuts a node's power when its `perdure.dev/failure` annotation requests that. Unlike an injected `power-off` fault,
+   * this works without root or loop volumes. Resolves with a message that lists where the cut fell short of a real one.
    */
   cutPower(node: string): Promise<string> {
     const cut = this.#cutAsFarAsPossible(node);

@@ -89,8 +89,8 @@ async function proveDrops(
 export async function partition(target: NetworkTarget, from: Scope | undefined, direction: Direction): Promise<void> {
   const { host, network, scope, attempt } = target;
   const hasPods = (await podsIn(host, scope)).length > 0;
-  // `endsOf` refuses a target that has no pods to probe. Skip it when isolating an empty node, where the fault still
-  // has an effect: the node's agent is cut off, and no pod can start there.
+  // Isolating a node that has no pods is a valid fault: the node's agent is cut off, and no pod can start there.
+  // `endsOf` would refuse such a target for having no pods to probe, so it is not called in that case.
   const ends = hasPods || scope.nodes.length === 0 || from !== undefined ? await endsOf(target, from) : null;
   let [inside, outside] = [new Set<string>(), new Set<string>()];
   const crosses = (near: string, far: string): boolean =>

@@ -15,7 +15,10 @@ import type { Volume } from './volume.ts';
  */
 const CANARY = '.perdure-power-cut';
 
-/** The volumes of the nodes' pods. Those in `shared` are also used on another node, so their power cannot be cut. */
+/**
+ * Returns the volumes of the nodes' pods. `shared` lists the volumes that a pod on some other node uses too, and that a
+ * power cut must therefore leave running.
+ */
 export async function volumesOnNodes(host: RealHost, nodes: readonly string[]) {
   const pods = await runningPods(host);
   const { includes } = nodeScope(nodes);
@@ -37,7 +40,7 @@ export async function volumesOnNodes(host: RealHost, nodes: readonly string[]) {
  * could not be written, as on a full volume.
  */
 async function crash(volume: Volume, attempt: Attempt): Promise<boolean> {
-  // This call throws if the volume is not mounted, which keeps the canary file from being written to the host's disk.
+  // If the volume were not mounted, the canary file would land on the host's disk. `device()` throws in that case.
   await volume.device();
   const canary = await writeFile(join(volume.path, CANARY), CANARY, { flag: 'wx' }).then(
     () => true,
@@ -62,10 +65,13 @@ async function checkCanary(volume: Volume, attempt: Attempt): Promise<void> {
 }
 
 /**
- * Cuts the power of all the nodes at once. The order matters. First the processes are stopped, so that none reacts to a
- * failing disk or network. Then their packets are dropped, so that the kill sends no FIN or RST. Then the file systems
- * are shut down. The nodes end up off even if a step fails. `network` is null if packets cannot be dropped on this
- * host.
+ * Cuts the power of all the nodes at once. The order of the steps matters:
+ * 1. Pause the processes, so that none reacts to a failing disk or network.
+ * 2. Drop the pods' packets, so that peers get no FIN or RST when the processes are killed.
+ * 3. Shut down the volumes' file systems without a flush.
+ * 4. Kill the processes, and remount the volumes.
+ *
+ * The nodes end up off even if a step fails. `network` is null if packets cannot be dropped on this host.
  */
 export async function cutPower(
   host: RealHost,

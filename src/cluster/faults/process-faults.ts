@@ -74,8 +74,8 @@ export async function kill(
 }
 
 /**
- * Whether a process is stopped or gone. An uninterruptible wait (state D) counts too, because the process will stop
- * before it runs any more of its own code. The parent of a vfork waits in that state.
+ * Whether a process that was sent SIGSTOP has stopped or exited. A process in an uninterruptible wait (state D), such
+ * as the parent of a vfork, counts as stopped, because it will stop before it runs any more of its own code.
  */
 const isStopped = (one: ProcessIdentity): boolean => !isAlive(one) || 'TtD'.includes(processStat(one.pid)?.[0] ?? 'T');
 

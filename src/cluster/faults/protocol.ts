@@ -2,7 +2,10 @@ import type { JsonRecord } from '../../base/json.ts';
 import { badRequest } from '../../schema/status.ts';
 import type { Fault, Faults } from './fault.ts';
 
-/** The API server's non-resource URL for `Faults`. Only administrators may post to it, unless a ClusterRole grants it. */
+/**
+ * The non-resource URL at which the API server accepts calls of the `Faults` interface. Users other than administrators
+ * need a ClusterRole that lets them post to this URL.
+ */
 export const FAULTS_PATH = '/perdure/faults';
 
 /** Executes one posted call. */

@@ -4,7 +4,10 @@ import { DataDirectory } from '../data-directory.ts';
 import type { Faults } from './fault.ts';
 import { FAULTS_PATH } from './protocol.ts';
 
-/** The faults of the Perdure that runs in a data directory. Each call makes its own connection, so there is nothing to close. */
+/**
+ * Returns a fault injection client for the Perdure that runs in `dataDir`. Each method call opens its own connection,
+ * so the client need not be closed.
+ */
 export function connectFaults(dataDir: string): Faults {
   const directory = new DataDirectory(resolve(dataDir));
   const post = async <T>(call: keyof Faults, fields: object = {}): Promise<T> => {

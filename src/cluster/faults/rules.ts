@@ -6,7 +6,7 @@ import type { Direction } from './fault.ts';
  * (the network namespace that holds the pod bridge).
  */
 export const TABLE_PREFIX = 'fault_';
-/** The name prefix of a delay's links and bridge. No other name in the hub starts with it. */
+/** The name prefix of the links and the bridge that a delay fault creates. No other link in the hub has this prefix. */
 export const DELAY_PREFIX = 'd';
 
 /** The addresses on both sides of a fault. */
@@ -70,8 +70,9 @@ const addElements = (id: string, set: string, elements: readonly string[]): stri
   elements.length === 0 ? '' : `add element ${tableOf(id)} ${set} { ${[...new Set(elements)].join(', ')} }\n`;
 
 /**
- * Returns the nftables script that creates a fault's table. Tables with a higher `order` see packets first. A new fault
- * is verified by counting the test packets that its own table drops, so it must see them before an older fault does.
+ * Returns the nftables script that creates a fault's table. A new fault is verified by counting the test packets that
+ * its table drops, so an older fault must not drop them first. Give each new table a higher `order`, which makes it see
+ * packets before the older tables do.
  */
 export function createTable(id: string, order: number, rules: readonly string[], flows: readonly Flow[] = []): string {
   const elements = flows.map(({ from, to }) => `${from.address} . ${from.port} . ${to.address} . ${to.port}`);

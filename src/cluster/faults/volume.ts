@@ -8,8 +8,8 @@ import { Helper } from './helper.ts';
 
 /**
  * Fault operations on a loop volume, which has its own file system on a loop device. Each method runs the shim,
- * Perdure's native helper program. The shim opens the volume's directory, and refuses to act unless that descriptor is
- * on the volume's loop device. This keeps a fault from hitting the host's file system.
+ * Perdure's native helper program. To keep a fault from hitting the host's file system, the shim opens the volume's
+ * directory and acts only if the opened directory is on the volume's loop device.
  */
 export class Volume {
   readonly name: string;

@@ -63,8 +63,9 @@ async function start(unit: Unit, runningPid: RunningPid): Promise<void> {
 }
 
 /**
- * Writes the unit file, then starts and enables the service. If the service does not start, the previous file is
- * restored. A running service is never restarted, so `needsRestart` is true if its unit file has changed.
+ * Writes the unit file, then starts and enables the service. If the service fails to start, the previous file is
+ * restored. A service that is already running is not restarted: `needsRestart` then tells the caller whether the unit
+ * file has changed.
  */
 export async function installService(
   unit: Unit,

@@ -39,8 +39,8 @@ function isTool(pid: number, dataDir: string): boolean {
 async function killServer(dataDir: string): Promise<void> {
   const servers = processIds().filter((pid) => isServer(pid, dataDir));
   for (const pid of servers) send(pid, 'SIGKILL');
-  // Wait for all of the server's threads, because the store stays locked until the last one exits. A thread can outlive
-  // the SIGKILL if it is blocked on a volume that a disk fault froze, until that volume thaws.
+  // The store stays locked until the server's last thread exits, so wait for every thread. If a disk fault has frozen a
+  // volume, a thread that is blocked on it survives the SIGKILL until the volume thaws.
   const hasThreads = (pid: number): boolean =>
     startTimeOf(pid) !== null || (entriesOf(`/proc/${pid}/task`)?.length ?? 0) > 1;
   await observe(foregroundClock, `the server of ${dataDir} is still running`, () => !servers.some(hasThreads));
@@ -79,8 +79,8 @@ async function releaseHost(directory: DataDirectory): Promise<void> {
 export async function destroy({ dataDir, marker }: Claim): Promise<void> {
   await killServer(dataDir);
   const directory = new DataDirectory(dataDir);
-  // If the data directory has no perdure.json (MARK), there are no host resources to release: that file is written
-  // before the server creates any.
+  // perdure.json (MARK) is written before the server creates any networks, cgroups or mounts on the host. Without that
+  // file, there is nothing to release.
   if (parsedObject(readText(directory.file(MARK))) !== null) {
     // Delete the store first, because `directory.lock()` opens it, and a half-created store might fail to open. Its
     // contents are no longer needed.
@@ -98,7 +98,8 @@ interface Sweep {
   /** The data directories that were removed. */
   readonly swept: readonly string[];
   /**
-   * The directories that could not be removed. Once this process has exited, the next sweep tries to remove them again.
+   * The directories that could not be removed. They now belong to the process that ran this sweep, so later sweeps
+   * retry them only after that process has exited.
    */
   readonly failed: readonly { readonly dataDir: string; readonly message: string }[];
 }

@@ -1,8 +1,8 @@
 import { spawn } from 'node:child_process';
 
 /**
- * Call this in a throwaway cluster's server. When the parent process dies, the server starts the cleanup of dead
- * clusters and exits, so that the pods do not keep running unattended.
+ * Call this in a throwaway cluster's server, so that its pods do not keep running unattended. When the parent process
+ * dies, the server starts `perdure fault sweep` and kills itself. The sweep then removes the cluster.
  */
 export function endWithParent(): void {
   const end = (): void => {

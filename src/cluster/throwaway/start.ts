@@ -71,8 +71,8 @@ function startServer(directory: DataDirectory, flags: readonly string[]): ChildP
 }
 
 /**
- * Removes the throwaway clusters of dead processes, then starts a cluster with real pods for fault injection.
- * If this process dies without calling `stop`, the cluster removes itself.
+ * Starts a temporary cluster with real pods for fault injection. Throwaway clusters that dead processes left behind are
+ * removed first. If the calling process dies without calling `stop`, the new cluster removes itself.
  */
 export async function startThrowaway(options: ThrowawayOptions = {}): Promise<ThrowawayCluster> {
   requireLinux('drills and throwaway clusters run real pods, which');

@@ -167,8 +167,8 @@ class AttachDetach {
   }
 
   /**
-   * Returns the PersistentVolume, or a placeholder if it was deleted, because a deleted volume must still be detached.
-   * The name is enough to build the placeholder: Perdure's driver uses the name as the volume handle.
+   * Returns the PersistentVolume. A volume must be detached even after its PersistentVolume was deleted, so a
+   * placeholder is returned in that case. Its volume handle is `name`, as for every volume of Perdure's driver.
    */
   #volume(name: string): PersistentVolume {
     const known = this.#volumes.get(undefined, name);
@@ -252,8 +252,8 @@ class AttachDetach {
     const key = lifeOf(attachment);
     this.#leaving.set(key, 'deleting');
     await this.#writer.delete(attachment);
-    // The entry is already gone if the watch reported the deletion before the response arrived. Do not add the entry
-    // back.
+    // If the watch reported the deletion before the response arrived, the delete handler has already removed the key
+    // from `#leaving`. Do not add it back.
     if (this.#leaving.has(key)) this.#leaving.set(key, 'deleted');
   }
 
@@ -290,9 +290,11 @@ class AttachDetach {
     const node = this.#nodes.get(undefined, attachment.spec.nodeName);
     this.#leaving.set(key, 'withdrawing');
     if (node !== undefined && !(await this.#writer.withdraw(node, volume, forced))) {
-      // The node has just started to use the volume, so cancel the detach. The node's next status update requeues the
-      // volume. While the attachment was marked `withdrawing`, a sync may have dropped the volume from the node's
-      // volumesAttached, so sync the node again to put it back.
+      // The node has just started to use the volume, so cancel the detach. It is reconsidered when the node's next
+      // status update requeues the volume.
+      //
+      // While the attachment was marked `withdrawing`, `#syncNode` may have dropped the volume from volumesAttached.
+      // Requeue the node to list the volume again.
       this.#leaving.delete(key);
       this.reconciler.queue.add(NODE + attachment.spec.nodeName);
       return;

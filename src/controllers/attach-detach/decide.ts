@@ -51,7 +51,10 @@ export function holdsVolumes(pod: Pod): boolean {
   return containers.some(({ state }) => state?.running !== undefined);
 }
 
-/** Decides the actions for one attachable volume, detaches first (pkg/controller/volume/attachdetach). Pure. */
+/**
+ * Decides the actions for one attachable volume (pkg/controller/volume/attachdetach). Detach actions come first in the
+ * result. Pure.
+ */
 export function decideAttachments(view: VolumeView, now: number): readonly AttachAction[] {
   const actions: AttachAction[] = [];
   const taken = new Set<string>();

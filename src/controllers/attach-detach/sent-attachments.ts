@@ -23,7 +23,10 @@ export class SentAttachments {
     this.#informer = informer;
   }
 
-  /** Creates the attachment. If the response is lost or is AlreadyExists, `known` resolves the outcome later. */
+  /**
+   * Creates the attachment. If the response is lost or is AlreadyExists, the next call of `known` finds out whether the
+   * attachment exists.
+   */
   async create(volume: string, name: string, attachment: object): Promise<void> {
     const sent = this.#sent.get(volume) ?? new Map<string, VolumeAttachment | null>();
     this.#sent.set(volume, sent.set(name, null));

@@ -37,8 +37,8 @@ const hasName = ({ names }: CertificateRequest, ...tags: readonly number[]): boo
   names.some(({ tag }) => tags.includes(tag));
 
 /**
- * Checks a CSR's key usages, which must include `purpose` and `digital signature`. The only other usage allowed is `key
- * encipherment`, which is optional because only RSA keys need it.
+ * Checks a CSR's key usages, which must include `purpose` (such as "client auth") and "digital signature". The only
+ * other usage allowed is "key encipherment", which is optional because only RSA keys need it.
  */
 function usagesMatch(usages: readonly string[], purpose: string): Refusal {
   const rest = new Set(usages);

@@ -84,7 +84,7 @@ class CronJobController {
     wakeOwners({ owners: this.#crons.informer, dependents: this.#jobs, queue, kind: 'CronJob', selects: () => false });
   }
 
-  /** When the schedule changes, the CronJob is requeued for its next start time rather than immediately. */
+  /** Requeues an updated CronJob at once or, if its schedule or time zone has changed, at its next start time. */
   #changed(cron: CronJob, previous: CronJob): void {
     const { queue } = this.reconciler;
     const { schedule, timeZone } = previous.spec;

@@ -40,9 +40,11 @@ export class History {
   }
 
   /**
-   * Finds or creates the ControllerRevision of the current template, and returns it with the older revisions. If
-   * another template's revision already has the new revision's name, calls `collided` with the next collision count and
-   * returns null. That count is part of the hash, so the next pass tries a different name.
+   * Finds or creates the ControllerRevision of the current template, and returns it with the older revisions.
+   *
+   * A revision is named after a hash of the template and the DaemonSet's collision count. If a different template
+   * already has that name, this method returns null and calls `collided` to store a higher count, so that the next pass
+   * tries another name.
    */
   async resolve(
     set: DaemonSet,

@@ -85,8 +85,8 @@ class DeploymentController {
   }
 
   /**
-   * With the Recreate strategy, a Deployment waits until its old pods no longer exist, so requeue it whenever a pod is
-   * gone. Watching ReplicaSets is not enough, because a ReplicaSet stops counting a pod while the pod still exists.
+   * Requeues the pod's Deployment if it uses the Recreate strategy, which waits until all old pods are gone. ReplicaSet
+   * updates do not signal that moment, because a ReplicaSet stops counting a pod while the pod still exists.
    */
   #podGone(pod: Pod): void {
     const owner = controllerOf(pod);

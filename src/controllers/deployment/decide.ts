@@ -99,7 +99,7 @@ function rolled(deployment: Deployment, sets: Sets): Sets {
 /** Scales down the old ReplicaSets as far as allowed: unavailable pods first, oldest ReplicaSet first. */
 function shrunk(deployment: Deployment, { newest, old }: Sets): readonly OwnedReplicaSet[] {
   const least = replicasOf(deployment) - limitsOf(deployment).maxUnavailable;
-  // While a ReplicaSet scales down, its status still counts the excess pods, so cap the count at spec.replicas.
+  // Just after a ReplicaSet is scaled down, its status still counts the excess pods, so cap the count at spec.replicas.
   const available = (set: OwnedReplicaSet): number => Math.min(set.status?.availableReplicas ?? 0, replicasOf(set));
   // Subtract the new pods that are not yet available, because they cannot replace old pods yet.
   const room = totalOf([...old, newest!]) - least - (replicasOf(newest!) - available(newest!));

@@ -45,8 +45,8 @@ export function createDisruptionController({
     const scale = await client
       .get<Scaled>({ group, version, resource, namespace }, owner.name, 'scale')
       .catch((error: unknown) => {
-        // A NotFound error without an object name means that the kind has no scale subresource. With a name, the object
-        // itself is missing.
+        // NotFound has two meanings here. If the error names an object, the owner itself is missing. Otherwise the
+        // owner's kind has no scale subresource.
         if (!isStatus(error, 'NotFound') || error.status.details?.name) throw error;
         throw new Error(`${resourceName(entry)} does not implement the scale subresource`);
       });

@@ -66,7 +66,9 @@ function endpointOf({ ip, hostname, nodeName, targetRef }: Address, ready: boole
 
 const familyOf = (ip: string): 'IPv4' | 'IPv6' => (ip.includes(':') ? 'IPv6' : 'IPv4');
 
-/** The desired slices: one per set of ports and address family (pkg/controller/endpointslicemirroring). */
+/**
+ * The desired slices: one for each combination of address family and port list (pkg/controller/endpointslicemirroring).
+ */
 function wantedSlices(endpoints: Endpoints): KubeObject[] {
   const { name = '', namespace, labels, annotations = {} } = endpoints.metadata;
   const slices = new Map<string, KubeObject & { readonly endpoints: object[] }>();

@@ -3,8 +3,8 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 
 /**
- * Deletes the observed object with a UID precondition. If a new object has the same name, this throws a Conflict and the pass is
- * retried. Returns false if the object was already gone.
+ * Deletes the object that the caller observed, using its UID as a precondition. Returns false if the object was already
+ * gone. Throws a Conflict if it was recreated under the same name, so that the caller's reconcile pass is retried.
  */
 export async function deleteObserved(
   client: Client,

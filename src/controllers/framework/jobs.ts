@@ -46,7 +46,10 @@ export interface JobStatus {
   readonly failed?: number;
   readonly completedIndexes?: string;
   readonly failedIndexes?: string;
-  /** Terminated pods that may still have the tracking finalizer. Each pod is counted once its finalizer is removed. */
+  /**
+   * The UIDs of terminated pods that the `succeeded` and `failed` counters do not include yet. A pod moves from here to
+   * its counter once its tracking finalizer is removed.
+   */
   readonly uncountedTerminatedPods?: { readonly succeeded?: readonly string[]; readonly failed?: readonly string[] };
 }
 

@@ -27,9 +27,16 @@ function younger(a: number, b: number, now: number): number {
 }
 
 /**
- * Orders pods for scale-down (upstream: ActivePodsWithRanks). The criteria apply in this order: a pod is deleted
- * earlier if it is unscheduled, is not running, is not ready, has a lower deletion cost, shares its node with more
- * related pods, has been ready for less time, has more restarts, or is newer.
+ * Orders pods for scale-down (upstream: ActivePodsWithRanks). The first criterion on which two pods differ decides. A
+ * pod is deleted earlier if it:
+ * 1. is unscheduled;
+ * 2. is not running;
+ * 3. is not ready;
+ * 4. has a lower deletion cost;
+ * 5. has more `neighbours` on its node;
+ * 6. has been ready for less time;
+ * 7. has more restarts;
+ * 8. is newer.
  */
 function first(a: Ranked, b: Ranked, now: number): number {
   const has = (pod: Pod): number => (pod.spec.nodeName ? 1 : 0);

@@ -8,7 +8,10 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { StaleCache } from './controller.ts';
 
-/** Reads the objects that a controller reconciles, one per pass, and writes their status. */
+/**
+ * Reads the objects that a controller reconciles, such as the Deployments of the Deployment controller, and writes
+ * their status.
+ */
 export class Subjects<T extends KubeObject> {
   readonly informer: Informer<T>;
   /** Tracks all writes made on behalf of each object, by its UID. */

@@ -28,8 +28,8 @@ function withoutHash(template: PodTemplate): PodTemplate {
 }
 
 /**
- * Compares two pod templates, ignoring the `pod-template-hash` label. The same template can have a different hash after
- * a cluster upgrade.
+ * Compares two pod templates. The `pod-template-hash` label is ignored, because the same template can have a different
+ * hash after a cluster upgrade.
  */
 export function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
   return deepEqual(a.spec, b.spec) && deepEqual(withoutHash(a).metadata ?? {}, withoutHash(b).metadata ?? {});

@@ -12,9 +12,9 @@ interface Seen {
 }
 
 /**
- * Computes the trigger time for a Service's endpoints, which is the time of the earliest change since the last call.
- * Only the Service's creation and pod readiness transitions count as changes. The first call returns the Service's
- * creation time.
+ * Computes the value of the TRIGGER_TIME annotation. The first call of `next` for a Service returns the Service's
+ * creation time. Later calls return the time of the earliest change since the previous call, where a change is a pod's
+ * readiness transition or the recreation of the Service.
  */
 export class TriggerTimes {
   readonly #seen = new Map<string, Seen>();

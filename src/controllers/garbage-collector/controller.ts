@@ -293,9 +293,9 @@ class GarbageCollector implements Controller {
   }
 
   /**
-   * Orphans the dependents that the caches do not show yet. Otherwise they would be deleted once the owner was gone.
-   * Any cache that is older than the owner's deletion may be missing a dependent, so its resource is listed from the
-   * API server.
+   * Removes the owner's reference from dependents that the caches do not show yet. A dependent that kept the reference
+   * would be deleted, instead of orphaned, once the owner is gone. To find these dependents, this method asks the API
+   * server for every resource whose cache has not caught up with the owner's deletion.
    */
   async #orphanUncached({ entry }: Monitor, { metadata }: KubeObject): Promise<void> {
     const { uid, namespace, resourceVersion } = metadata;

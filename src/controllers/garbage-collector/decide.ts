@@ -13,9 +13,10 @@ export type Verdict =
   | { readonly kind: 'delete'; readonly policy: 'Background' | 'Foreground' | 'Orphan' };
 
 /**
- * Decides what happens to a dependent (pkg/controller/garbagecollector). A dependent with a `solid` owner is kept, and
- * its references to `dangling` and `waiting` owners are removed. Any other dependent is deleted. Foreground deletion is
- * used if an owner is `waiting` and the dependent has its own dependents.
+ * Decides what happens to an object, given the states of its owners (pkg/controller/garbagecollector):
+ * - If any owner is `solid`, the object is kept, and its references to `dangling` and `waiting` owners are removed.
+ * - If it has owners but none is `solid`, the object is deleted. Foreground deletion is used if an owner is `waiting`
+ *   and the object has dependents of its own.
  */
 export function judge(
   object: KubeObject,

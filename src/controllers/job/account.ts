@@ -89,8 +89,8 @@ function isSettled({ job, indexes }: Survey, verdict: Verdict | null, pod: Pod):
 }
 
 /**
- * Records newly terminated pods in the status. The caller must first pass `before` through `counted`, which counts the
- * previously recorded pods that have lost their finalizers.
+ * Lists newly terminated pods in status.uncountedTerminatedPods, and picks the pods whose finalizers can then be
+ * removed. `before` must be the result of `counted`, so that it lists only pods that still have their finalizers.
  */
 export function account(
   survey: Survey,
@@ -155,8 +155,8 @@ export function ended(status: JobStatus, { succeeded, reason, message }: Verdict
   const { succeeded: good = [], failed: bad = [] } = status.uncountedTerminatedPods ?? {};
   if (good.length + bad.length > 0 || (status.terminating ?? 0) > 0) return null;
   const last: Text = { type: succeeded ? 'Complete' : 'Failed', status: 'True', reason, message };
-  // Never use a time before startTime, which may have come from a clock that was ahead. Validation rejects a
-  // completionTime that precedes startTime.
+  // Validation rejects a completionTime that precedes startTime. startTime may have come from a clock that was ahead,
+  // so use the later of startTime and `now`.
   const time = rfc3339(status.startTime === undefined ? now : Math.max(now, parseTime(status.startTime)));
   return {
     ...status,

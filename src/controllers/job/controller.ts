@@ -33,8 +33,8 @@ import { completion, deadlineInMs, type Verdict, verdictOf } from './verdict.ts'
 const WORKERS = 64;
 const MAX_DELAY_MS = 60_000;
 /**
- * Each pass scans all pods that the Job must still process. When a Job has this many such pods, its pod events are
- * batched for up to one second (upstream's delay).
+ * Once a Job has this many pods left to process, its pod events are batched for up to one second (upstream's delay).
+ * Otherwise each event would trigger a pass that scans all of these pods.
  */
 const MANY_PODS = 20;
 const LONGEST_WAIT_MS = 1000;
@@ -43,9 +43,10 @@ const OPEN = 'job-open-pods';
 const CONTROLLER_UID = 'batch.kubernetes.io/controller-uid';
 
 /**
- * Indexes a pod by its Job's UID. A finished pod leaves the index once it loses its tracking finalizer, unless its
- * controller-uid label differs from the Job's UID. Such a pod may no longer match the Job's selector, in which case the
- * controller still has to remove the pod's owner reference.
+ * Indexes a pod by its Job's UID. A pod leaves the index once it has finished and lost its tracking finalizer.
+ *
+ * The exception is a pod whose controller-uid label differs from the Job's UID. That pod may no longer match the Job's
+ * selector, so it stays in the index for the controller to remove its owner reference.
  */
 function openPodIndex(pod: Pod): readonly string[] {
   const owner = controllerOf(pod);
@@ -156,8 +157,9 @@ class JobController {
   }
 
   /**
-   * Runs on the first pass over a Job. Rereads the terminated pods that look uncounted in the cache. At startup the
-   * cache can be arbitrarily stale, and the previous controller instance might already have counted those pods.
+   * Keeps pods from being counted twice after a restart. The cache can then be arbitrarily stale, and show a tracking
+   * finalizer on a pod that the previous controller instance has already counted. So on the first pass over a Job, this
+   * method rereads the terminated pods from the API server, and notes which have lost the finalizer.
    */
   async #firstSync(job: Job, open: readonly Pod[]): Promise<void> {
     const possiblyStale = open.filter((pod) => isTracked(pod) && (isFinished(pod) || isTerminating(pod)));
@@ -249,8 +251,8 @@ class JobController {
   }
 
   /**
-   * Returns how long a status write may be delayed. Only a write that changes nothing but `status.ready` is delayed.
-   * Most pods of short Jobs finish during the delay, which makes that write unnecessary.
+   * Returns how long a status write may be delayed, which is 0 unless `status.ready` is the only change. In a short
+   * Job, most pods finish during the delay, so the write that reports them as ready is never needed.
    */
   #mayWaitMs({ metadata: { uid = '' }, status: before }: Job, status: JobStatus, now: number): number {
     const { ready } = status;

@@ -56,8 +56,8 @@ class NodeLifecycle implements Controller {
   /** Per zone, the earliest time at which another node may be tainted NoExecute. */
   readonly #nextEviction = new Map<string, number>();
   /**
-   * Pods marked not ready since the last monitor tick. Each pod is marked only once per tick, which prevents a write
-   * loop if a live kubelet marks the pod ready again.
+   * The UIDs of the pods marked not ready since the last periodic node check (every MONITOR_MS). A live kubelet may
+   * mark such a pod ready again. To avoid a write loop with that kubelet, a pod is marked at most once per period.
    */
   readonly #marked = new Set<string | undefined>();
   #ttlStep = 0;

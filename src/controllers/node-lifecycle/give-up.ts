@@ -9,7 +9,10 @@ import type { Node, Pod } from '../framework/objects.ts';
 import type { ControllerOptions } from '../framework/options.ts';
 import { readyStatus } from './health.ts';
 
-/** Extra wait for clock drift, as a fraction of the self-fencing deadline that the node declares in its lease. */
+/**
+ * A self-fencing node declares in its Lease how soon it stops its StatefulSet pods if it cannot renew the Lease. To
+ * allow for clock drift, the controller waits longer than that time, by this fraction.
+ */
 const MARGIN = 0.25;
 /** Recheck interval while a node is fenced and has not returned, or while no node is Ready. */
 const RECHECK_MS = 20_000;
@@ -17,8 +20,8 @@ const NODE_LEASES = { ...LEASES, namespace: 'kube-node-lease' };
 const BY_NODE = 'node';
 
 /**
- * Replaces the StatefulSet pods of an unresponsive self-fencing node. Such a node declares a deadline in its Lease, and
- * guarantees that those pods have stopped by then unless it has renewed the Lease. This controller waits until the
+ * Replaces the StatefulSet pods of an unresponsive self-fencing node. Such a node declares a deadline in its Lease. If
+ * the node cannot renew the Lease, it stops its StatefulSet pods by that deadline. This controller waits until the
  * deadline has passed, annotates the Lease with GIVEN_UP, and deletes the pods so that they can run elsewhere.
  *
  * If the node's renewal races with the annotation, the first write to the Lease wins. The protocol needs no

@@ -16,8 +16,10 @@ const FINISHED_LIMIT = 12_500;
 const BY_NODE = 'node';
 
 /**
- * Force-deletes pods that nothing else would remove (pkg/controller/podgc): pods on deleted or out-of-service nodes, unscheduled
- * terminating pods, and finished pods beyond `finishedLimit` (evicted first, then oldest).
+ * Force-deletes pods that nothing else would remove (pkg/controller/podgc):
+ * - pods on deleted nodes;
+ * - terminating pods that are unscheduled or on an out-of-service node;
+ * - finished pods in excess of `finishedLimit`, starting with evicted pods and then the oldest.
  */
 export function createPodGarbageCollector(
   { client, informers, clock, hooks }: ControllerOptions,
@@ -73,8 +75,8 @@ export function createPodGarbageCollector(
   }
 
   /**
-   * Scans all pods every 20 s. This controller has to poll, because it reacts to things that do not happen. For
-   * example, no watch event reports that a missing node is still missing.
+   * Scans all pods every 20 s, and queues the pods to delete. Watch events are not enough: for example, no event
+   * reports that a node has now been missing for QUARANTINE_MS.
    */
   function sweep(): void {
     const now = clock.monotonic();

@@ -40,9 +40,10 @@ export function createTaintEvictionController({
   const justEvicted = new Set<string>();
 
   /**
-   * Whether the pod's node has a taint that evicts the pod. The Node is read from the API server, because the cache may
-   * still show a taint that was removed. Trusting the cache would then evict each replacement pod as soon as it was
-   * scheduled to that node. Once the cache catches up, the Node event triggers a recheck of all pods on the node.
+   * Asks the API server whether the pod's node has a taint that evicts the pod. The cache may still show a taint that
+   * was removed, and trusting it would evict each replacement pod as soon as the pod was scheduled to that node.
+   *
+   * The caller need not retry after a false result. When the cache catches up, all pods on the node are checked again.
    */
   async function isTaintedFor(pod: Pod): Promise<boolean> {
     try {

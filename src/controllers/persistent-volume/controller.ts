@@ -66,9 +66,9 @@ export function createPersistentVolumeController({
     try {
       await writer.bind(volume, claim);
     } catch (error) {
-      // The binding failed, so the volume may be free for other pending claims. Requeue them after a short delay, and
-      // let this claim keep its normal retry backoff. With immediate requeues, two failing claims would keep waking
-      // each other and flood the API server.
+      // The binding failed, so the volume may be free for other pending claims. If they were requeued immediately, two
+      // failing claims would keep waking each other and flood the API server, so requeue them after a short delay. The
+      // claim that just failed is retried with the normal backoff.
       for (const other of claims.byIndex(PENDING, classOf(volume) ?? '')) {
         if (keyOf(other) !== keyOf(claim)) queue.addAfter(CLAIM + keyOf(other), TAKEN_RETRY_MS);
       }

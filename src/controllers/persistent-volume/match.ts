@@ -29,9 +29,11 @@ function offersModes(volume: PersistentVolume, claim: PersistentVolumeClaim): bo
 }
 
 /**
- * Selects the volume for an unbound claim (pkg/controller/volume/persistentvolume). A pre-bound volume wins. Otherwise
- * the candidates are the available volumes of the claim's class. The candidate with the fewest access modes wins, and
- * ties go to the smallest. Set `preBoundOnly` for claims that the scheduler binds.
+ * Selects the volume for an unbound claim (pkg/controller/volume/persistentvolume). Among the volumes that fit, one
+ * that is pre-bound to the claim wins. Otherwise the available volume with the fewest access modes wins, and ties go to
+ * the smallest capacity.
+ *
+ * Set `preBoundOnly` for a WaitForFirstConsumer claim, for which the scheduler chooses among the available volumes.
  */
 export function bestMatch(
   claim: PersistentVolumeClaim,

@@ -65,9 +65,9 @@ class Provisioner {
   readonly #attachments;
   readonly #recorder;
   /**
-   * The storage requested from the backend for each claim that is not bound yet. If the claim disappears, this
-   * controller deletes the storage, unless `known` is true. That flag means that a PersistentVolume may already exist
-   * for the storage, in which case the volume's reclaim policy decides whether the storage is deleted.
+   * The storage requested from the backend for each claim that is not bound yet. `known` becomes true just before the
+   * PersistentVolume is created. If the claim disappears before then, this controller deletes the storage. Afterwards,
+   * that decision is left to the PersistentVolume's reclaim policy.
    */
   readonly #requested = new Map<string, { readonly name: string; known: boolean }>();
 
