@@ -14,10 +14,7 @@ export interface ServedKind {
   readonly prefix: string;
   /** The JSON prefix of every stored object: `{"kind":"Pod","apiVersion":"v1",`. List items omit it. */
   readonly head: string;
-  /**
-   * The storage version of this kind. It is this ServedKind itself, unless objects are converted to another version for
-   * storage.
-   */
+  /** The version of this kind in which objects are stored. For the storage version itself, `kind.stored === kind`. */
   readonly stored: ServedKind;
   readonly singular: string;
   /** The kind that request bodies are decoded as. */

@@ -56,8 +56,8 @@ export interface ApiServerOptions {
   readonly random: Random;
   readonly gates?: FeatureGates;
   /**
-   * If false, only server-side apply records metadata.managedFields. That saves space, because managedFields make up
-   * most of an object's size. Default: true, as upstream.
+   * Whether every write records metadata.managedFields. Default: true, as upstream. If false, server-side apply still
+   * records them, but other writes do not. That saves space, because managedFields make up most of an object's size.
    */
   readonly managedFields?: boolean;
   /** The transport for webhook calls. Default: HTTPS. */

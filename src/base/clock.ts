@@ -66,8 +66,8 @@ function isTurnOver(): boolean {
 }
 
 /**
- * Runs the next deferred callback. Running only one per call lets its microtasks finish before another callback starts.
- * If this turn's time slice is used up, the callback stays at the head of the queue.
+ * Runs the next deferred callback. Each call runs only one callback, so that the callback's microtasks finish before
+ * the next callback starts. If this turn's time slice is used up, the callback waits for a later turn.
  */
 function serve(): void {
   if (isTurnOver()) {
@@ -95,8 +95,8 @@ export const systemClock: Clock = {
     return { cancel: () => clearTimeout(handle) };
   },
   defer: (callback) => {
-    // Call `setImmediate` before queueing the callback. The simulator makes `setImmediate` throw, and the opposite
-    // order would then leave a callback in the queue with no `serve` call scheduled for it.
+    // The order of these two lines matters, because the simulator makes `setImmediate` throw. If the callback were
+    // queued first, it would stay in the queue with no `serve` call scheduled for it.
     setImmediate(serve);
     deferred.push(callback);
   },

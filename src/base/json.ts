@@ -2,8 +2,8 @@
 export type JsonRecord = Record<string, unknown>;
 
 /**
- * Removes `readonly` from a type, so that an object can be built by assigning its fields. Code that handles API writes
- * does this because assignment is several times faster than object spread.
+ * Removes `readonly` from a type, so that an object can be built by assigning its fields. Assignment is several times
+ * faster than object spread, which matters in code that runs on every API write.
  */
 export type Writable<T> = { -readonly [K in keyof T]: T[K] };
 

@@ -18,8 +18,8 @@ export function re2(text: string): RE2JS | string {
   try {
     found = library.RE2JS.compile(text);
   } catch (error) {
-    // Match Go's error messages, which always end with a quoted part of the expression. For the error that ends in "at
-    // end of expression", that part is empty and re2js omits the quotes, so append them.
+    // Go's error messages always end by quoting the faulty part of the expression. For an error "at end of expression",
+    // Go prints an empty pair of backticks, which re2js omits. Append the backticks to match Go.
     found = (error as Error).message.replace(/at end of expression$/, '$&: ``');
   }
   if (known.size >= MAX_KNOWN) known.clear();

@@ -9,9 +9,10 @@ let uncollectedBytes = 0;
 let collect: Collect | undefined;
 
 /**
- * Counts streamed bytes, and runs a cheap young-generation garbage collection every COLLECT_EVERY_BYTES. Call it for
- * each chunk of a stream that may be large. Buffer contents live outside the JavaScript heap, so streaming alone rarely
- * triggers a collection, and 40 MiB or more of unreachable buffers could pile up.
+ * Keeps memory use low while streaming. Call this function for each chunk of a stream that may be large.
+ * Buffer contents live outside the JavaScript heap, so streaming alone rarely triggers a garbage collection, and 40 MiB
+ * or more of unreachable buffers could pile up. This function therefore counts the bytes, and forces a cheap
+ * young-generation collection every COLLECT_EVERY_BYTES.
  */
 export function noteStreamed(bytes: number): void {
   uncollectedBytes += bytes;

@@ -16,8 +16,8 @@ export async function* through(
 }
 
 /**
- * Decompresses zstd. The built-in decoder of Node.js 22 and 24 stops after the first frame, so each frame gets a new
- * decoder. Releases without a built-in decoder use fzstd.
+ * Decompresses zstd with the decoder built into Node.js, or with the fzstd package if this Node.js version has none. In
+ * Node.js 22 and 24, the built-in decoder stops after the first frame, so each frame gets a new decoder.
  */
 export async function* unzstd(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   const { createZstdDecompress } = zlib as { createZstdDecompress?: () => NodeJS.ReadWriteStream };

@@ -20,8 +20,8 @@ function repositoryPath(file: string): string {
 export function repositoryPlace(place: Place | undefined, fallback: string | undefined): Place | undefined {
   const stats = place && statSync(place.file, { throwIfNoEntry: false });
   if (place && stats?.isFile()) return { ...place, file: repositoryPath(place.file) };
-  // If the object was built from a directory, point to the first line of its kustomization file. The object's own line
-  // number is of no use: it refers to kustomize's output, which is not on disk.
+  // The object may have been built from a directory by kustomize. Its line number then refers to kustomize's output,
+  // which is not on disk. Point to the first line of the directory's kustomization file instead.
   const kustomization =
     place && stats?.isDirectory() ? KUSTOMIZATIONS.map((name) => join(place.file, name)).find(existsSync) : undefined;
   const file = kustomization ?? fallback;

@@ -5,8 +5,8 @@ import { TERMINAL } from '../host/programs.ts';
 import { printable, UserError } from './output.ts';
 
 /**
- * Returns a stream that reads from the user's terminal, or null if there is no terminal. Standard input cannot always
- * be used, because a manifest may be piped into it.
+ * Returns a stream that reads from the user's terminal, or null if there is no terminal. If standard input is
+ * redirected, for example to pipe in a manifest, the terminal device is opened directly.
  */
 function terminal(): NodeJS.ReadStream | null {
   if (process.stdin.isTTY) return process.stdin;

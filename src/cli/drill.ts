@@ -136,8 +136,8 @@ async function optionsOf(flags: DrillFlags): Promise<DrillOptions> {
 }
 
 /**
- * Derives the node lease duration from the node monitor grace period. The result is 80% of that period, as with
- * Kubernetes' defaults, rounded down to whole seconds and at least 4 s.
+ * Returns the node lease duration: 80% of the node monitor grace period, which is the ratio of Kubernetes' defaults.
+ * The result is rounded down to whole seconds, and is at least 4 s.
  */
 const leaseFor = (graceMs: number): number => Math.max(4, Math.floor((graceMs * 0.8) / 1000)) * 1000;
 

@@ -7,8 +7,8 @@ const program = createProgram(PERDURE_VERSION);
 // Ignore write errors on stdout. Otherwise a closed pipe, as in `perdure up | head`, would crash the running cluster.
 process.stdout.on('error', () => {});
 
-// This timer keeps the process alive until the command is done. The timers of the cluster's components are
-// unreferenced, so they do not keep Node.js from exiting.
+// The cluster's components `unref()` their timers, so Node.js could exit while the command is still waiting. This
+// interval keeps the process alive until the command is done.
 const alive = setInterval(() => {}, 2 ** 30);
 
 program
@@ -19,8 +19,8 @@ program
         ? String((error as Error).message ?? error)
         : (error as Error).stack;
     process.stderr.write(`perdure: ${text}\n`);
-    // A background process writes its stderr to the log. Also send the error to the parent command, so that the user
-    // sees it.
+    // The background process of `up --detach` writes its stderr to a log file, where the user would not see the error.
+    // That process therefore sends the error to the parent command as well.
     if (process.connected && process.send !== undefined) process.send({ failed: text }, () => leave(1));
     else leave(1);
   })

@@ -8,7 +8,7 @@ import { type ReachOptions, reach } from './reach.ts';
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Runs an operation on the cluster that the options name. */
+/** Connects to the cluster selected by `options`, and runs an operation there while showing its progress. */
 export async function operate<T>(
   options: ReachOptions,
   command: Command,

@@ -40,8 +40,8 @@ export function registerInstallation(operator: Command): void {
           (option) => CONTROLLER_FLAGS.includes(option.long ?? '') && option.attributeName() in operator.opts(),
         );
         if (stray) throw new UserError(`${stray.long} is an option of "perdure operator", not of its command ${name}.`);
-        // If the parent command has an option of the same name, Commander stores the value on the parent, wherever the
-        // flag appears on the command line. Merge both sets of options.
+        // `perdure operator` and its subcommands have some options with the same name. Commander stores such an option
+        // on the parent command, even if the flag follows the subcommand. So merge the options of both commands.
         return run({ ...own, ...operator.opts() });
       });
   const converging = (verb: 'install' | 'upgrade', description: string): Command =>

@@ -38,8 +38,8 @@ export const installedPackage = (version: string, context: OperationContext): Pa
   push: (source) =>
     unlessCancelled(context.signal ?? new AbortController().signal, push(source, version, context)).catch(
       ({ message }: Error) => {
-        // The registry client suggests editing images.yaml, which applies only to `perdure up`. Suggest this command's
-        // flag instead.
+        // For a registry without TLS, the error message suggests editing images.yaml. That file configures `perdure up`
+        // and has no effect on this command, so suggest `--plain-http` instead.
         throw new UserError(message.replace(/add this to images\.yaml: .*/, 'pass --plain-http'));
       },
     ),

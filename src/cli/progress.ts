@@ -105,9 +105,9 @@ class Awaited {
   }
 
   /**
-   * Returns true if the command waits for this pod and can trust its status. A Ready status is trusted only if the
-   * `runs` callback confirms that the pod is really running. Otherwise the pod stays in `#unproved`, and counts as not
-   * ready, until it is confirmed, finishes or is deleted.
+   * Records a pod's latest state. Returns true if the command is waiting for this pod and can trust the pod's status.
+   * A Ready status is trusted only if the `runs` callback confirms that the pod is really running. An unconfirmed pod
+   * is kept in `#unproved`, where it counts as not ready until it is confirmed, finishes or is deleted.
    */
   proves(pod: KubeObject, gone: boolean): boolean {
     const uid = pod.metadata.uid!;

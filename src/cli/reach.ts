@@ -38,9 +38,12 @@ export async function reachFromPod(): Promise<Reached | null> {
 }
 
 /**
- * Connects to the cluster that the options or `$KUBECONFIG` name. The default is the running local cluster. If none is
- * running, a command inside a pod uses the in-cluster configuration. If no local cluster exists at all, a read-only
- * command falls back to the current context of kubectl, and says so. A command that writes never uses that fallback.
+ * Connects to a cluster, using the first of these that applies:
+ * - The cluster selected by `options` or by `$KUBECONFIG`.
+ * - The local cluster, if it is running.
+ * - The in-cluster configuration, if the command runs in a pod.
+ * - kubectl's current context, if the command is read-only (`reads`) and no local cluster exists, not even a stopped
+ *   one. A notice is printed in this case.
  * @throws UserError that explains how to select a cluster
  */
 export async function reach(options: ReachOptions, { reads = false } = {}): Promise<Reached> {

@@ -13,7 +13,10 @@ export const nameOption = (): Option =>
     throw new InvalidArgumentError('Expected letters, digits, "-", "_" and ".".');
   });
 
-/** Adds the startup options of `up` to a command. Unlike in `up`, the shutdown grace period defaults to the maximum. */
+/**
+ * Adds the startup options of `up` to `command`. One default differs from `up`: `--shutdown-grace-period` defaults to
+ * its maximum.
+ */
 export function withStartOptions(command: Command, up: Command): Command {
   for (const option of up.options.filter((each) => isStartOption(each) && !each.hidden))
     command.addOption(

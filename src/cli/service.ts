@@ -106,7 +106,7 @@ async function status(options: ServiceOptions): Promise<void> {
   if (!(await report(await openUnit(options), outputFor(options.output)))) process.exitCode = 2;
 }
 
-/** Registers `perdure service`. Call this after `up` is registered, because `service install` reuses its options. */
+/** Registers `perdure service`. Register `up` first, because `service install` reuses the options of `up`. */
 export function registerService(program: Command): void {
   const up = program.commands.find((command) => command.name() === 'up')!;
   const service = program.command('service').description('run the local cluster as a systemd service');

@@ -5,8 +5,8 @@ export const SHELLS = ['sh', 'fish', 'powershell', 'cmd'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 /**
- * Guesses the user's shell: PowerShell on Windows, unless `SHELL` indicates a POSIX shell such as Git Bash, and `sh`
- * elsewhere. Fish is not detected, because it also understands the `export` command that is printed for `sh`.
+ * Guesses the user's shell. On Windows, the guess is PowerShell, unless a POSIX shell such as Git Bash has set `SHELL`.
+ * In all other cases it is `sh`. Fish needs no detection, because it understands the `export` command printed for `sh`.
  */
 const usualShell = (): Shell => (isWindows && !process.env.SHELL ? 'powershell' : 'sh');
 

@@ -12,8 +12,8 @@ import { DEFAULT_TIMEOUT, type UpOptions } from './up-options.ts';
 const MAX_EXPLAINED = 3;
 
 /**
- * Lists all StatefulSets, Deployments and DaemonSets. `perdure up --wait` waits for these if it has no manifests,
- * because a restarted cluster starts their pods again.
+ * Lists all StatefulSets, Deployments and DaemonSets. When a cluster restarts, it starts the pods of these workloads
+ * again. `perdure up --wait` therefore waits for these workloads if the user gave no manifests.
  */
 export async function workloads(client: Client): Promise<readonly KubeObject[]> {
   const lists = await Promise.all(

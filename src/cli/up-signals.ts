@@ -7,8 +7,9 @@ import type { Output } from './output.ts';
  */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /**
- * A SIGINT within this time of the first signal is not counted as a second Ctrl-C. Under `npm start` or `npx`, one
- * keypress arrives twice: once from the terminal, and once forwarded by the parent process.
+ * A second Ctrl-C exits without waiting for the pods. Under `npm start` or `npx`, however, a single Ctrl-C arrives
+ * twice: once from the terminal, and once forwarded by the parent process. A SIGINT within this time of the first
+ * signal is therefore ignored.
  */
 const SAME_KEYPRESS_MS = 500;
 

@@ -19,8 +19,8 @@ export function compactSource(client: InformerSource): InformerSource {
   const interner = new Interner();
   const keep = <T>(object: T): T => interner.intern(object);
   return {
-    // Ignore the resourceVersion that the informer passes. The informer is asking for that revision or any newer one,
-    // but in a paged list the same parameter selects exactly that revision.
+    // An informer passes a resourceVersion to ask for that revision or any newer one. In a paged list, however, the
+    // same parameter selects exactly that revision. Drop the parameter, so that the list returns the newest revision.
     list: <T extends KubeObject>(target: Target, { resourceVersion: _, ...selection }: ListOptions = {}) =>
       listInPages<T, T>(client, target, keep, selection),
     watch: (target, options, handlers) => client.watch(target, options, keeping(handlers, keep)),

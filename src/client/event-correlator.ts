@@ -72,8 +72,8 @@ export class EventCorrelator {
     const now = this.#clock.now();
     const o = draft.involvedObject;
     const object = `${o.kind}/${o.namespace ?? ''}/${o.name ?? ''}/${o.uid ?? ''}/${o.apiVersion}`;
-    // Rate-limit each event type separately, so that Normal events cannot crowd out Warning events. A workload, for
-    // example, gets a Normal event for each of its pods.
+    // An object can get many Normal events: a workload, for example, gets one for each of its pods. Rate-limit each
+    // event type separately, so that Normal events cannot crowd out Warning events.
     if (!this.#take(`${object}/${draft.type}`, now)) return null;
     const aggregate = `${object}/${o.fieldPath ?? ''}/${draft.type}/${draft.reason}`;
     const combined = this.#combine(aggregate, draft.message, now);

@@ -9,8 +9,8 @@ export interface ExecRequest {
 
 export interface ExecStreams {
   /**
-   * This stream is sent to the command's stdin, and does not have to end. Only Kubernetes 1.30 and later can forward
-   * EOF to the command.
+   * The data for the command's stdin. The stream may stay open until the command exits. If the stream ends earlier, the
+   * server must forward EOF to the command, which needs Kubernetes 1.30 or later.
    */
   readonly input?: Readable;
   /** Receives the command's stdout. The client never calls `end()` on this stream. */

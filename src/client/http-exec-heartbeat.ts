@@ -9,8 +9,9 @@ const PING_MS = 5000;
 const PONG_BYTES = 256;
 const SILENCE_MS = 45_000;
 /**
- * How long the server may stay silent while sent input is still unread. This timeout is longer than the usual one:
- * while the command does not read its stdin, the server stops reading the connection and so cannot answer pings.
+ * Replaces SILENCE_MS, the timeout for a silent server, while the server has a backlog of unread input. When a command
+ * does not read its stdin, the server stops reading the connection. The server then cannot answer pings, although it is
+ * alive, so this timeout is much longer.
  */
 const SILENCE_BEHIND_INPUT_MS = 600_000;
 /**
@@ -52,8 +53,8 @@ export class Heartbeat {
   /** Call when input is written to the socket. */
   sent(bytes: number): void {
     this.#inputSent += bytes;
-    // Once the buffers are full, a write succeeds only after the server has read some input, so this write shows that
-    // the server is alive.
+    // A server with a backlog of input cannot answer pings. But once the buffers are full, more input can be written
+    // only after the server has read some. This write therefore counts as a sign that the server is alive.
     if (this.#isBehindInput()) this.#silentMs = 0;
   }
 

@@ -69,8 +69,8 @@ export class Transport {
   }
 
   /**
-   * Closes the idle connections. When one connection has died silently, other connections to the same server have
-   * probably died too.
+   * Closes the idle connections. Call this after a request has timed out: if one connection has died silently, the
+   * other connections to the same server have probably died too.
    */
   closeIdle(): void {
     for (const pool of Object.values(this.#pools)) closeIdleSockets(pool);
@@ -89,8 +89,8 @@ export class Transport {
     } catch (error) {
       if (!isStatus(error, 'Unauthorized')) throw error;
       const nextToken = await currentToken?.(token);
-      // If the token was just renewed, do not force a renewal of the certificate too. A credential plug-in renews both
-      // in one run.
+      // Passing the rejected certificate forces its renewal. Skip that if the token was just renewed, because one run
+      // of a credential plug-in renews both the token and the certificate.
       const nextCertificate = await currentCertificate?.(nextToken === token ? certificate : undefined);
       if (nextToken === token && nextCertificate === certificate) throw error;
       return send(this.#identity(nextToken, nextCertificate));
@@ -132,8 +132,8 @@ export class Transport {
         agent: this.#pools.upgrades,
         maxPayload: MAX_WEBSOCKET_MESSAGE_BYTES,
         perMessageDeflate: false,
-        // Over TLS, use an all-zero WebSocket mask, which makes `ws` skip masking. Masking only protects proxies that
-        // can read the traffic, and it costs both ends more CPU than TLS does.
+        // WebSocket masking costs both ends more CPU than TLS does. Its only purpose is to protect proxies that can
+        // read the traffic, so it is not needed over TLS. An all-zero mask makes `ws` skip the masking.
         ...(this.#connection.server.startsWith('https:') && { generateMask: (mask: Buffer) => void mask.fill(0) }),
       });
   }
@@ -144,7 +144,8 @@ export class Transport {
     const headers = {
       accept: 'application/json',
       ...identity.headers,
-      // Node.js omits Content-Length for DELETE, and the server would then parse the body as the next request.
+      // Set Content-Length explicitly, because Node.js omits it for DELETE. Without the header, the server would parse
+      // the body as the next request.
       ...(body.length === 0
         ? {}
         : { 'content-type': call.contentType ?? 'application/json', 'content-length': body.length }),
@@ -165,8 +166,8 @@ export class Transport {
         resolve(incoming);
       });
       outgoing.on('error', (error: NodeJS.ErrnoException) => {
-        // A reused connection fails in this way if a load balancer dropped it while it was idle. Retry only a GET,
-        // because a write may already have taken effect.
+        // If a load balancer dropped an idle connection, the next request on that connection fails with ECONNRESET or
+        // EPIPE. Retry a GET, but not a write, which may already have taken effect.
         const isStale = outgoing.reusedSocket && (error.code === 'ECONNRESET' || error.code === 'EPIPE');
         if (isStale && call.method === 'GET' && response === undefined && !signal.aborted && !this.#closed)
           resolve(this.#send(call, identity, signal));

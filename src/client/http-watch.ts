@@ -8,9 +8,10 @@ import { toError } from './http-status.ts';
 import type { Transport } from './http-transport.ts';
 
 /**
- * The duration of each watch request. HTTP/1.1 has no ping, so the client asks the server to end the request after this
- * time. A request that ends on time shows that the connection is alive. PERIOD_MS plus GRACE_MS is 45 s, which is how
- * long client-go takes to detect a dead HTTP/2 connection.
+ * The duration of each watch request. HTTP/1.1 has no ping, so a dead connection looks like a watch without events. To
+ * tell them apart, the client asks the server to end each request after PERIOD_MS. If the server is still silent
+ * GRACE_MS later, the connection counts as dead. The total, 45 s, is how long client-go takes to detect a dead HTTP/2
+ * connection.
  */
 const PERIOD_MS = 30_000;
 const GRACE_MS = 15_000;
@@ -72,9 +73,9 @@ export class HttpWatch<T extends KubeObject> {
       const began = this.#clock.monotonic();
       this.#lastWasBookmark = false;
       await this.#request(pathOf(target) + queryOf(query), periodMs);
-      // Send the next request only if this one ran until its timeout. The server sends a bookmark just before the
-      // timeout, so ending on a bookmark counts too. If the request ended early, end the whole watch, so that the
-      // caller reconnects with backoff.
+      // A request normally runs until its timeout, and the loop then sends the next request. A final bookmark counts as
+      // reaching the timeout, because the server sends a bookmark just before it. If the request ended early, end the
+      // whole watch, so that the caller reconnects with backoff.
       const ranOut = this.#lastWasBookmark || this.#clock.monotonic() - began >= periodMs - 1000;
       if (!ranOut || this.#resumeAt === null) return;
     }

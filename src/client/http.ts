@@ -21,8 +21,8 @@ import type { Connection } from './kubeconfig.ts';
 import { PODS } from './resources.ts';
 
 /**
- * How long to wait for a response. An API server always responds within a minute, if only with a timeout error, so this
- * limit is slightly longer. It also ends requests through the proxy subresource, where a pod might hang forever.
+ * How long to wait for a response. An API server sends a result or a timeout error within a minute, so this limit is
+ * slightly longer. The limit also applies to requests that the server proxies to a pod, which might hang forever.
  */
 const SILENCE_MS = 70_000;
 const PROXIED = /\/(pods|services|nodes)\/[^/]+\/proxy\b/;

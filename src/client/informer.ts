@@ -160,9 +160,10 @@ export class Informer<T extends KubeObject = KubeObject> implements AnyInformer 
   }
 
   /**
-   * Returns the resourceVersion option for a list. The first list omits the option, which makes it a consistent read.
-   * If the server answered from a stale cache, a restarted node agent would start pods that were deleted long ago
-   * (kubernetes #59848). Later lists may come from the server's cache, but are never older than the last revision seen.
+   * Returns the resourceVersion option for a list.
+   * - The first list must not come from a stale server cache, or a restarted node agent would start pods that were
+   *   deleted long ago (kubernetes #59848). Omitting the option forces a consistent read.
+   * - Later lists pass the last revision seen. The server may answer from its cache, but not with an older revision.
    */
   #notOlder(): { readonly resourceVersion?: string } {
     return this.#revision === 0 ? {} : { resourceVersion: String(this.#revision) };

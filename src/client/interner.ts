@@ -1,8 +1,8 @@
 import type { JsonRecord } from '../base/json.ts';
 
 /**
- * The table of shared values is cleared when it holds about this many bytes, so that it retains little data from
- * objects that have since been replaced.
+ * The Interner's table of shared values is cleared when it reaches about this many bytes. Otherwise the table would
+ * keep the parts of outdated objects in memory forever.
  */
 const MAX_BYTES = 2_000_000;
 const ENTRY_BYTES = 64;

@@ -120,8 +120,8 @@ export class LocalClient implements Client {
   }
 
   /**
-   * Performs a write, then yields to the event loop if this turn's time slice is used up. One commit resumes many
-   * waiting callers at once, and their follow-up work would otherwise starve I/O.
+   * Performs a write, then yields to the event loop if this turn's time slice is used up. The store commits writes in
+   * batches, so many callers resume at once. Without the yield, their follow-up work would starve I/O.
    */
   async #written<T>(write: () => Promise<Answer>): Promise<T> {
     const { object } = await write();

@@ -25,8 +25,8 @@ export function controllerOf(object: KubeObject): OwnerReference | undefined {
 }
 
 /**
- * Returns the object's resourceVersion as a number. Perdure takes all resourceVersions from one counter, so the numbers
- * can be compared.
+ * Returns the object's resourceVersion as a number. Perdure's API server takes the resourceVersions of all kinds from
+ * one counter, so a higher number means a later write.
  */
 export function revisionOf(object: KubeObject): number {
   return Number(object.metadata.resourceVersion ?? 0);

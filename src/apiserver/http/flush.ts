@@ -5,14 +5,14 @@ export interface Flushable {
 }
 
 /**
- * If at most this many watchers need a write's events, they get the events before the writer gets its response. The
- * order matters to operators, which read from an informer cache. If the response came first, an operator might not find
- * its change in the cache, and would repeat the write.
+ * Operators read from an informer cache. If the response to a write arrived before the watch event, an operator might
+ * not find its change in the cache, and would repeat the write. Events are therefore sent before the response, as long
+ * as at most this many watchers need them.
  */
 const FEW = 32;
 /**
- * If a flush takes longer than this, the next flush is postponed so that it batches more events. Only flushes to more
- * than FEW watchers are timed.
+ * If a flush to more than FEW watchers takes longer than this, the next such flush is postponed so that it batches more
+ * events.
  */
 const CHEAP_MS = 2;
 /**

@@ -186,8 +186,8 @@ export class RequestHandler {
 }
 
 /**
- * Whether the request does not fit a custom resource's scope. If the resource is namespaced, only list and watch work
- * without a namespace.
+ * Whether the request does not fit a custom resource's scope. A namespaced resource needs a namespace for every verb
+ * except list and watch. A cluster-scoped resource never takes a namespace.
  */
 const isOutOfScope = ({ definition }: ServedKind, { namespace, verb }: RequestInfo): boolean =>
   definition.namespaced ? namespace === '' && verb !== 'list' && verb !== 'watch' : namespace !== '';

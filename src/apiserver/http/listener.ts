@@ -54,8 +54,9 @@ function unreadable({ code, message }: NodeJS.ErrnoException): StatusError {
 }
 
 /**
- * Serves HTTP/1.1 (with upgrades) and HTTP/2 over TLS on one port. The TLS server selects the protocol by ALPN, so that HTTP/2 requests are
- * served as raw streams, without the objects of Node's compatibility layer.
+ * Serves HTTP/1.1 (with upgrades) and HTTP/2 on one port. A plain TLS server accepts each connection, and dispatches it
+ * by its ALPN protocol. HTTP/2 requests can then be served as raw streams, without the request and response objects
+ * that Node's HTTP/2 compatibility layer creates.
  */
 export class Listener {
   readonly #handler: RequestHandler;

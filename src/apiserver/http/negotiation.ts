@@ -140,8 +140,8 @@ const PRETTY_AGENTS = ['curl', 'Wget', 'Mozilla/5.0'];
 const COMMANDS = ['kubectl', 'Helm', 'helm', 'oc', 'kustomize'];
 
 /**
- * Whether the client is a CLI that shows warnings to its user. Only these clients get Perdure's additional warnings,
- * which upstream does not send. In other clients, the warnings would only fill the logs.
+ * Whether the client is a CLI that shows warnings to its user. Perdure has some warnings that upstream does not have,
+ * and sends them only to such CLIs. For other clients, such as operators, the warnings would just fill the logs.
  */
 export const isTyped = (userAgent: string | undefined): boolean =>
   COMMANDS.some((command) => userAgent?.startsWith(command) === true);

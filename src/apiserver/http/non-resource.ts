@@ -166,8 +166,8 @@ export class NonResourceHandler {
   }
 
   /**
-   * Responds with 404 to an unknown path. A path under `/api`, `/version` or a served API group, such as an unknown
-   * version of that group, gets a NotFound Status. Any other path gets plain text.
+   * Responds with 404 to an unknown path. The body is a NotFound Status if the path is under `/api`, `/version` or a
+   * served API group (for example `/apis/apps/v9`). Otherwise the body is plain text.
    */
   #unknown(request: ApiRequest): void {
     const [root, group = ''] = request.info.path.split('/').filter((part) => part !== '');

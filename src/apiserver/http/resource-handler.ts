@@ -102,8 +102,8 @@ export class ResourceHandler {
     const { info, query } = request;
     const { core } = this.#resources;
     if (query.has('resourceVersion')) {
-      // Upstream reads every kind except Events from its watch cache. The two code paths report an invalid
-      // resourceVersion differently, so Events need a different parser here.
+      // Upstream reads Events from storage, and all other kinds from its watch cache. The two code paths report an
+      // invalid resourceVersion differently, so choose the parser that gives upstream's error for this kind.
       const parse = kind.stored.definition.kind === 'Event' && kind.custom === null ? listRevision : watchRevision;
       const revision = parse(query.get('resourceVersion') ?? '');
       if (revision > core.store.revision) throw tooLargeRevision(revision, core.store.revision);
@@ -214,8 +214,8 @@ export class ResourceHandler {
   }
 
   /**
-   * Tells the pod's node agent that a client is about to delete the pod. Call this before the delete. Afterwards would
-   * be too late, because the agent sees the deletion on its watch before the delete call returns.
+   * Tells the pod's node agent that a client is about to delete the pod. The agent sees a deletion on its watch before
+   * `Resources.delete` returns, so this method must be called before the delete.
    */
   #announceDeletion(kind: ServedKind, { info }: ApiRequest): void {
     const { store } = this.#resources.core;

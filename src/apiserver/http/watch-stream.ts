@@ -149,8 +149,8 @@ export class WatchStream implements Flushable {
       this.#state = this.#stateFrames(now);
       this.#queue.add(this);
     }
-    // If `ofVersion` is set, the selector uses fields of the watch's API version, which the stored objects may not have
-    // until they are converted. In that case, watch every object, and let `#convert` filter after the conversion.
+    // `ofVersion` means that the selector uses fields of the watch's API version. Stored objects may lack those fields
+    // until they are converted, so watch every object, and let `#convert` apply the selector afterwards.
     const first = selection.ofVersion ? { ...selection, everything: true } : selection;
     const place = { kind: this.#kind, namespace: this.#namespace, selection: first };
     const after = initial || revision === 0 ? now : revision;

@@ -40,7 +40,10 @@ export interface Bound<Spec extends PolicySpec> {
   readonly kind: ServedKind;
 }
 
-/** Returns the version of the kind that the constraints match, or null if they do not match the request. */
+/**
+ * Matches the request against the constraints. Returns the request's kind in the API version that matched, or null if
+ * the request does not match.
+ */
 function matches(constraints: MatchResources, attributes: Attributes): ServedKind | null {
   const { resourceRules = [], excludeResourceRules = [], matchPolicy = 'Equivalent' } = constraints;
   const selectors = {

@@ -29,8 +29,9 @@ interface Spec extends PolicySpec {
 type Json = Record<string, unknown>;
 
 /**
- * Returns the paths of the atomic lists, maps and structs in an apply configuration. The caller rejects a configuration
- * that has any. An atomic value is replaced as a whole, so a policy that set part of it would drop the rest.
+ * Returns the paths of the atomic lists, maps and structs in an apply configuration. An atomic value is replaced as a
+ * whole, so a policy that set part of the value would drop the rest. The caller therefore rejects any configuration
+ * that contains an atomic value.
  */
 function atomicPaths(type: TypeRef, value: unknown, path: string): readonly string[] {
   if (type.kind === 'scalar' || value === null || typeof value !== 'object') return [];

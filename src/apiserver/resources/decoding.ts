@@ -82,9 +82,9 @@ export function decodeRaw(
 }
 
 /**
- * Like `decodeRaw`, for a body sent by a client. A custom resource keeps the apiVersion and kind that the client sent,
- * so that `validateType` can check them. If the body names an unexpected kind, no schema applies, so unknown fields are
- * reported only for the metadata.
+ * Like `decodeRaw`, for a body sent by a client. The two differ only for a custom resource:
+ * - The draft keeps the apiVersion and kind that the client sent, so that `validateType` can check them.
+ * - If the body has the wrong kind or group, no schema applies, so only unknown metadata fields are reported.
  */
 export function decodeSent(
   json: unknown,

@@ -36,8 +36,10 @@ export const CLEANUP_FINALIZER = 'customresourcecleanup.apiextensions.k8s.io';
 
 /**
  * The delay between the update that ends a pod's grace period and the removal of the pod. In upstream, these two writes
- * are milliseconds apart, and operators depend on that gap. Some operators act on a terminating pod only while it still
- * exists. Zalando's Postgres operator drops the second of two watch events that arrive together.
+ * are milliseconds apart, and operators depend on that gap in two ways:
+ * - Some operators act on a terminating pod only while the pod still exists.
+ * - Zalando's Postgres operator drops the second of two watch events that arrive together, so it would miss the
+ *   removal.
  */
 const SEEN_MS = 8;
 
@@ -219,8 +221,8 @@ async function removeOnce(
     ? (old.metadata.finalizers ?? [])
     : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
-  // This CRD has no custom resources, so it is removed right away. Upstream would remove it only after sending the
-  // response, so use the status code of a deletion that is still pending.
+  // Nothing delays this CRD's removal, so remove it right away. Upstream responds first and removes the CRD later. To
+  // match upstream, respond with the status code of a deletion that is still pending.
   if (!waits && startsCleanup(call, old)) return accepted(deletion, await removeNow(core, call, key, entry, false));
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
   return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));
@@ -284,7 +286,10 @@ function sameDeletion(next: KubeObject, old: KubeObject): boolean {
   );
 }
 
-/** Removes the object. Returns it or a Status, depending on the kind (k8s.io/apiserver pkg/registry/rest/delete.go). */
+/**
+ * Removes the object. Depending on the kind, the response is the deleted object or a Status (k8s.io/apiserver
+ * pkg/registry/rest/delete.go).
+ */
 async function removeNow(
   core: Core,
   call: Call,

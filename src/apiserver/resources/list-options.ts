@@ -85,8 +85,8 @@ export function checkWatchQuery(query: ListQuery): void {
     errors.forbidden(field, 'resourceVersionMatch is forbidden for watch unless sendInitialEvents is provided');
   }
   if (match !== '' && match !== 'NotOlderThan') errors.notSupported(field, match, ['NotOlderThan']);
-  // `continue` cannot be combined with resourceVersionMatch. That includes the default value, NotOlderThan, which
-  // applies when a watch starts with the current state.
+  // When a watch starts with the current state, resourceVersionMatch defaults to NotOlderThan. `continue` cannot be
+  // combined with resourceVersionMatch, even if the value comes from that default.
   const defaulted = sendInitialEvents === undefined && (version === '' || version === '0');
   if (query.continue && (match !== '' || defaulted))
     errors.forbidden(field, 'resourceVersionMatch is forbidden when continue is provided');

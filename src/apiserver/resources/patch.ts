@@ -42,8 +42,8 @@ function patched(target: BodyKind, live: KubeObject, patch: Patch): unknown {
 }
 
 /**
- * Serializes a patched document for error messages, with the top-level keys sorted as in upstream's messages. Upstream
- * sorts the keys of each JSON object that a patch modifies, which always includes the top-level object.
+ * Serializes a patched document for error messages. In upstream's messages, each JSON object that the patch modified
+ * has sorted keys. The top-level object is always among those objects, so this function sorts the top-level keys.
  */
 function shownText(json: unknown): string {
   if (!isRecord(json)) return JSON.stringify(json);
@@ -155,8 +155,8 @@ function withSoundMetadata(merged: JsonRecord): JsonRecord {
 }
 
 /**
- * Decodes the merged result of a server-side apply. Other writes drop null values from a custom resource. An apply
- * keeps them, so that validation sees them.
+ * Decodes the merged result of a server-side apply. Decoding normally drops null values from a custom resource, but an
+ * apply keeps the nulls so that validation sees them.
  */
 export function appliedDraft(call: Call, target: BodyKind, merged: JsonRecord, patch: Patch, creates: boolean): Draft {
   let draft: Draft;

@@ -59,9 +59,9 @@ export class Resources {
   }
 
   /**
-   * Runs `write`. If it fails, waits until the store's pending writes are durable before it rethrows the error. The
-   * error may have been caused by a pending write, such as AlreadyExists for an object that is not on disk yet. Without
-   * the wait, the client would learn of that object too soon, and might retry in a tight loop until it became visible.
+   * Runs `write`, and holds back any error until the store's pending writes are durable. An error can be caused by
+   * another request's pending write, such as AlreadyExists for an object that is not on disk yet. Without the wait, the
+   * client would learn of that object before it could read it, and might retry in a tight loop.
    */
   async #settledRefusal<T>(write: () => Promise<T>): Promise<T> {
     try {
@@ -124,8 +124,8 @@ export class Resources {
 
   /** Deletes all objects that match the query, and returns them (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    // Upstream's deletecollection always lists in pages. Match that by always passing a limit, because paging affects
-    // the result: if resourceVersionMatch is unset, a paged list is read at exactly the given resourceVersion.
+    // A list with a limit and no resourceVersionMatch is read at exactly the given resourceVersion. Upstream's
+    // deletecollection always lists with a limit, so always pass a limit here too, to select the same objects.
     const listing = await this.listConverted(call.kind, call.namespace, {
       ...query,
       limit: query.limit || Number.MAX_SAFE_INTEGER,

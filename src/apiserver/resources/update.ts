@@ -62,9 +62,9 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
 }
 
 /**
- * Whether the spec (or metadata) in a status update is the very same JavaScript object as the stored one. This happens
- * when an in-process controller reads an object and sends it back with a new status. The reused part needs no decoding
- * or defaulting, because a status update changes only the status.
+ * Whether the request is a status update whose `part` is the stored value itself (`===`), not a copy. This happens when
+ * an in-process controller reads an object and sends it back with a new status. Such a part needs no decoding or
+ * defaulting, because a status update changes only the status.
  */
 function sendsBack(
   part: 'spec' | 'metadata',
@@ -167,8 +167,9 @@ async function changeOnce(
 }
 
 /**
- * Throws Conflict if the request's object has a different UID from the stored object, because a PUT treats the UID as a
- * precondition. A patch that changes an object's UID instead fails validation, as the field is immutable.
+ * Throws Conflict if the request's object has a different UID from the stored object. A PUT uses this check, because it
+ * treats the UID as a precondition. In a patch of the object, a changed UID is reported by validation instead, as a
+ * change to an immutable field.
  */
 export function checkUid({ kind, namespace, name }: Call, draft: Draft, live: KubeObject): void {
   const uid: string | undefined = draft.metadata.uid;
@@ -189,8 +190,8 @@ function checkVersion(call: Call, draft: Draft, live: KubeObject): void {
 }
 
 /**
- * The `uidMismatch` message quotes the key under which upstream would store the object. That key normally contains the
- * plural resource name, but the kinds below use a different name.
+ * The error text from `uidMismatch` quotes the object's etcd key as upstream builds it. That key normally contains the
+ * plural resource name. This table has the names that upstream uses instead for a few kinds.
  */
 const REGISTRY_NAMES: Readonly<Record<string, string>> = {
   ReplicationController: 'controllers',

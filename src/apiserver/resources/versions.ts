@@ -14,7 +14,10 @@ export function toServed(kind: ServedKind, object: KubeObject): KubeObject {
   return { ...object, apiVersion: kind.apiVersion };
 }
 
-/** Converts a draft to the storage version. Custom resources stay in the request's version for validation; see `convertedToStore`. */
+/**
+ * Converts a draft of a built-in kind to the storage version. A custom resource is returned unchanged, because it is
+ * validated in the request's version. `convertedToStore` converts it after validation.
+ */
 export function toStored(kind: ServedKind, draft: Draft): Draft {
   const second = kind.definition.secondVersion;
   if (second !== undefined) return second.toStored(draft);

@@ -20,8 +20,8 @@ export interface WatchChange {
 }
 
 /**
- * Caches, per store event, the entry that is sent when an object stops matching a selector. The entry is the object's
- * previous state with the revision of the change.
+ * When a change makes an object stop matching a selector, the watcher gets a DELETED event. That event carries the
+ * object's previous state, with the revision of the change. This map caches that state for each store event.
  */
 const departures = new WeakMap<StoreEvent<KubeObject>, Entry<KubeObject>>();
 

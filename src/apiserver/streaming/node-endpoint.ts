@@ -58,8 +58,8 @@ export interface NodeEndpoint {
   /** The current resource usage of the node's running pods. */
   usage?(): Promise<readonly PodUsage[]>;
   /**
-   * Tells the agent that an external client is about to delete the pod. The agent then delays the pod's final removal,
-   * because the client may look the pod up by name immediately after its delete request.
+   * Tells the agent that an external client is about to delete the pod. Such a client may look the pod up by name right
+   * after its delete request. The agent therefore delays the pod's final removal, so that the lookup still succeeds.
    */
   deletionRequested?(pod: KubeObject): void;
 }

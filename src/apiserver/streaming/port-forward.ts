@@ -98,8 +98,8 @@ async function forward(
   const sent = passOn(data, remote);
   try {
     await pipeline(remote, data);
-    // End the error stream as soon as the pod's output ends. Clients up to Kubernetes 1.30 do not close their side
-    // until the error stream has ended.
+    // Clients up to Kubernetes 1.30 do not close their side until the error stream has ended. So end the error stream
+    // now, as soon as the pod's output has ended.
     error.end();
   } catch (failure) {
     // Report an error only if the pod reset its connection. A reset by the client just ends both directions.

@@ -60,8 +60,9 @@ export function endText(end: CommandEnd): string {
 }
 
 /**
- * Connects a running command to its client until the command ends. Kills the session if the client disconnects first. `command` is null for
- * attach, which always ends in success: the exit code is reported in the pod's status.
+ * Connects a running command to its client until the command ends. Kills the session if the client disconnects first.
+ * For attach, `command` is null. An attach reports success whatever the container's exit code, which appears in the
+ * pod's status instead.
  */
 export async function joinCommand(
   session: ExecSession,

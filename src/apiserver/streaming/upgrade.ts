@@ -143,8 +143,8 @@ async function serveCommand(params: UpgradeRequest, checked: Checked, websocket:
 }
 
 /**
- * Starts the session. A StatusError is rethrown, so that it becomes the HTTP response. Any other error is returned, so
- * that it is sent on the error channel, as a kubelet does.
+ * Starts the exec or attach session. Rethrows a StatusError, which then becomes the HTTP response. Returns any other
+ * error, which the caller sends on the error channel, as a kubelet does.
  */
 async function start(
   params: UpgradeRequest,

@@ -7,9 +7,10 @@ import { LINGER_MS } from './remote-command.ts';
 const PING_MS = 5000;
 
 /**
- * Completes the WebSocket handshake with an already chosen subprotocol. The `ws` library rejects names that contain `/`
- * (`SPDY/3.1+portforward.k8s.io`), so the request header is hidden from it and the response header is added here. Returns null if the
- * handshake is invalid; the library has then sent the error response.
+ * Completes the WebSocket handshake with an already chosen subprotocol. If the handshake is invalid, the `ws` library
+ * sends the error response, and this function returns null.
+ * `ws` rejects subprotocol names that contain `/`, such as `SPDY/3.1+portforward.k8s.io`. This function therefore hides
+ * the request's Sec-WebSocket-Protocol header from `ws`, and adds that header to the response itself.
  */
 export function openWebSocket(
   request: IncomingMessage,

@@ -47,8 +47,9 @@ function endpointsOf(
 }
 
 /**
- * Removes empty segments from a webhook's path, as upstream's client does with Go's `path.Join`. Test frameworks
- * configure URLs such as `https://HOST//PATH`, and a Go server would respond to that path with a redirect.
+ * Removes empty segments from a webhook's path. Test frameworks configure URLs such as `https://HOST//PATH`, and a Go
+ * server would respond to the double slash with a redirect. Upstream's client also removes empty segments, with Go's
+ * `path.Join`.
  */
 const joined = (path: string): string =>
   `/${path

@@ -66,8 +66,9 @@ export interface Match {
 const includes = (list: readonly string[], wanted: string): boolean => list.includes('*') || list.includes(wanted);
 
 /**
- * Whether any pattern matches the resource. Patterns look like `pods`, `pods/status`, `pods/*`, `*` or `*`+`/status`,
- * and `*`+`/*` matches everything (API field doc of rules.resources).
+ * Whether any pattern matches the resource and subresource. A pattern is `RESOURCE` or `RESOURCE/SUBRESOURCE`, such as
+ * `pods` or `pods/status`. Either part can be `*`, and a pattern with `*` in both parts matches everything (API field
+ * doc of rules.resources).
  */
 function namesResource(patterns: readonly string[], plural: string, subresource: string): boolean {
   return patterns.some((pattern) => {
@@ -124,7 +125,10 @@ function selects(hook: Constraints, attributes: Attributes): boolean {
   return [attributes.object, attributes.old].some((one) => one !== null && matcher.matches(one.metadata.labels));
 }
 
-/** Returns the version of the kind that the constraints match, or null if they do not match the request. */
+/**
+ * Matches the request against the constraints. Returns the request's kind in the API version that matched, or null if
+ * the request does not match.
+ */
 export function matchedKind(constraints: Constraints, attributes: Attributes): ServedKind | null {
   const named = versionNamed(attributes.core, constraints, attributes);
   return named !== null && selects(constraints, attributes) ? named : null;

@@ -18,8 +18,8 @@ import { OnlySimulated, type Post } from './transport.ts';
 
 /**
  * Calls admission webhooks (admissionregistration.k8s.io/v1). `mutate` runs after the built-in mutating plugins.
- * `validate` runs before the object is stored. Both return null if there is nothing to call, which saves the write an
- * `await`.
+ * `validate` runs before the object is stored. If there is nothing to call, both return null instead of a promise, so
+ * that the caller can skip an `await`.
  */
 export class Webhooks {
   /** The in-process admission hook, called after all webhooks have allowed the request. */
@@ -29,7 +29,7 @@ export class Webhooks {
   readonly #validates: boolean;
 
   /**
-   * `withoutPlugins` disables mutating or validating webhooks if it names the corresponding upstream admission plugin.
+   * `withoutPlugins` lists the disabled admission plugins by their upstream names, such as MutatingAdmissionWebhook.
    */
   constructor(post: Post, withoutPlugins: readonly string[] = []) {
     this.#post = post;
@@ -152,7 +152,10 @@ export class Webhooks {
 /** The CEL cost limit for all match conditions of one webhook, in upstream's units. */
 const CONDITIONS_LIMIT = 2_500_000;
 
-/** Whether the request meets a webhook's match conditions. If they fail to evaluate, its failurePolicy applies. */
+/**
+ * Whether the request meets a webhook's match conditions. If the conditions cannot be evaluated, the webhook's
+ * failurePolicy decides: Ignore skips the webhook, and Fail rejects the request.
+ */
 function isWanted({ hook, kind }: Match, attributes: Attributes): boolean {
   const conditions = hook.matchConditions ?? [];
   if (conditions.length === 0) return true;

@@ -13,7 +13,7 @@ export interface MeasuredKind {
   readonly group: string;
   readonly plural: string;
   readonly prefix: string;
-  /** The metric label that holds the object's name. The object's namespace is in a separate metric label. */
+  /** The name of the metric label that holds the object's name, such as `statefulset` or `job_name`. */
   readonly label: string;
   readonly families: readonly Family[];
 }

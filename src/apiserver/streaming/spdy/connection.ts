@@ -13,10 +13,11 @@ interface SpdyOptions {
 }
 
 /**
- * A SPDY/3.1 connection over any byte stream, as Kubernetes clients use it after an HTTP upgrade. Their SPDY library
- * (moby/spdystream) neither sends nor tracks window updates, so this class does not wait for them and relies on the
- * transport's backpressure. It still sends window updates, for other clients that do track them. As in upstream, one
- * stream that is read slowly blocks the whole connection.
+ * A SPDY/3.1 connection over any byte stream. Kubernetes clients speak SPDY after an HTTP upgrade.
+ * The SPDY library of those clients (moby/spdystream) neither sends nor tracks flow-control window updates. This class
+ * therefore never waits for a window update, and relies on the transport's backpressure. As a result, one slowly read
+ * stream blocks the whole connection, as in upstream. The class does send window updates, in case the peer uses another
+ * library that tracks them.
  */
 export class SpdyConnection implements StreamOwner {
   /** Resolves when the transport is closed, for whatever reason. */
