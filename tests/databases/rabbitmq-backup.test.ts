@@ -38,7 +38,8 @@ const SEED = {
   ],
 };
 async function definitions(db: Database) {
-  const all = JSON.parse(await ctl(db, '-s export_definitions -'));
+  // After any import, RabbitMQ 3 prints an unset default queue type as "undefined".
+  const all = JSON.parse((await ctl(db, '-s export_definitions -')).replace('"default_queue_type":"undefined",', ''));
   return Object.keys(SEED).map((kind) => new Set(all[kind]));
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { countsOf, restorable } from './definitions.ts';
+import { countsOf, lostQueueTypes, restorable } from './definitions.ts';
 import { whyNotOneCluster } from './views.ts';
 
 const KINDS =
@@ -36,4 +36,11 @@ it.each([
   expect(whyNotOneCluster([...'ab'].map((node) => ({ node, members: [...members], running: [...running] })))).toEqual(
     expected,
   );
+});
+
+it('imports no "undefined" as a default queue type, and notices a type that was not imported', () => {
+  const typed = (type?: string) => having({ vhosts: [{ name: '/', metadata: { default_queue_type: type } }] });
+  expect(restorable(typed('undefined'))).toEqual(typed());
+  const lost = [undefined, 'classic', 'quorum'].map((type) => lostQueueTypes(typed('classic'), typed(type)));
+  expect(lost).toEqual([[], [], ['quorum in /']]);
 });

@@ -55,6 +55,27 @@ export function definitionsIn({ definitions, internalExchanges = [] }: Export): 
  */
 export const isLink = ({ component }: JsonRecord): boolean => /^(shovel|federation-upstream)/.test(String(component));
 
+const queueTypeOf = ({ metadata }: JsonRecord): unknown =>
+  isRecord(metadata) ? metadata.default_queue_type : undefined;
+
+/**
+ * RabbitMQ 3 exports an unset default queue type as the string "undefined". Importing that string breaks queue
+ * declarations (rabbitmq-server #10891), so it is removed.
+ */
+function withoutUnsetType(vhost: JsonRecord): JsonRecord {
+  if (queueTypeOf(vhost) !== 'undefined') return vhost;
+  const { default_queue_type: _, ...metadata } = vhost.metadata as JsonRecord;
+  return { ...vhost, metadata };
+}
+
+/** Lists the default queue types that were not imported. An import may leave an existing virtual host unchanged. */
+export const lostQueueTypes = (found: Definitions, wanted: Definitions): readonly string[] =>
+  wanted.vhosts.flatMap((vhost) => {
+    const type = queueTypeOf(vhost);
+    const isKept = found.vhosts.some((each) => each.name === vhost.name && queueTypeOf(each) === type);
+    return type === undefined || isKept ? [] : `${type} in ${vhost.name}`;
+  });
+
 /**
  * The definitions to restore. Shovels, federation links and the installation's identity are left out. Objects with
  * server-generated names are left out too, because an import skips them.
@@ -71,6 +92,7 @@ export function restorable(all: Definitions): Definitions {
     (type === 'queue' ? queueIds.has(idOf({ vhost, name })) : hasExchange({ vhost, name }));
   return {
     ...all,
+    vhosts: all.vhosts.map(withoutUnsetType),
     queues,
     exchanges,
     bindings: all.bindings.filter(hasBothEnds),

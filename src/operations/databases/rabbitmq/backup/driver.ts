@@ -4,7 +4,7 @@ import { listed } from '../../../base/text.ts';
 import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
 import { shell } from '../../shell/script.ts';
 import { TOOL, tool } from '../tools.ts';
-import { countsOf, definitionsIn, type Export, isLink, restorable } from './definitions.ts';
+import { countsOf, definitionsIn, type Export, isLink, lostQueueTypes, restorable } from './definitions.ts';
 import { VIEW, viewIn, whyNotOneCluster } from './views.ts';
 
 type Driver = BackupDriver<Export>;
@@ -92,8 +92,13 @@ const restore: Driver['restore'] = async (access) => {
     timeoutMs: IMPORT_MS,
   });
   if (access.isTest) return;
-  const { users } = definitionsIn(await exported(access, member.name));
-  const added = users
+  const found = definitionsIn(await exported(access, member.name));
+  const lost = lostQueueTypes(found, wanted);
+  if (lost.length > 0)
+    access.warn(
+      `the import did not set the default queue type (${listed(lost)}). Run rabbitmqctl update_vhost_metadata`,
+    );
+  const added = found.users
     .map(({ name }) => String(name))
     .filter((name) => !wanted.users.some((each) => each.name === name));
   if (added.length > 0) access.warn(`the new nodes created user ${listed(added)}, which the source did not have`);
