@@ -91,8 +91,8 @@ function checkPath(snapshot: PolicySnapshot, { image, version }: Rollout['to'], 
     seriesOf(version, rules) ??
     refuse(`the release series of ${image} is not known. Use a more exact tag, or pass --to-version`);
   const reports = reportsOf(snapshot);
-  // An arbiter reports no data format, so use another member's format for it. Any member will do: in a database that
-  // changes its format only when an upgrade is finalized, all members have the same format.
+  // An arbiter reports no data format, so borrow the format of another member. Any member will do: such a database
+  // changes its format only when an upgrade is finalized, so all members have the same format.
   const shared = reports.find(({ format }) => format !== null)?.format ?? null;
   const [why] = reports.flatMap(
     (report) => whyNoPath({ ...report, format: report.format ?? shared }, version, rules) ?? [],
@@ -120,7 +120,10 @@ function wayBackRisk(isReversible: boolean, hasBackup: boolean, rules: ReleaseRu
   return rules.defersFormat ? `once it is finalized, ${restore}. --no-finalize defers that` : restore;
 }
 
-/** Refuses to take one part of a sharded cluster to a new release series. `sharded` is null if it is unknown. */
+/**
+ * Refuses to upgrade one part of a sharded cluster to a new release series. Refuses any upgrade if `sharded` is null,
+ * which means that no member reported whether the cluster is sharded.
+ */
 export function checkSharding(sharded: boolean | null, isNewSeries: boolean): void {
   if (sharded === null) refuse('no member says whether it is a part of a sharded cluster');
   if (sharded && isNewSeries)
@@ -208,8 +211,7 @@ export function wayBackFrom(
     const flags = { image: back.image, 'to-version': versionIn(back.image) !== back.version && back.version };
     return { command: commandLine(`upgrade sts/${name}`, result, flags), losesWrites: false };
   }
-  // For a cluster with several StatefulSets, suggest a restore into a new namespace, because such a cluster cannot be
-  // restored in place.
+  // A database that spans several StatefulSets cannot be restored in place, so suggest a new namespace for it.
   const [flag, place] = hasPartners
     ? ['', { ...result, namespace: `${result.namespace}-restored` }]
     : [' --in-place', result];

@@ -19,7 +19,8 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
-  // Treat a Ready member that is not a follower as serving, because clients send writes to it even if it is unhealthy.
+  // Refuse to go back if the member may have accepted writes on its present volumes. A Ready member that is not a
+  // follower may have done so even while unhealthy, because clients still send writes to it.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
   if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
     refuse(
@@ -37,8 +38,9 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
 }
 
 /**
- * Starts a workload, or one member, on kept volumes. The volumes that leave service are kept too, and the result's
- * `kept` field names them. After an interruption, the same call finishes the swap.
+ * Starts a workload, or one member, on volumes that an earlier operation replaced and kept. The volumes that now leave
+ * service are kept in turn, and are named in the result's `kept` field. After an interruption, repeat the call to
+ * finish the swap.
  * @throws OperationError
  */
 export async function useVolumes(options: VolumesOptions, context: OperationContext): Promise<UsedVolumes> {

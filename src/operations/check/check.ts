@@ -84,8 +84,8 @@ function withoutLiveFacts(sets: readonly StatefulSet[], world: World): Observed 
 }
 
 /**
- * Checks the StatefulSets of a cluster for production readiness. Only reads. `askMembers` also queries the databases, and reads
- * volume usage and the pods' Secrets, as `explain` does.
+ * Checks the StatefulSets of a cluster for production readiness, without changing anything. With `askMembers`, it also
+ * queries the databases, and reads volume usage and the pods' Secrets, as `explain` does.
  * @example const { findings } = await check({ namespace: 'shop' }, { client });
  * @throws OperationError
  */

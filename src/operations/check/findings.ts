@@ -1,4 +1,4 @@
-// `why`, `check` and `ui` all judge a StatefulSet by the findings that this file computes.
+// Computes the findings about a StatefulSet that `perdure why`, `perdure check` and `perdure ui` share.
 import { autoscalerCaveat } from '../base/facts/autoscalers.ts';
 import { isForPod } from '../base/facts/budget-facts.ts';
 import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';
@@ -112,8 +112,10 @@ export const findingsWithChecks = (subject: Subject, world: World): readonly Fin
 const MAX_RISKS = 3;
 
 /**
- * The result of `why`, including every warning from `check`. Risks from `check` are added until three risks are shown.
- * A stuck StatefulSet gets no added risks. Notes from `check` are omitted.
+ * Returns the result of `why`, extended with findings from `check` according to their severity:
+ * - Warnings are all included.
+ * - Risks are added until `MAX_RISKS` are shown, unless the StatefulSet is stuck.
+ * - Notes are omitted.
  */
 export function explainWithChecks(subject: Subject, observed: Observed, now: number): Chain {
   const chain = explain(subject, observed, now, warningsOf);

@@ -67,9 +67,9 @@ const OVERRIDES = {
   operator: ({ set }: Target) => operatorCaveat(set),
 
   /**
-   * Admission webhooks may change the fields that a check reads. If a pod exists, the check is repeated on that pod's
-   * spec, and the finding gets a caveat if the pod passes. Without a pod, the only hint is an annotation that requests
-   * injection.
+   * Returns a caveat if an admission webhook may change the fields that the check reads:
+   * - If a pod exists, the check is repeated on that pod's spec. There is a caveat if the pod passes.
+   * - Otherwise there is a caveat if a label or annotation of the pod template requests injection.
    */
   admission(target: Target, { find }: Pick<Declaration, 'find'>): Caveat | undefined {
     const [pod] = currentPods(target);

@@ -6,8 +6,9 @@ import type { Amendment, SetUpdate } from '../policy/amend.ts';
 import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
 
 /**
- * The field managers of tools that edit the stored object instead of applying a manifest. Their updates carry the
- * stored size even if the user only changed another field, so they never count as a rollback to that size.
+ * The field managers of tools that edit the stored StatefulSet instead of applying a manifest. An update from such a
+ * tool repeats the stored volume size even if the user changed an unrelated field. So that size does not mean that the
+ * user wants to roll back a pending resize.
  */
 const EDITORS = ['', 'kubectl-patch', 'kubectl-edit'];
 
@@ -50,8 +51,9 @@ export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<S
     [REQUESTER_ANNOTATION]: requester,
     ...others
   } = next.metadata.annotations ?? {};
-  // While a request is pending, the template still has the old size, so a rollback to that size changes nothing in it.
-  // The only sign of a rollback is that the update comes from the client that requested the larger size.
+  // Detect a rollback of a pending resize. The stored template keeps the old size until the claims have grown, so a
+  // manifest with the old size looks like no change. The only sign of a rollback is that this manifest comes from the
+  // client that requested the larger size.
   const isRollback = requester === fieldManager && !EDITORS.includes(fieldManager);
   if (deepEqual(templates, claimTemplates(next)) && !isRollback) return null;
   if (pending !== undefined && larger.size === 0)

@@ -18,13 +18,13 @@ import { REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText, wantsGrowth } from
 
 const POLL_MS = 30_000;
 /**
- * The delay before recreating a StatefulSet. Helm 3's `--wait` fails if the set is missing, so Helm needs time to see
- * the set become Ready first.
+ * How long a StatefulSet must stay unchanged before it is recreated to update a volumeClaimTemplate. Helm 3's `--wait`
+ * fails if it finds the StatefulSet missing, so the delay lets Helm see it become Ready first.
  */
 const QUIET_MS = 20_000;
 /** How often an event is repeated, because events expire after an hour. */
 const REPEAT_MS = 30 * 60_000;
-/** The key of the queue item that looks for interrupted recreations. */
+/** A special queue key, added at startup. It triggers a search for StatefulSets whose recreation was interrupted. */
 const STARTUP = 'volume growth';
 
 export interface GrowthOptions extends Pick<OperationContext, 'client' | 'clock' | 'random'> {
@@ -95,7 +95,7 @@ class SetGrowth {
     return now - this.#quiet.since >= QUIET_MS;
   }
 
-  /** Expands the claims, and returns the refusals of the API server, which checks the StorageClass and the quota. */
+  /** Expands the claims. The API server may refuse, because of the StorageClass or a quota. Returns those refusals. */
   async #expand(set: KubeObject, expansions: GrowthDecision['expansions']): Promise<readonly Reason[]> {
     const refusals: Reason[] = [];
     for (const { claim, size, why } of expansions) {

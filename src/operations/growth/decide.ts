@@ -24,9 +24,11 @@ import {
 
 const STEP = 1.5;
 /**
- * Usage figures are trusted only if the file system's size divided by the claim's capacity is within this range, which
- * suggests that the claim has a dedicated file system. A shared one, such as the node's disk, may be in the range by
- * chance. But it does not grow with the claim, so one expansion by STEP takes it out of the range.
+ * The expected ratio of a file system's size to its claim's capacity. Outside this range, usage figures are ignored,
+ * because they probably describe a shared file system such as the node's disk.
+ *
+ * A shared file system may be in the range by chance. It does not grow with the claim, though, so a single expansion of
+ * the claim by the factor STEP takes the ratio out of the range.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;
@@ -108,8 +110,9 @@ function byUsage(object: KubeObject, { mounted }: GrowthFacts, threshold: number
 }
 
 /**
- * Returns the goal of matching another member's claim, up to `limit`. Automatic growth leaves the volumeClaimTemplate
- * unchanged, so a new member's claim starts at the original size, which may be too small for a copy of the data.
+ * Returns a goal that grows the other members' claims to the size of the claim `peer`, but not beyond `limit`. New
+ * members need this: automatic growth leaves the volumeClaimTemplate unchanged, so their claims start at the original
+ * size, which may be too small for a copy of the data.
  */
 function byPeer(peer: KubeObject, limit: string): Goal {
   const size = smallest(requestOf(peer), capacityOf(peer), limit);
@@ -151,8 +154,8 @@ export function decideGrowth(facts: GrowthFacts): GrowthDecision {
     const goals: Goal[] = size === undefined ? [] : [{ size, why: (claim) => growth.SizeRequested({ claim, size }) }];
     warnings.push(...claims.flatMap((claim) => whyStalled(claim, facts) ?? []));
     if (limit !== undefined && threshold !== null) {
-      // Consider only mounted claims. The volumes may have been shrunk after a member was scaled away, and that
-      // member's larger claim must not make the others grow again.
+      // Derive goals only from mounted claims. Suppose that a member was scaled away, and the remaining volumes were
+      // then shrunk. That member's leftover claim is still large, and would otherwise make the others grow again.
       for (const claim of claims.filter((each) => facts.mounted.has(nameOf(each)))) {
         const outcome = byUsage(claim, facts, threshold, limit);
         if (outcome !== null && 'size' in outcome) goals.push(outcome);

@@ -1,6 +1,8 @@
-// Updates the size in a volumeClaimTemplate, using the last step of `perdure resize`. That step deletes and recreates
-// the StatefulSet, so after a crash there might be no StatefulSet to trigger a reconciliation. The controller therefore
-// first records the StatefulSet's name in the controller's own namespace, where the StatefulSet's users cannot write.
+// Updates the size in a volumeClaimTemplate by deleting and recreating the StatefulSet, as `perdure resize` does.
+//
+// If the growth controller crashed between those two steps, no StatefulSet would be left to trigger a reconciliation.
+// So each recreation is first noted in a ConfigMap. That ConfigMap is in the controller's own namespace, where the
+// StatefulSet's users cannot write.
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { findJournal } from '../backup/journal.ts';
@@ -12,8 +14,8 @@ import { planTemplates } from '../changes/set/templates.ts';
 import { RECREATING } from './settings.ts';
 
 /**
- * The fields that this controller's recreations write to a change's journal, the record from which an interrupted
- * change resumes. A journal with any other field belongs to another command.
+ * A change records its progress in a journal, so that it can resume after an interruption. These are the journal fields
+ * that a recreation by this controller writes. A journal with any other field belongs to another command.
  */
 const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'replacing'];
 const TIMEOUT_MS = 2 * 60_000;
@@ -63,8 +65,8 @@ export async function recreateWithSize(
 }
 
 /**
- * Repairs an interrupted recreation. A journal that records anything else was written by another command, and is left
- * alone.
+ * Repairs a StatefulSet whose recreation by this controller was interrupted. If the journal records more than that
+ * recreation, another command wrote the journal, and it is left alone.
  */
 export async function resume(context: GrowthContext, set: ChangeOptions): Promise<void> {
   const { namespace, name } = set;

@@ -1,5 +1,5 @@
-// This is the only place that judges a database's health. `why`, `check`, `ui`, the DataPolicy's condition and its
-// metrics all show the result.
+// Judges a database's health from its members' reports. `why`, `check`, `ui`, and the DataPolicy's condition and
+// metrics all show this one assessment instead of making their own.
 import type { DataHealth } from '../base/data-policy.ts';
 import { type MemberFacts, SAFETY_FACTS, type SafetyFact, type SetDataFacts } from '../base/member-facts.ts';
 import type { Reason } from '../base/reason.ts';
@@ -56,9 +56,9 @@ const problem = (severity: DataProblem['severity'], why: Reason | null, member?:
     : [{ severity, why, ...(member !== undefined && { member }) }];
 
 function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
-  // Profiles that give their own health verdicts cover databases that have no leader, or whose leader may be in another
-  // StatefulSet. For those profiles, a missing leader is a problem only if the database uses a quorum and all its
-  // followers report being unhealthy.
+  // A missing leader is normally a problem. But a profile that reports each member's health itself (`verdicts`) may
+  // describe a database with no leader, or with its leader in another StatefulSet. For such a profile, report a missing
+  // leader only if the database uses a quorum and all followers report being unhealthy.
   const followers = members.filter(({ role }) => role === 'follower');
   const needsLeader =
     verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));

@@ -8,8 +8,8 @@ import { DATA_PROFILE_CRD } from '../crds/data-profile.ts';
 import { type DataProfile, FACT_NAMES, profileOf } from '../databases/profile.ts';
 
 /**
- * Validates a DataProfile that has not passed through an API server, and returns its profile. This also rejects unknown
- * facts, which the CRD accepts.
+ * Validates a DataProfile that has not passed through an API server, and returns its profile. The check is stricter
+ * than the CRD's schema, because it rejects unrecognized fact names.
  */
 export function checkedProfile(object: KubeObject): DataProfile {
   const schema: Schema = DATA_PROFILE_CRD.spec.versions[0].schema.openAPIV3Schema;

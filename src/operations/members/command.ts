@@ -30,8 +30,9 @@ export const hasPassword = ({ passwordFile, passwordVariable, secret }: Connecti
   (passwordFile ?? passwordVariable ?? secret) !== undefined;
 
 /**
- * Adds environment variables to a profile's command. The profile discovers values in the container's command line. The
- * policy's connection settings override those values.
+ * Prefixes a profile's command with environment variables, such as the database's port. The profile's `discover`
+ * patterns extract the values from the container's command line. The DataPolicy's `connection` settings take precedence
+ * over discovered values.
  */
 export function commandIn(
   container: Container | undefined,

@@ -126,8 +126,8 @@ async function observeMember(
     } catch (error) {
       answers.push(error);
       if (Object.keys(query.facts).length > 0) silent ??= (error as Error).message;
-      // If a query could have reported an objection to a disruption, its failure counts as an objection. Otherwise a
-      // failed query would allow the disruption.
+      // Treat each verdict that the failed query should have supplied, such as `mayStop`, as false. Otherwise the
+      // failure would look like "no objection", and would allow the member to be disrupted.
       const skipped = error instanceof MemberTimeout ? profile.observe.slice(profile.observe.indexOf(query)) : [query];
       for (const { facts } of skipped) Object.assign(objections, unanswered(facts, error as Error));
       // After a timeout, skip the member's remaining queries, which would time out as well.

@@ -12,7 +12,8 @@ linked() {
     return
   done
 }
-# PostgreSQL's WAL and tablespaces, and MySQL's databases. A tablespace that has only temporary files does not count.
+# Find symbolic links to PostgreSQL's WAL and tablespaces, and to MySQL's databases. A tablespace that has only
+# temporary files does not count.
 for each in "$1"/* "$1"/pg_tblspc/*; do
   [ ! -L "$each" ] || linked "$each" "$each/archive_status" "$each"/PG_*/[0-9]*/* "$each"/*.ibd "$each"/*.frm
 done

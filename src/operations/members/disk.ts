@@ -36,9 +36,12 @@ function isPersistent(path: string, { container, pod }: Peer): boolean {
 type Reports = Readonly<Record<string, Report>>;
 
 /**
- * Adds the result of a disk check to the reports. A full disk marks the leader as refusing writes, and data outside a
- * persistent volume keeps a member from stopping. The check runs only on the leader. Followers replicate its directory
- * layout, so the paths found there are compared with each member's own mounts.
+ * Checks the leader's disk, and adds the results to the reports:
+ * - If the disk is full, the leader is marked as refusing writes.
+ * - If a member has data outside its persistent volumes, that member may not stop.
+ *
+ * Followers replicate the leader's directory layout, so their disks are not read. Instead, the paths found on the
+ * leader are compared with each member's own mounts.
  */
 export async function withDiskChecked(reports: Reports, session: Session): Promise<Reports> {
   const leader = session.members.find(({ name }) => reports[name]?.role === 'leader');

@@ -32,9 +32,9 @@ const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
   profile.reports ?? SAFETY_FACTS.filter((name) => declares(profile, DECLARED_BY[name]));
 
 /**
- * Returns the safety facts that a profile should check, but does not. Only `identity` and `writes` are expected from a
- * database that gives its own verdicts or uses a quorum. Its verdicts or log positions already cover links, commits and
- * sole copies.
+ * Returns the safety facts that a profile should check, but does not. Normally all safety facts are expected. A
+ * database that judges its members' health itself (`verdicts`) or uses a quorum (`votes`) needs only `identity` and
+ * `writes`, because its verdicts or log positions already cover the rest.
  */
 export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
   const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;
@@ -44,8 +44,8 @@ export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts
 
 function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
   if (verdicts === true && name !== 'link' && name !== 'commit') return true;
-  // A single leader need not report `soleCopies`. The log positions already show which data the followers lack, and the
-  // leader is never removed.
+  // `soleCopies` is the data that no other member has. The leader of a database without a quorum need not report it:
+  // the log positions already show which data the followers lack, and such a leader is never removed.
   if (name === 'soleCopies') return role !== 'leader' || votes;
   if (name === 'link') return role !== 'leader';
   return (name !== 'writes' && name !== 'commit') || (role !== 'follower' && learner !== true);
@@ -59,9 +59,9 @@ function unlessIncomplete(report: Report, { requires = [] }: DataProfile): Repor
 }
 
 /**
- * A PostgreSQL standby that has just connected can report that it has received less than it has applied. Until the
- * leader's next write, it gives the start of a WAL segment as its received position. In that case, this function uses
- * the applied position instead.
+ * Raises a connected follower's received position to its applied position, if that is higher. A PostgreSQL standby that
+ * has just connected needs this correction: until the leader's next write, the standby reports the start of a WAL
+ * segment as its received position.
  */
 function withAppliedReceived(report: Report): Report {
   const { received, applied, link } = report;

@@ -66,15 +66,15 @@ function whyBehind(report: MemberFacts, data: SetDataFacts, maxLag: number): Rea
 }
 
 /**
- * Returns null for a healthy member. If the database gives its own verdicts, they replace the lag check. Otherwise the
- * member must hold the leader's data, be replicating and have caught up.
+ * Returns why a member is unhealthy, or null. A healthy member holds the leader's data, is replicating, and has caught
+ * up. The lag check is skipped if the database judges its members' health itself (`verdicts`).
  */
 export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: number): Reason | null =>
   whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
 
 /**
- * Detects several leaders of the same data. Roles are ignored if the database judges its members' health itself and
- * reports no data identity.
+ * Detects split brain: several leaders in the same shard. If the database judges its members' health itself
+ * (`verdicts`), a leader counts only if its report includes the `identity` fact, which says which data it holds.
  */
 export function whySplit(data: SetDataFacts): Reason | null {
   for (const shard of new Set(data.members.map((each) => each.shard))) {

@@ -19,8 +19,8 @@ import { responds } from './verdicts.ts';
 const MIN_ITEMS = 20;
 
 /**
- * Detects data loss in a database that is identified by its replication stream. The stream gets a new ID at every
- * restart, so a changed ID counts as a loss only if the key count confirms it.
+ * Detects data loss in a database whose identity is the ID of its replication stream. That ID changes at every restart,
+ * so a new ID counts as a loss only if the number of keys has dropped too.
  */
 function lossOfStream(known: KnownData, member: string, { id, parent, items, empty }: Identity): Reason | null {
   const { items: highest, position = 0 } = known;
@@ -78,8 +78,8 @@ function recordAfter(
       const { run: lastRun, ...lost } = known.lost;
       if (lastRun === undefined) return known;
       if (loss !== null) return { ...known, lost: { ...lost, run } };
-      // The leader no longer looks behind, but it has not restarted, and only a restart could bring the lost data back.
-      // New writes have merely taken it past the recorded position, so keep reporting the loss.
+      // A loss was recorded earlier, and the leader no longer looks behind. Lost data can come back only with a
+      // restart. If there was none, new writes have merely moved the position forward, so keep reporting the loss.
       if (lastRun === run) return { ...known, lost };
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
@@ -133,8 +133,8 @@ export function withLossAccepted(
     history.filter(({ lost }) => lost === undefined),
     sets,
   );
-  // The other members may still have the old data. In most databases, their data ID then differs from the leader's. In
-  // MySQL, every server has a different ID anyway, so those members have to be listed in `survivors`.
+  // Followers may still have the data that the leader lost. In most databases, such a follower has a different data ID
+  // than the leader. In MySQL, all servers have different IDs anyway, so list the followers in `survivors`.
   const isPerServer = data.members.some(({ identity }) => identity?.known && identity.value.of === 'server');
   if (!isPerServer || !history.some(({ lost }) => lost)) return accepted;
   if (accepted.history === undefined) return { ...data, history };

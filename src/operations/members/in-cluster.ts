@@ -9,9 +9,11 @@ import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
 /**
- * The cluster's DataProfiles, followed by the built-in ones. A missing CRD (404) or a lack of permission (403) counts
- * as an empty list. Any other error is thrown, because ignoring it would leave members unqueried. The option `strictly`
- * throws on 403 too, because an API server that has just started returns 403 to every client.
+ * Returns the cluster's DataProfiles, followed by the built-in profiles. If listing fails, the error decides:
+ * - 404 (no CRD) counts as an empty list.
+ * - 403 counts as an empty list too, unless `strictly` is set. That option exists because a 403 can be temporary: an
+ *   API server that has just started returns it to every client.
+ * - Any other error is thrown, because ignoring it would leave members unqueried.
  */
 export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
   const meansNone = strictly ? [404] : [403, 404];

@@ -68,9 +68,10 @@ interface Lags {
 const NO_LAGS: Lags = { received: null, applied: null };
 
 /**
- * Returns a member's lag behind the leader, or null if unknown. If there is no leader, the lag is measured against the
- * longest log of the latest term. That is only a fallback, because a follower's log may be the longest just because the
- * follower was queried last.
+ * Returns how far a member is behind the leader. An unknown lag is null.
+ *
+ * Without a leader, the lag is measured against the longest log of the latest term. That is less reliable, because a
+ * follower that was queried later than the others can have the longest log for that reason alone.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;

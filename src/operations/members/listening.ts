@@ -8,7 +8,7 @@ const ON_THE_WAY = /dialing backend|upgrade connection|proxyconnect|through the 
 
 /**
  * Whether an error shows that the database refused the connection. An error with a Node.js system error code does not
- * count, because it means that this process's own connection failed.
+ * count: it means that Perdure's own connection to the API server failed.
  */
 const isRefusal = ({ code, message }: Error & { readonly code?: unknown }): boolean =>
   typeof code !== 'string' && REFUSED.test(message) && !ON_THE_WAY.test(message);

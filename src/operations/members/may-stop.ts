@@ -45,8 +45,8 @@ export function whyCommitsNeed(name: string, data: SetDataFacts, purpose: 'resta
 }
 
 /**
- * Why a restart could discard data that only this member has. If the database gives its own verdicts, its `mayStop`
- * verdict covers this case.
+ * Why a restart could discard data that no other member has. The check is skipped if the database judges its members
+ * itself (`verdicts`), because the database's `mayStop` verdict already covers that risk.
  */
 export const whyRestartDiscards = (member: MemberFacts, { verdicts }: SetDataFacts): Reason | null =>
   verdicts === true || (member.soleCopies?.known && member.soleCopies.value.volatile !== true)
@@ -109,8 +109,8 @@ function mayBeLastInSync(member: MemberFacts, data: SetDataFacts, maxLag: number
 }
 
 /**
- * Why another member's state keeps this member from stopping. If the other member is merely lagging, this member is
- * blocked only if it could be the last in-sync follower.
+ * Why the state of `other` keeps `member` from stopping, or null. If `other` is merely lagging, `member` may still
+ * stop, unless `member` could be the last in-sync follower.
  */
 export function whyOtherObjects(
   member: MemberFacts,
@@ -139,8 +139,8 @@ export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): bo
   if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
   if (!data.votes && received === null && data.members.length > 1) return null;
   if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;
-  // If the leader reports no term, the database has no failover. The member then comes back as the leader, with
-  // whatever it has persisted.
+  // If the leader reports no term, the database has no failover. A restarted leader then leads again, with only the
+  // data that it had persisted. So it may stop only if it persists its data.
   const returnsAsLeader = role === 'leader' && term === null && !data.votes;
   return returnsAsLeader && persistent !== undefined ? persistent : true;
 }

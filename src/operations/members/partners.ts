@@ -23,8 +23,8 @@ function isOtherComponent(other: StatefulSet, set: StatefulSet): boolean {
 }
 
 /**
- * Finds the other StatefulSets of the same database, such as the replicas of a primary. A candidate counts if the same
- * chart installed it as another component. It also counts if this set's pod template names it.
+ * Finds the other StatefulSets of the same database, such as the replicas of a primary. A candidate counts if it is
+ * another component of the same chart installation, or if the pod template of `set` refers to the candidate.
  */
 export function discoverPartners(
   set: StatefulSet,

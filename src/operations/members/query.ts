@@ -18,8 +18,8 @@ type Reports = Readonly<Record<string, Report>>;
 const MAX_REQUERIES = 8;
 
 /**
- * Queries all members at once, then queries lagging followers again. The leader's first report is kept, so its position is a fixed
- * target that a healthy follower reaches even under constant writes.
+ * Queries all members at once, then queries lagging followers again. Under constant writes, even a healthy follower
+ * trails the leader's latest position. So the position in the leader's first report is kept as a fixed target.
  */
 async function observe(profile: DataProfile, session: Session): Promise<Reports> {
   const driver = driverOf(profile);
@@ -86,8 +86,8 @@ function withPositions(members: readonly MemberFacts[], profile: DataProfile) {
 }
 
 /**
- * Drops a discovered StatefulSet if both it and the main StatefulSet have a leader, because it is then a different
- * database.
+ * Returns the StatefulSets that really belong to the database. A `discovered` set is only presumed to belong. If it has
+ * a leader while the main StatefulSet has one too, it is a separate database, and is dropped.
  */
 function relatedSets({ sets, profile }: DatabaseAccess, reports: Reports): readonly RunningSet[] {
   const leads = ({ pods }: RunningSet): boolean =>

@@ -31,8 +31,8 @@ export interface DatabaseAccess {
 const ACTION_TIMEOUT_SECONDS = 30;
 
 /**
- * Returns the StatefulSet's facts. During a backup, `set` may be a Deployment, which has no ordinals or
- * `updateStrategy`, and so gets empty facts.
+ * Derives the members and the update revision of a StatefulSet. During a backup, `set` may be a Deployment instead. A
+ * Deployment has neither an `updateStrategy` nor ordinals, and gets an empty result.
  */
 const factsOfSet = ({ set, pods }: RunningSet) =>
   set.spec.updateStrategy !== undefined

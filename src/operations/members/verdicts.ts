@@ -28,7 +28,8 @@ export const whyRecovering = ({ name: member, recovering }: MemberFacts): Reason
   recovering?.value === true ? verdicts.MemberRecovering({ member, ...causeOf(recovering) }) : null;
 
 /**
- * The database's objection to a member's health. Like the next two functions, returns null if there is no such verdict.
+ * Why the database itself considers a member recovering or unhealthy. Like the other `objectionTo…` functions, this
+ * returns null both for a favourable verdict and for a missing one.
  */
 export const objectionToHealth = (report: MemberFacts): Reason | null =>
   whyRecovering(report) ??

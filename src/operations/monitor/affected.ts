@@ -1,5 +1,5 @@
-// Finds the StatefulSets that a change to an object affects. Any StatefulSet that is missed here is updated by the
-// periodic diagnosis of all StatefulSets.
+// Finds the StatefulSets that are affected when an object changes. Missing one only delays its update, because the
+// monitor also diagnoses all StatefulSets periodically.
 
 import { deepEqual } from '../../base/json.ts';
 import { objectKey } from '../../client/meta.ts';
@@ -12,8 +12,8 @@ import type { ClusterCache } from './cluster-cache.ts';
 import { kindOf, LISTS, type ListName, stemOf } from './lists.ts';
 
 /**
- * The keys of the StatefulSets that a claim may belong to. A claim is named TEMPLATE-SET-ORDINAL, and both names may
- * contain hyphens, so `data-my-db-0` could belong to `my-db` or to `db`.
+ * The keys of the StatefulSets that a claim may belong to. A claim is named TEMPLATE-SET-ORDINAL, and both TEMPLATE and
+ * SET may contain hyphens, so `data-my-db-0` could belong to `my-db` or to `db`.
  */
 export const setsOfClaim = (namespace: string | undefined, claim: string): string[] =>
   [...stemOf(claim).matchAll(/-(?=(.+))/g)].map(([, name]) => objectKey(namespace, name!));

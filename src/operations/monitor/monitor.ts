@@ -124,8 +124,8 @@ export class Monitor {
       table.queueDue();
       if (isLive) fill.poll();
     }
-    // If changes are still queued, the next tick follows after just 1 ms, which lets pending requests be served in
-    // between.
+    // If changes are still queued, pause for just 1 ms instead of `pauseMs`. That is enough to let the event loop serve
+    // pending requests before the next tick.
     const pauseMs = Math.min(Math.max(TICK_MS, 2 * (clock.monotonic() - startMs)), CHORES_EVERY_MS);
     this.#timer = clock.setTimer(isLive && !table.isCurrent ? 1 : pauseMs, () => this.#tick());
   }

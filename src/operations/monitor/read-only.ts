@@ -8,9 +8,9 @@ const write = (): Promise<never> => refuse('write to the cluster');
 const isSecret = ({ group, resource }: Target): boolean => group === '' && resource === 'secrets';
 
 /**
- * A client that changes no object and reads no Secret. It reaches into a pod, by exec or by the pod proxy, only if
- * `mayQuery` allows that pod. POST requests to such a pod are allowed, because some of a profile's read-only queries
- * use POST.
+ * Wraps a client so that it changes no object and reads no Secret. Exec and pod proxy requests are refused unless
+ * `mayQuery` allows the pod. For an allowed pod, even POST requests pass, because some read-only database queries use
+ * POST.
  */
 export function readOnly(
   client: FullClient,

@@ -52,8 +52,8 @@ export function noteOfEvent(event: Event, { world }: SetState): Note {
 }
 
 /**
- * Converts the DataPolicy's timeline entries to notes, each with a stable ID. They need recording because the policy's
- * status keeps only the last 30.
+ * Converts the DataPolicy's timeline entries to notes, each with a stable ID. The monitor records these notes because
+ * the policy's status keeps only the last 30 entries.
  */
 function policyNotes({ policy, world }: SetState): readonly (readonly [string, Note])[] {
   return (policy?.status?.timeline ?? []).flatMap(({ time, says, reason = '', subject = '', override }) => {
@@ -72,8 +72,8 @@ function policyNotes({ policy, world }: SetState): readonly (readonly [string, N
 const rounded = (lag: number): number => Number(lag.toPrecision(2));
 
 /**
- * Records a set's state. If `state` is undefined, records that the set was deleted. Only Warning events are kept,
- * because Normal events are too numerous.
+ * Records a set's state and its Warning events. Normal events are too numerous to keep. If `state` is undefined,
+ * records that the set was deleted.
  */
 export function recordSet(
   recording: Recording,

@@ -3,7 +3,10 @@ import type { Period } from './types.ts';
 
 export const KEEP_MS = 24 * 3_600_000;
 const MAX_BYTES = 50_000_000;
-/** Time between two calls of `cover` counts as observed if they are at most this far apart. */
+/**
+ * The monitor calls `Recording.cover` regularly while it observes the cluster. If two calls are further apart than
+ * this, the time between them counts as unobserved.
+ */
 const MAX_GAP_MS = 10_000;
 const FLUSH_EVERY_MS = 5000;
 const PRUNE_EVERY_MS = 600_000;
@@ -144,8 +147,8 @@ export class Recording {
       lines.push(...this.#covered.map(coverLine));
       const fits = bytesOf(lines) <= this.#maxBytes / 2;
       if (!fits && keepMs > 0) continue;
-      // If even the current values exceed the size limit, store nothing, not even the header. Storing only the observed
-      // periods would tell the next run that those periods were fully recorded.
+      // If even the current values are too large, empty the store completely. The observed periods must not be stored
+      // without their samples, or the next run would believe that those periods were fully recorded.
       const kept = fits ? lines : [];
       this.#bytes = bytesOf(kept);
       this.#store?.replace(kept);

@@ -1,5 +1,5 @@
-// What the members of a database report. This process queries them while the UI shows their StatefulSet. Otherwise the
-// reports come from the DataPolicy's status.
+// Prepares the reports of a database's members for the UI. While the UI shows a StatefulSet, the monitor queries its
+// members directly. Otherwise the reports come from the DataPolicy's status.
 import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus } from '../base/data-policy.ts';
 import { conditionOf, containersOf } from '../base/facts/pod-facts.ts';
@@ -70,8 +70,8 @@ export function reportsOf(
 const ROUNDING_MS = 1000;
 
 /**
- * Whether a report still describes the pod. It does not if, since the report was made, the pod was recreated, a
- * container started, or the pod's readiness changed.
+ * Whether a report still describes the pod. A report becomes outdated when the pod is recreated, a container starts, or
+ * the pod's readiness changes.
  */
 export function isAboutCurrentRun({ observedMs }: MemberReport, pod: Pod): boolean {
   const starts = containersOf(pod).map(({ status }) => status?.state?.running?.startedAt);

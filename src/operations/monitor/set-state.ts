@@ -39,9 +39,7 @@ export interface MemberNow extends Member {
   readonly report: MemberReport | undefined;
 }
 
-/**
- * The current state of one StatefulSet. It is built from cache indexes, so a larger cluster does not slow that down.
- */
+/** The current state of one StatefulSet. Building it takes only index lookups, so it stays fast in a large cluster. */
 export interface SetState {
   readonly key: string;
   readonly facts: SetFacts;

@@ -41,7 +41,7 @@ export function observedIn(namespaces: readonly string[], { cache, fill, answers
 }
 
 /**
- * Describes the databases whose health is unknown, because neither this process nor a DataPolicy has queried them. The
+ * Describes the databases whose health is unknown, because neither the monitor nor a DataPolicy has queried them. The
  * result belongs in `Observed.unseen`, which lists what a diagnosis could not read.
  */
 export const unjudged = (sets: readonly StatefulSet[], world: World): Observed['unseen'] =>
@@ -133,8 +133,8 @@ export class SetTable {
       for (const key of queue) {
         queue.delete(key);
         handle(key);
-        // Start timing after the first item. The first diagnosis indexes its namespace, which would use up the budget
-        // in a large namespace.
+        // The first diagnosis has to index its namespace, which can use up the whole budget if the namespace is large.
+        // So start timing after the first item.
         startMs ??= this.#clock.monotonic();
         if (this.#clock.monotonic() - startMs > limitMs) return;
       }
@@ -172,8 +172,9 @@ export class SetTable {
   }
 
   /**
-   * Builds a World with copies of the StatefulSets. The checks cache a World for as long as its StatefulSet objects are
-   * alive. The originals stay in the cluster cache, so they would keep the World from being garbage-collected.
+   * Builds the World (the snapshot that diagnoses read) for a namespace. The checks keep a reference to the World in a
+   * WeakMap keyed by StatefulSet object. The cluster cache's long-lived StatefulSets would therefore keep the World
+   * from being garbage-collected, so the World is built from copies of them.
    */
   #worldOf(namespace: string): World {
     const observed = observedIn([namespace], this.#sources);

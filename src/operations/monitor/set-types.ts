@@ -72,8 +72,8 @@ export interface Members {
   /** Where the reports are from. Absent if there are none. */
   readonly source?: 'members' | 'policy' | undefined;
   /**
-   * `yes` if this process runs commands in the pods while the UI shows their StatefulSet. Any other value is the reason
-   * why no commands are run.
+   * Whether the monitor queries the members, by running commands in their pods, while the UI shows their StatefulSet.
+   * Any value other than `yes` is the reason why not.
    */
   readonly querying: 'yes' | 'disabled' | 'no-profile' | 'needs-secret';
   /** The error from querying the members directly. It is set when the reports come from the DataPolicy instead. */

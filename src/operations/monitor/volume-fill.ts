@@ -110,8 +110,8 @@ export class VolumeFill {
       if (!isStatus(failure, 'Forbidden')) return;
       this.refusal = error;
       this.#round = [];
-      // Do not back off if requests were allowed before. An API server that has just restarted refuses every client for
-      // a moment.
+      // Back off after a 403, unless earlier requests were allowed. In that case the 403 may be temporary: an API
+      // server that has just restarted refuses every client for a moment.
       if (!wasAllowed) this.#nextRoundMs = askedMs + AFTER_REFUSAL_MS;
     } finally {
       this.#pending--;
@@ -124,7 +124,7 @@ export class VolumeFill {
     const { usage: before, pods, error } = this.#nodes.get(node) ?? NOT_ASKED;
     if (error !== next?.error || !deepEqual(pods, next?.pods)) setsOnNode(this.#cache, node).forEach(this.#onChange);
     const available = new Map(before.map((each) => [keyOf(each), `${each.availableBytes} ${each.inodesFree}`]));
-    // Delete this node's old figures. If a claim has moved, its entry may already come from the new node, and stays.
+    // Delete this node's old figures. A claim may have moved, so keep any entry that another node has supplied since.
     for (const each of before) if (this.#claims.get(keyOf(each)) === each) this.#claims.delete(keyOf(each));
     for (const each of next?.usage ?? []) {
       this.#claims.set(keyOf(each), each);

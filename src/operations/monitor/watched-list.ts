@@ -11,8 +11,8 @@ const PAGE = 1000;
 const RETRY_MS = 1000;
 const MAX_FAILED_RETRY_MS = 3000;
 /**
- * The longest delay before a refused list request is retried. Refusals are retried because an API server that has just
- * started refuses every client, and a missing CRD may be installed later.
+ * The longest delay before retrying a list request that got a 403 or 404. Both can be temporary: an API server that has
+ * just started refuses every client, and a missing CRD may be installed later.
  */
 const MAX_REFUSED_RETRY_MS = 60_000;
 
@@ -43,8 +43,8 @@ function trim<T extends KubeObject>(object: T): T {
 }
 
 /**
- * Wraps an Informer, and tracks whether its cache is current. After a failure, the cached objects stay available while
- * a new Informer starts from scratch. That also recovers from an API server whose resource versions have been reset.
+ * Wraps an Informer, and tracks whether its cache is current. After a failure, a new Informer starts from scratch,
+ * which works even if the API server's resource versions were reset. The old cached objects stay available meanwhile.
  */
 export class WatchedList {
   state: ListState = 'loading';

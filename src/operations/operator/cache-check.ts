@@ -67,8 +67,9 @@ async function readLive({ client, informers }: CacheCheckOptions, timely: Timely
 }
 
 /**
- * Verifies that the controller's watches deliver, by comparing its caches with direct reads. A watch can stall without any error
- * while the Lease is still renewed over another connection. Returns the function that stops the checks.
+ * Detects stalled watches by regularly comparing the controller's caches with direct reads. A watch can stall without
+ * any error, while the operator keeps renewing its leader Lease over another connection. Returns the function that
+ * stops the checks.
  */
 export function checkCaches(options: CacheCheckOptions): () => void {
   const { clock, onStale } = options;

@@ -3,8 +3,9 @@ import type { Clock } from '../../base/clock.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type ClientConfig, type Webhook, webhooksOf } from './configuration.ts';
 
-// An API server sends no credentials to a webhook unless its administrator configures some, which managed clusters do not allow.
-// So the webhook's path holds a random token that only readers of the webhook configuration know.
+// Authenticates the API server's calls to the webhook. An API server sends no credentials unless its administrator
+// configures some, and managed clusters do not allow that. So the webhook's URL path contains a random token, which is
+// known only to clients that can read the webhook configuration.
 
 /**
  * How long a token is used. Tokens expire because they can leak: when a webhook call fails, the API server shows the

@@ -35,8 +35,8 @@ export function readValidating(client: Client): Promise<KubeObject> {
 }
 
 /**
- * Reads the MutatingWebhookConfiguration. Undefined with the manifests of an earlier release, which have neither the
- * object nor the permission to read it.
+ * Reads the MutatingWebhookConfiguration. Returns undefined if it is missing or forbidden, which happens when the
+ * operator was installed with the manifests of an earlier release.
  */
 export function readMutating(client: Client): Promise<KubeObject | undefined> {
   return client.get(MUTATING, WEBHOOK).catch((error: unknown) => {

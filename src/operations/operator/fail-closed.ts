@@ -45,10 +45,12 @@ function isProtected(policies: readonly string[]): string {
 }
 
 /**
- * Returns the webhooks that the configuration should have. With `failurePolicy: Ignore`, a request is admitted
- * unchecked if its review goes to an operator replica on a dead node. To prevent that, the webhook is split in two. A
- * copy with `failurePolicy: Fail` gets the requests about StatefulSets that have a DataPolicy. The original gets only
- * the remaining requests.
+ * Returns the webhooks that the configuration should have.
+ *
+ * With `failurePolicy: Ignore`, a request is admitted unchecked if its review goes to an operator replica on a dead
+ * node. If FAIL_CLOSED_ANNOTATION is "true", the webhook is therefore split in two:
+ * - A copy with `failurePolicy: Fail` gets the requests about StatefulSets that have a DataPolicy.
+ * - The original gets all other requests.
  */
 export function withFailClosed(configuration: KubeObject, policies: readonly string[]): readonly Webhook[] {
   const isWanted = configuration.metadata.annotations?.[FAIL_CLOSED_ANNOTATION] === 'true' && policies.length > 0;

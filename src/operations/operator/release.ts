@@ -20,9 +20,12 @@ export const isUpdated = ({ metadata, status }: KubeObject): boolean =>
   status?.observedGeneration === metadata.generation && (status.updatedReplicas ?? 0) === (status.replicas ?? 0);
 
 /**
- * Hands rollouts back to Kubernetes by resetting the StatefulSets' partitions. Without the operator, nothing would
- * lower them. By default, a StatefulSet in the middle of a rollout is left unchanged, because the rollout may have been
- * held for a reason. An OperationError then lists those StatefulSets.
+ * Hands rollouts back to Kubernetes by resetting the StatefulSets' partitions, which nothing would lower once the
+ * operator is gone.
+ *
+ * A rollout in progress may have been held for a reason, so its StatefulSet is skipped unless `evenIfRollingOut` is
+ * set.
+ * @throws OperationError that lists the skipped StatefulSets, if there are any
  */
 export async function releaseSets(options: ReleaseOptions): Promise<void> {
   const { client, signal, onProgress, evenIfRollingOut = false } = options;

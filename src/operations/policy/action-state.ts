@@ -132,7 +132,7 @@ export const actionEvent = (
 
 /**
  * Advances or ends the action in the policy's status, according to the current pods. `permit` is the policy's
- * permission to disrupt one member, if the caller has found it to be still in force.
+ * permission to disrupt one member. The caller passes undefined if no permit is in force.
  */
 export function checkAction(given: PolicySnapshot, permit: Permit | undefined): ActionState {
   const { action: stored } = given.status;

@@ -60,8 +60,9 @@ function running(action: ActionStatus, subject: string, snapshot: PolicySnapshot
 }
 
 /**
- * Waits for the stored action, or returns null if there is no need to wait. An action on the next member to be
- * disrupted is not waited for in these cases:
+ * Returns a decision to wait for the unfinished action in `base.action`, or null if there is no need to wait.
+ *
+ * `next` is the member to be disrupted next. An action on that same member causes no wait in two cases:
  * - The action is part of that disruption, such as the `beforeStop` for the member's update.
  * - The member is due for an update, and is either down or named in the user's override.
  */
@@ -111,8 +112,8 @@ export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: Decisio
 }
 
 /**
- * Whether a leaving member must go through a `drain` action. That is also the case if the profile defines only
- * `afterLeave`, because `afterLeave` starts as the successor of a drain in the policy's status.
+ * Whether a leaving member must go through a `drain` action. `afterLeave` can start only as the successor of a drain.
+ * So a profile that defines `afterLeave` but no `drain` still needs a drain, which then does nothing.
  */
 const drains = ({ profile }: PolicySnapshot): boolean =>
   hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');

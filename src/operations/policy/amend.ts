@@ -82,8 +82,8 @@ const policyNameOf = ({ metadata }: KubeObject): string =>
 const isOnDelete = ({ spec }: KubeObject): boolean => spec?.updateStrategy?.type === 'OnDelete';
 
 /**
- * Removes the controller from `managedFields`. Otherwise a server-side apply of a chart that sets the partition would
- * conflict.
+ * Removes the DataPolicy controller from `managedFields` when it writes the partition. If the controller owned that
+ * field, a server-side apply of a chart that sets the partition would conflict.
  */
 function withoutOwnership({ next }: SetUpdate): Amendment {
   const { managedFields = [] } = next.metadata;
@@ -94,9 +94,11 @@ function withoutOwnership({ next }: SetUpdate): Amendment {
 }
 
 /**
- * Adds a `Reconciling` condition to the StatefulSet until all its pods are updated. The policy's partition makes a
- * rollout look complete as soon as `observedGeneration` is current. Clients that use kstatus (Helm 4, Flux) keep
- * waiting if they see the condition. Both fields must change in one write, or a client could stop waiting in between.
+ * Adds a `Reconciling` condition to the StatefulSet until all its pods are updated.
+ *
+ * The policy holds pods back with the partition, so a rollout looks complete as soon as `observedGeneration` is
+ * current. The condition keeps clients that use kstatus (Helm 4, Flux) waiting. It must be added in the same write that
+ * updates `observedGeneration`, or a client could stop waiting between the two writes.
  */
 function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
   const isOurs = ({ type, reason }: Condition): boolean => type === RECONCILING.type && reason === RECONCILING.reason;

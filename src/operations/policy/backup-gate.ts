@@ -57,8 +57,8 @@ export async function readVerifiedUntil(client: Client, sets: readonly StatefulS
 }
 
 /**
- * Requires a recent verified backup, but only for the first member: a rollout that has begun, or is being undone, must
- * be able to finish.
+ * Requires a recent verified backup before a rollout updates its first member. Later members are not checked, because a
+ * rollout that has begun, or is being undone, must be able to finish.
  */
 export function backupGate({ spec, facts, now, verifiedUntil: until }: ObjectSnapshot): Reason | null {
   const { requireBackupMs } = spec;

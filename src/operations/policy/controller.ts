@@ -36,10 +36,11 @@ import { OutdatedCrd, storeStatus } from './store.ts';
 
 const WORKERS = 8;
 /**
- * A reconciliation that takes longer than `afterMs` frees its worker, and at most `limit` may do so at once. When a
- * node dies, many policies wait for a query to time out, and they must not occupy all workers. When the API server is
- * slow, every reconciliation is slow. `limit` then keeps them from using up the connection pool, which the Lease
- * renewal needs too.
+ * When a node dies, many reconciliations wait for a query to time out, and could occupy all workers. So a
+ * reconciliation that takes longer than `afterMs` frees its worker, and continues in the background.
+ *
+ * At most `limit` reconciliations run in the background. Otherwise a slow API server would send all of them there, and
+ * they would use up the connection pool, which the Lease renewal needs too.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;
@@ -56,9 +57,9 @@ export interface DataPoliciesOptions extends DatabaseClientOptions {
 interface LastQuery {
   /** Monotonic milliseconds. */
   readonly at: number;
-  /** The idle query interval of the profile that was used. */
+  /** How often to query the members while the policy has nothing to do, according to the profile that was used. */
   readonly idleSeconds: number | undefined;
-  /** The share of the idle interval after which the next query is due. */
+  /** The fraction of the idle interval to wait before the next query. It varies at first, to stagger the policies. */
   readonly idleShare: number;
 }
 
@@ -254,9 +255,9 @@ export class DataPolicies {
   }
 
   /**
-   * Returns the share of the idle interval to wait before the next idle query. Each policy starts with a different
-   * share, to spread the load. That share applies until the first idle query, even if the members are queried for other
-   * reasons before then.
+   * Returns the fraction of the idle interval to wait before the next idle query. Normally that is 1, but each policy
+   * starts with a different fraction, so that the policies do not all query at once. A policy keeps its initial
+   * fraction until its first idle query, even if its members are queried for other reasons before then.
    */
   #nextIdleShare(key: string, snapshot: ObjectSnapshot): number {
     const last = this.#queries.get(key);
@@ -275,8 +276,8 @@ export class DataPolicies {
     const { driver, idleSeconds } = snapshot.profile ?? {};
     const key = keyOf(target.policy);
     const idleShare = this.#nextIdleShare(key, snapshot);
-    // With a driver, the interval starts after the query. The driver's tools may take longer than the interval, and
-    // would otherwise run nonstop.
+    // The interval is normally measured from the start of the query. But a profile with a driver runs database tools
+    // that may take longer than the interval, and would then run nonstop. So for a driver, measure from the end.
     this.#queries.set(key, { at: driver === undefined ? startedAt : clock.monotonic(), idleSeconds, idleShare });
     return { ...target, snapshot };
   }
@@ -292,8 +293,8 @@ const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration
   observedGeneration > 0 && observedGeneration !== generation;
 
 /**
- * Whether an update to a policy needs a reconciliation. Status changes count only if the permit or the action now
- * refers to another pod, because the admission webhook writes those two fields too.
+ * Whether an update to a policy needs a reconciliation. Most status changes are the controller's own, and are ignored.
+ * But the admission webhook writes `permit` and `action` too, so those count if they now refer to another pod.
  */
 const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||

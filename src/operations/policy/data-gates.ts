@@ -1,5 +1,5 @@
-// The safety checks (gates) that use the members' data identity, replication links, writability, and data that only one
-// member holds.
+// Safety checks (gates) that decide whether a member may be restarted or removed, based on what the members report
+// about their data and its replication.
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
@@ -50,8 +50,8 @@ const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
   data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
 
 /**
- * Objects if a member's log position is unknown, because the member could be ahead of the leader. Members with a
- * `healthy` verdict are exempt, because the driver has already checked for that.
+ * Objects if a member's log position is unknown, because the member could be ahead of the leader. A member whose report
+ * has a `healthy` verdict is exempt, because the database's driver has already checked whether it is ahead.
  */
 const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
   received === null && healthy === undefined && !data.votes && data.verdicts !== true && data.members.length > 1
@@ -59,8 +59,8 @@ const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, da
     : null;
 
 /**
- * Objects if a Ready member's state is unknown, because that member could be the leader. It might lack the stopping
- * member's data. It might also need the stopping member's acknowledgements to commit.
+ * Blocks a restart while the state of any Ready member is unknown, because that member could be the leader. Such a
+ * leader might lack data that the restarting member has, or need the restarting member to acknowledge commits.
  */
 function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const { name: member, pod } of allMembers(snapshot)) {
@@ -181,8 +181,9 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
 }
 
 /**
- * Before one member is removed, checks the others that the same scale-down will remove. One of them could be a second
- * leader. That would otherwise be noticed only at its own turn, when it might be the only replica left.
+ * Before `pod` is removed, checks the other members that the same scale-down will remove, because one of them could be
+ * a second leader. If each member were checked only at its own turn, the second leader might be the only replica left
+ * by the time it was noticed.
  */
 function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {

@@ -39,9 +39,11 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
 }
 
 /**
- * The next step of a scale-down or rollout. Members are handled from the highest ordinal down, each after the previous
- * member is healthy again. Lowering the partition to a member updates it; between rollouts the partition is above all
- * members.
+ * Decides the next step of a scale-down or rollout. Members are handled from the highest ordinal down, each after the
+ * previous member is healthy again.
+ *
+ * Between rollouts, the StatefulSet's partition is kept above all members, so that none is updated. To update a member,
+ * the policy lowers the partition to that member.
  */
 export function decide(snapshot: PolicySnapshot): Decision {
   if (snapshot.override === END_PERMIT) return withoutPermit(snapshot);
@@ -57,8 +59,8 @@ export function decide(snapshot: PolicySnapshot): Decision {
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
-  // The permit's `beside` field lists other members that are still down, and they must not be forgotten. Carry the list
-  // over to the new permit. If the decision has no permit, create one for these members.
+  // A permit allows one member to be disrupted. Its `beside` field lists other members that are still down. To keep
+  // track of them, carry that list over to the decision's permit, or create a permit if the decision has none.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
   const { permit } = decision;

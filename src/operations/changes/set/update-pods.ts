@@ -1,4 +1,4 @@
-// Brings the pods of a recreated StatefulSet up to its manifest.
+// Updates the existing pods of a recreated StatefulSet to match the new manifest.
 
 import { deepEqual } from '../../../base/json.ts';
 import { CONTROLLER_REVISIONS, PODS } from '../../../client/resources.ts';
@@ -17,7 +17,7 @@ import { look, type View } from '../gate/view.ts';
 import { hasOtherService, lacksClaims, restartingChanges } from './compare.ts';
 import { setsOf } from './replace.ts';
 
-/** The changes that a member can get only by restarting. */
+/** Lists the changes in the `wanted` manifest that a member's pod lacks, and can get only by restarting. */
 async function missingFrom(
   { pod }: Member,
   { context, options }: Run,

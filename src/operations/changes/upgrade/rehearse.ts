@@ -1,5 +1,5 @@
-// Backs a workload up, and tries its upgrade on a copy. The copy is a restore test in which the old image loads the
-// data and the new image starts on it.
+// Backs a workload up, and rehearses its upgrade on a temporary copy. The rehearsal runs as a restore test: the old
+// image loads the backup, and the new image then starts on the loaded data.
 
 import { NAMESPACES, SECRETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';

@@ -82,16 +82,16 @@ async function upgradeMember(run: Run, name: string, target: Target): Promise<vo
 }
 
 /**
- * Checks that the members would keep their data with the new image, and that the image can read it. The safety checks
- * before each restart cover this too, but they run only after the pod template has been changed.
+ * Checks, before the pod template is changed, that the members would keep their data and that the new image can read
+ * that data. The safety checks before each restart test the same, but by then the template has already been changed.
  * @throws OperationError
  */
 function checkTemplate(run: Run, view: View, { image, series }: Target): void {
   const { snapshot } = view;
   const { set, members } = snapshot.facts;
   const next = { ...snapshot, facts: { ...snapshot.facts, set: withImage(set, dataImage(set, snapshot), image) } };
-  // Only a DataPolicy records which data formats an image can read. If there is no policy, trust the new image to read
-  // the data, provided that the upgrade path is supported.
+  // `formatBarrier` needs a record of which data formats an image can read. A DataPolicy keeps that record. Without a
+  // policy there is none, so trust the new image to read the data, provided that the upgrade path is supported.
   const isVouchedFor = series !== undefined && !hasPolicy(view);
   const [why] = [
     ...members.map(({ pod }) => pod && lossByTemplate(pod, next)),

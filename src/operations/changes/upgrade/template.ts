@@ -1,4 +1,4 @@
-// The StatefulSet during and after an upgrade.
+// Reads the record of an unfinished upgrade from a StatefulSet, and edits the containers in its pod template.
 import { parsedObject } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { withPod } from '../../backup/restore/isolation.ts';

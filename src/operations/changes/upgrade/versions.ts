@@ -16,7 +16,7 @@ export interface ReleaseRules {
   readonly needsOwnFormat?: boolean;
   /**
    * `series` is the first release series in which every member reports a data format. An older member that reports no
-   * format blocks the upgrade. `advice` then tells the user what to do.
+   * format cannot be upgraded to that series or a later one. `advice` then tells the user what to do.
    */
   readonly formatSince?: { readonly series: string; readonly advice: string };
   /** Whether even a patch upgrade is irreversible. */

@@ -8,7 +8,7 @@ export LC_ALL=C
 cd "$2"
 work=$TMPDIR/${2##*/}
 with_xattrs() { tar --numeric-owner --blocking-factor=128 --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
-# Each file system has its own lost+found, so it is copied only if fsck has put files there.
+# Runs find on the volume. Each file system has its own lost+found, so that is skipped unless fsck has put files there.
 entries() { find . -path ./lost+found -type d \( ! -readable -o -empty \) -prune -o ! -type s "$@"; }
 fields() { cut -z -d ' ' -f "$@"; }
 
@@ -50,8 +50,8 @@ pack() { with_xattrs -cf - --format=pax --sparse --no-recursion --null --files-f
 has_perl() { perl -MConfig -MFcntl -e 1 2>/dev/null; }
 
 unpack() {
-  # Clear the directories' attributes, because tar never removes attributes from an existing directory. Every directory
-  # is about to be sent again with its current attributes.
+  # tar never removes extended attributes from an existing directory, so clear them first. Nothing is lost, because the
+  # archive contains every directory with its current attributes.
   if has_perl; then entries -type d ! -name . -print0 | perl -e "$clear_xattrs_pl" || return; fi
   # Only root can set file owners or change the mode of the mount point, so skip both for other users.
   if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
@@ -64,7 +64,7 @@ patch_files() {
   perl -e "$patch_pl" "$1" <"$work.send" >"$work.rest" && mv "$work.rest" "$work.send"
 }
 
-# Arguments: listen or connect, address, port, key.
+# Carries a stream directly between two mover pods. Arguments: "listen" or "connect", address, port, key.
 link() { PERDURE_LINK_KEY=$4 perl -e "$link_pl" "$1" "$2" "$3" "$work.sum"; }
 print_sum() { [ -e "$work.sent" ] && cat "$work.sum"; }
 

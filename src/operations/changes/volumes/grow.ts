@@ -16,8 +16,8 @@ import { checkQuota } from './quota.ts';
 import { claimInService } from './swap.ts';
 
 /**
- * How long to wait for a mounted file system to grow before the member is restarted instead. A kubelet expands the file
- * system at the pod's next sync, which comes every 60 to 90 s.
+ * How long to wait for a mounted file system to grow before restarting the member instead. The wait allows for the
+ * kubelet, which expands the file system only when it syncs the pod, every 60 to 90 s.
  */
 const ONLINE_MS = 3 * 60_000;
 

@@ -79,9 +79,11 @@ export function placedLike(
 }
 
 /**
- * The topology key of a hard spread constraint that prevents a member from running at the destination. Scheduling a
- * mover would not reveal the conflict, because the mover lacks the members' labels and so does not count towards the
- * skew. `others` are the namespace's other pods.
+ * Finds a hard topology spread constraint that keeps a member from running at the destination, and returns its topology
+ * key. `others` are the namespace's other pods.
+ *
+ * Scheduling a mover there would not reveal the conflict, because a mover lacks the members' labels and so does not
+ * count towards the skew.
  */
 export function spreadAgainst(
   { spec: { template } }: StatefulSet,

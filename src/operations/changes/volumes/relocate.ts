@@ -1,4 +1,5 @@
-// Copies a member's claims to new volumes while it runs, stops it, copies the rest, and starts it on the copies.
+// Moves a member to new volumes: copies the data while the member runs, stops the member, copies what has changed
+// since, and starts the member on the copies.
 import { quantityValue } from '../../../base/quantity.ts';
 import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -22,7 +23,10 @@ import { restartOnVolumes } from './restart-on.ts';
 import { claimInService } from './swap.ts';
 
 export interface CopyOptions extends MoverOptions {
-  /** Also compares the contents of all files, which reads both volumes while the member is down. */
+  /**
+   * Verifies the copy by file contents as well as by the file listing. This reads the old and the new volume in full
+   * while the member is down.
+   */
   readonly checksums?: boolean | undefined;
   /** Between nodes, sends the data unencrypted over the pod network instead of through the API server. */
   readonly direct?: boolean | undefined;

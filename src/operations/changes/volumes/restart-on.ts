@@ -20,8 +20,9 @@ interface Exchange {
 }
 
 /**
- * The safety checks for putting a member back on its old volumes, if it was never healthy on the new ones. The new
- * volumes are kept, so none of their data is lost. Doubts about that data therefore do not block the restart.
+ * The safety checks for restarting a member on its old volumes, after it never became healthy on the new ones.
+ * `answers` lists the DataPolicy refusals that may be overridden. Those refusals are doubts about the data on the new
+ * volumes, which are kept, so none of that data is lost.
  */
 export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>
@@ -38,8 +39,8 @@ export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
 });
 
 /**
- * Puts a member back on its old volumes if its new pod could not be scheduled. Only this case is rolled back
- * automatically, because a member that has run on the copy may have accepted writes.
+ * Puts a member back on its old volumes after its new pod could not be scheduled. This is safe to do automatically
+ * because the pod never ran. A member that has run on a copy of its volumes may have accepted writes there.
  */
 const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet): Promise<void> =>
   restart(run, member, { ...gateBackTo(kept), staysBroken: !run.journal.state.disruption?.wasHealthy }, async () => {

@@ -20,8 +20,8 @@ export const whyTooFull = (claim: string, used: number, room: number): string | 
     : undefined;
 
 /**
- * Checks that the member's data fits the new claim. The data is measured in the member's pod, so that planning can
- * refuse early. If that measurement fails, the check passes, because the pod that copies the data measures it again.
+ * Checks that the member's data fits the new claim, so that a move can be refused while it is still being planned. If
+ * the data cannot be measured in the member's pod, the check passes: the pod that copies the data measures it later.
  * @throws OperationError
  */
 export async function checkFits({ context: { client, clock } }: Run, pod: Pod, claim: KubeObject): Promise<void> {

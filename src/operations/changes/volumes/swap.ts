@@ -140,7 +140,7 @@ export async function settleSwap(run: Run): Promise<boolean> {
     await createSet(context, outgoing).catch((error: unknown) =>
       isStatus(error, 'AlreadyExists') ? undefined : Promise.reject(error),
     );
-  // Move the old volumes to their out-of-service claims first, so that no pod can start on them any more.
+  // `kept` comes first, so that the old volumes leave the member's claims first and no pod can start on them any more.
   await rebind(context, namespace, [...kept, ...incoming.bindings], () => freeClaims(run, outgoing));
   await forgetSet(context, incoming);
   const names = [

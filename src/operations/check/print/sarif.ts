@@ -31,8 +31,8 @@ export function sarifReport(report: Report, version: string): string {
           locations: [locationOf(finding, report)],
           partialFingerprints: {
             'perdure/v1': keyOf(finding),
-            // This is the only fingerprint that GitHub reads. We supply it because the location may not be a real file,
-            // in which case GitHub cannot compute the fingerprint itself.
+            // GitHub reads no fingerprint but `primaryLocationLineHash`, and cannot compute it for a location that is
+            // not a real file. So we supply the value.
             primaryLocationLineHash: `${createHash('sha256').update(keyOf(finding)).digest('hex').slice(0, 16)}:1`,
           },
         })),

@@ -56,7 +56,7 @@ function findingText(finding: CheckFinding, first: boolean, report: Report, opti
   return [head, ...ruleText, ...ways.map((way) => fixText(way, inManifests, options))].join('\n');
 }
 
-/** Formats a fix. If manifests were checked and the fix has a patch, it is shown as YAML, otherwise as commands. */
+/** Formats a fix as commands. When manifests were checked, a fix that has a patch is shown as YAML instead. */
 function fixText(fix: Fix, inManifests: boolean, options: PrintOptions): string {
   const { width, paint } = options;
   const { patch, commands } = fix;

@@ -45,8 +45,8 @@ const editJob = ({ namespace }: Target, job: KubeObject, does: string) =>
   fix(does, kubectl(namespace, 'edit', 'cronjob', job.metadata.name ?? ''));
 
 /**
- * Whether a job takes a full backup. A job that runs only `perdure backup --log` does not, and an archived log alone
- * cannot be restored.
+ * Whether a job takes a full backup. `perdure backup --log` does not count: it archives the database's log, which
+ * cannot be restored without a full backup.
  */
 const isFullBackup = (job: KubeObject): boolean =>
   !scriptsOf(job).every((text) => /perdure\W+backup.* --log(\s|$)/.test(text));

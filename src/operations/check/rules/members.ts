@@ -160,8 +160,8 @@ export const parallelLeader = check({
     const { database, set, replicas, world, spec } = target;
     if (set.spec.podManagementPolicy !== 'Parallel' || replicas < 2 || !database?.hasLeader || database.votes)
       return null;
-    // Parallel is correct if any member can be the leader. OrderedReady would wait forever whenever the leader is not
-    // the first pod.
+    // Report nothing if any member can become the leader. Such a database needs Parallel: under OrderedReady, the first
+    // pod could wait forever for a leader whose pod has not been created yet.
     if (runsPatroni(set) || ELECTS_LEADER.test(JSON.stringify(spec))) return null;
     const leader = reportsOf(set, world)?.members.find(({ role }) => role === 'leader');
     if (leader !== undefined && leader.name !== firstPod(target)) return null;

@@ -83,8 +83,8 @@ export const networkPolicyBlocks = check({
     const { policies, port } = peers;
     const needsPeers = database !== null && (database.votes || database.hasLeader || database.peerPorts !== undefined);
     const usesPort = port === undefined || main.ports?.some(({ containerPort }) => containerPort === port);
-    // Lower the severity if all pods are Ready, because the traffic seems to get through. The network plugin might
-    // ignore NetworkPolicies. A plugin-specific policy might also allow the traffic.
+    // Lower the severity if all pods are Ready, because the traffic then seems to get through. That can happen if the
+    // network plugin ignores NetworkPolicies, or if a plugin-specific policy allows the traffic.
     const seemsToWork = !world.observed.written && setFacts(set, world).ready === replicas;
     return {
       severity: needsPeers && usesPort && !seemsToWork ? 'warning' : 'risk',

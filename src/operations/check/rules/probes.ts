@@ -19,8 +19,9 @@ const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 const actionOf = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ').trim();
 
 function needsQuorum({ database }: Target, probe: Probe): boolean {
-  // If the image is not a known database, try the patterns of all databases, because a probe's command shows which
-  // database it is for. A generic HTTP path such as /health does not show that, so no pattern is tried on it.
+  // Each database has a pattern for probes that need a quorum. If the image is not a known database, try all patterns,
+  // because a probe's command is specific to its database. The exception is a generic HTTP path such as /health, which
+  // could belong to any program.
   const candidates = database !== null ? [database] : /^\/\w+$/.test(actionOf(probe)) ? [] : DATABASES;
   return candidates.some(({ quorumProbes }) => quorumProbes?.test(actionOf(probe)));
 }

@@ -60,8 +60,8 @@ export const heapTooLarge = check({
     for (const container of target.spec.containers) {
       const limit = container.resources?.limits?.memory;
       const variables = [...variablesOf(container, target.set, target.world)].map((pair) => pair.join('='));
-      // If the heap size is set in several places, use the smallest value. We cannot tell which setting the image's
-      // start script uses, but the heap is at least that large.
+      // The heap size may be set in several places, and we cannot tell which setting the image's start script uses.
+      // Take the smallest value, because the heap is at least that large.
       const [heap] = [...[commandLine(container), ...variables].join(' ').matchAll(HEAP)]
         // A size without a unit means megabytes in a start script's setting, but bytes in a JVM option.
         .map(([, setting, size, unit = setting === '-Xmx' ? '' : 'm']) => ({

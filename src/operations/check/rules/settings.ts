@@ -118,8 +118,8 @@ export const openToAll = check({
     source: 'spec.template.spec.containers[].env, NetworkPolicy',
   },
   find(target) {
-    // Check the variables of all databases regardless of the image, because each variable name is specific to its
-    // database.
+    // Look for every database's no-authentication setting, whatever the image. This is safe because each variable name
+    // is specific to one database.
     const patterns = [ALLOW_ANONYMOUS, ...DATABASES.flatMap(({ noAuthentication }) => noAuthentication ?? [])];
     const setting = target.main.env
       ?.map(({ name, value }) => `${name}=${value}`)

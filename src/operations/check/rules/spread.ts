@@ -26,8 +26,8 @@ function spreadTerms({ spec }: Target): readonly Term[] {
 }
 
 /**
- * Whether a term applies to the namespace. Of the namespace's labels, only `kubernetes.io/metadata.name` is known.
- * Selectors on other labels are assumed to match.
+ * Whether a term applies to pods in the namespace. The Namespace object is not available, so a namespace selector is
+ * checked only for the label `kubernetes.io/metadata.name`. Conditions on other labels are assumed to match.
  */
 function coversNamespace({ namespaces = [], namespaceSelector }: Term, namespace: string): boolean {
   if (namespaces.includes(namespace)) return true;

@@ -94,8 +94,8 @@ export const readOnlyRoot = check({
     const { database, main, image, set, world } = target;
     if (database === null || !main.securityContext?.readOnlyRootFilesystem) return null;
     const settings = settingsOf(main, set, world);
-    // A directory also counts as mounted if one of the database's configuration files is mounted inside it. The server
-    // would write to that directory only to create that file.
+    // The server writes to some directories only to create a configuration file. If that file is already mounted, the
+    // directory need not be writable, so it counts as mounted too.
     const isMounted = (path: string) =>
       mountHolding(path, main) !== undefined ||
       main.volumeMounts?.some(
@@ -214,8 +214,8 @@ export const passwordMissing = check({
     const values = variablesOf(main, set, world);
     if (variableNames(main, set, world).some((name) => password.anyOf.test(name) && values.get(name) !== ''))
       return null;
-    // The password is needed only to initialize a new database. An init container, a data source or an existing volume
-    // may supply a database that is already initialized.
+    // The password is needed only to initialize a new database. So report nothing if an init container, a data source
+    // or an existing volume may supply a database that is already initialized.
     const templates = set.spec.volumeClaimTemplates ?? [];
     const mayHaveData =
       (spec.initContainers ?? []).length > 0 ||

@@ -15,8 +15,8 @@ function backupsOfSet(set: StatefulSet, { cache, flags: { reach = '' } }: ViewCo
   const backups = backupsOf(set, cache).map((backup) => ({ ...backup, path: quote(backup.path) }));
   const schedules = cache.lists.schedules.all<BackupSchedule>(namespace).filter((schedule) => covers(schedule, set));
   const path = backups[0]?.path;
-  // Suggest no command if the backup's path looks like a command-line option. The path is untrusted, because anyone who
-  // may create a Backup object can choose it.
+  // The path is untrusted, because anyone who may create a Backup object can choose it. So suggest no test command if
+  // the path looks like a command-line option.
   const test = path && !path.startsWith('-') ? `perdure restore ${shellQuote(path)} --test${reach}` : undefined;
   return {
     ...{ namespace, name, summary: summaryOf(backups) },

@@ -16,8 +16,9 @@ const STEPS = 300;
 const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
 
 /**
- * Resolves the requested range to a start and an end. Unless both are given, the end follows the clock in whole steps,
- * so that the view of an idle set seldom changes. It is extended if needed to include the latest change, `latestMs`.
+ * Resolves the requested range to a start and an end. A range with both `fromMs` and `toMs` is used as is. Otherwise
+ * the end is the current time, rounded down to a whole step so that the view of an idle set seldom changes. If rounding
+ * would cut off the latest change (`latestMs`), the range ends just after that change.
  */
 function periodOf({ lastMs, fromMs, toMs }: TimeRange, state: SetState, latestMs: number): Period {
   if (fromMs !== undefined && toMs !== undefined && toMs > fromMs) return { fromMs, toMs };

@@ -19,8 +19,8 @@ function linesOf(text: string): NonNullable<Logs['lines']> {
 }
 
 /**
- * The end of a container's log. The log is filtered if the time range has both a start and an end. Undefined if the
- * member has no pod.
+ * Returns the last lines of a container's log, leaving out those before `query.fromMs` or after `query.toMs`. Returns
+ * undefined if the member has no pod.
  */
 export function logsView(query: Views['member'][0], state: SetState, context: ViewContext): Logs | undefined {
   const { namespace, member, previous = false, fromMs = -Infinity, toMs = Infinity } = query;

@@ -9,7 +9,10 @@ import type { Members } from '../types.ts';
 import type { ViewContext } from './context.ts';
 
 const QUERY_EVERY_MS = 5000;
-/** The interval while no member answers. It is long because the user may simply lack permission to exec into pods. */
+/**
+ * The query interval while no member answers. The user may lack permission to exec into pods, in which case frequent
+ * retries would not help.
+ */
 const UNANSWERED_EVERY_MS = 60_000;
 const MAX_MEMBERS = 200;
 

@@ -97,7 +97,8 @@ export function rolloutView(state: SetState, context: ViewContext): Rollout {
   const inRange = new Set(facts.members.map(({ name }) => name));
   const members = state.members.filter(({ name }) => inRange.has(name)).reverse();
   const isOutdated = ({ revision }: MemberNow): boolean => revision !== undefined && revision !== facts.updateRevision;
-  // A policy moves the partition itself, so only a partition that the user set holds members back.
+  // A DataPolicy moves the partition itself as the rollout advances. So a member is shown as held back by the partition
+  // only if there is no policy, which means that the user set the partition.
   const isPartitioned = ({ ordinal }: MemberNow): boolean => policy === undefined && ordinal < facts.boundary;
   const next = facts.onDelete
     ? undefined

@@ -12,7 +12,10 @@ import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
  */
 export const RECORD_ANNOTATION = 'perdure.dev/installation';
 const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
-/** Only `perdure up` creates this role, so it identifies a cluster with the built-in controller. */
+/**
+ * A ClusterRole that `perdure up` creates and the operator's manifests do not. If it exists, the cluster has the
+ * controllers built in.
+ */
 const BUILT_IN_ROLE = 'system:perdure:view-datapolicies';
 
 /**

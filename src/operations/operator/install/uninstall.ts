@@ -50,8 +50,8 @@ async function readFacts(context: Context, namespace: string): Promise<Uninstall
 }
 
 /**
- * Waits until the operator's pods have stopped. A pod that is past its grace period counts as stopped, because a pod on
- * a dead node would never be removed. This is safe because the operator's permissions have already been revoked.
+ * Waits until the operator's pods have stopped. A pod on a dead node is never removed, so any pod that is past its
+ * grace period counts as stopped. If such a pod still runs, it does no harm: its permissions are already revoked.
  */
 const untilStopped = (context: Context, options: UninstallOptions, namespace: string): Promise<void> =>
   waitUntil({ context, options }, 'the operator has stopped', async () => {
@@ -88,9 +88,10 @@ async function markUnobserved({ client, clock }: Context, { policies, schedules 
 }
 
 /**
- * Removes an operator that `installOperator` installed, and returns all rollouts to Kubernetes. If a rollout is in
- * progress, this requires `acceptRisks`. It deletes no CRD, custom resource or namespace. Calling it again finishes an
- * interrupted call. Null if there is no operator.
+ * Removes an operator that `installOperator` installed, and hands control of rollouts back to Kubernetes. CRDs, custom
+ * resources and namespaces are kept. Returns null if there is no operator.
+ *
+ * Uninstalling during a rollout requires `acceptRisks`. To finish an interrupted uninstall, call this function again.
  * @throws OperationError
  */
 export async function uninstallOperator(
@@ -115,7 +116,7 @@ export async function uninstallOperator(
   const rest = objects.filter(({ kind, metadata }) => kind !== record.kind || metadata.name !== WEBHOOK);
   report({ kind: 'step', step: 'stop', description: 'remove the webhooks, and stop the operator' });
   for (const object of rest) await deleteObject(context, object);
-  // Wait for the operator to stop before resetting the StatefulSets' partitions, or it would raise them again.
+  // A running operator would raise the StatefulSets' partitions again, so wait for it to stop before resetting them.
   await untilStopped(context, options, namespace);
   const last = await readFacts(context, namespace);
   await markUnobserved(context, last);

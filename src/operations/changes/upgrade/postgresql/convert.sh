@@ -1,6 +1,10 @@
 # shellcheck shell=sh disable=SC2154,SC2086
-# Upgrades a copy of a data directory in place. Arguments: the new major version, the directory, its final path, the
-# bootstrap superuser, and the settings that both servers need.
+# Upgrades a copy of a PostgreSQL data directory in place. Arguments:
+# - the new major version
+# - the data directory
+# - the path to which the upgraded data is moved
+# - the bootstrap superuser
+# - lines of postgresql.conf that both the old and the new server need
 major=$1 data=$2 final=$3 settings=$5
 old=$data/.perdure-old new=$data/.perdure-new own=$data/.perdure-own
 export PGUSER="$4" PGHOST="$work" PGPORT=50432 PERDURE_OLD_DATA="$old"

@@ -27,7 +27,10 @@ import USER from './user.sh?raw' with { type: 'text' };
 const WORK = 'perdure-upgrade';
 const START_MS = 15 * 60_000;
 const IDLE = 'trap "exit 1" TERM; while :; do sleep 60 & wait $!; done';
-/** The requests are small because the pod starts beside the running member, and is idle until the member stops. */
+/**
+ * The converter pod's resource requests. They are small because the pod starts beside the running member, and is idle
+ * until the member stops.
+ */
 const REQUESTS = { cpu: '10m', memory: '64Mi' };
 const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_size(c.oid)
   from pg_class c join pg_namespace n on n.oid = relnamespace

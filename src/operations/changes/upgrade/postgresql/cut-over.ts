@@ -1,4 +1,5 @@
-// Copies the primary's volumes, stops all members, converts the copy, and starts the new version on it. The old volumes are only read.
+// Switches PostgreSQL to a new major version: copies the primary's volumes, stops all members, converts the copy, and
+// starts the new version on the copy. The old volumes are never written to.
 import { rfc3339Micro } from '../../../../base/time.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
@@ -69,7 +70,8 @@ export async function cutOver(
   const member = firstMember(typed(planned.set));
   await withCopies(run, planned.set, { member, claims, to: {} }, options, async (copies) => {
     const { id, bindings } = copies.incoming;
-    // Start the converter before copying, because mounting the volume may change the group and mode of its files.
+    // Mounting a volume may change the group and mode of its files. So start the converter pod, which mounts the new
+    // volumes, before any files are copied to them.
     const convert = await startConverter(run, conversion, {
       ...{ set: typed(planned.set), node: (await podNamed(run, copies.mover))?.spec.nodeName },
       claimOf: (volume) => parkedName(nameOf(claims[conversion.volumes.indexOf(volume)]!), id),
@@ -116,8 +118,8 @@ export async function cutOver(
 }
 
 /**
- * Finishes or undoes the cut-over in the journal. If it is committed, the new version starts. Otherwise the old version
- * starts on the old volumes.
+ * Finishes or undoes the cut-over that the journal records. A committed cut-over is finished by starting the new
+ * version. An uncommitted one is undone by starting the old version on the old volumes.
  */
 export async function settleCutOver({ context, options: { namespace, name }, journal }: Run): Promise<void> {
   const { cutOver, created, token } = journal.state;

@@ -55,7 +55,9 @@ async function clonesPrimary({ context, options: { namespace } }: Run, set: Stat
 }
 
 /**
- * @throws OperationError unless the first member is the primary, and all replicas will copy the primary's data again
+ * Checks that the first member is the primary, and that all replicas will copy the primary's data again. Both are
+ * required because the upgrade converts only the first member's volumes, and gives the replicas empty ones.
+ * @throws OperationError
  */
 async function checkTopology(run: Run, view: View): Promise<void> {
   const { snapshot } = view;

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# This file is prepended to the scripts of both containers. `as_owner DIRECTORY` sets $as, which runs a command as the
-# owner of a data directory.
+# Shared setup for convert.sh and serve.sh. This file is prepended to both.
+# `as_owner DIRECTORY` sets $as to a prefix, so that `$as COMMAND` runs as the owner of that data directory.
 work=/perdure-upgrade
 unset PGHOST PGHOSTADDR PGPORT PGUSER PGDATABASE PGOPTIONS PGSERVICE PGCLIENTENCODING
 PATH=/usr/lib/postgresql/$1/bin:/usr/pgsql-$1/bin:$PATH
