@@ -37,9 +37,9 @@ function startOfAuthority(zone: Zone): Answer {
 }
 
 /**
- * Builds the reply to one request. The reply is authoritative for the cluster zone (RFC 1035, 2308). Other names get
- * REFUSED, so that the resolver tries its next nameserver. If `alone` is true, the client has no other nameserver, and
- * those names get NXDOMAIN instead.
+ * Builds the reply to one request. The reply is authoritative for the cluster zone (RFC 1035, 2308). A name outside the
+ * zone gets REFUSED, so that the client tries its next nameserver. If the client has no other nameserver (`alone`),
+ * such a name gets NXDOMAIN instead.
  */
 export function reply(request: DecodedPacket, zone: Zone, alone = false): Packet {
   const question = request.questions?.[0];
@@ -97,8 +97,8 @@ export const serverFailure = (packet: Packet): Packet => withCode({ ...packet, a
 export const withRecursion = (packet: Packet): Packet => withCode(packet, codeOf(packet));
 
 /**
- * If a reply ends in a CNAME to a name outside the cluster (an ExternalName), returns the question that resolves that
- * name. Stub resolvers do not follow the CNAME themselves.
+ * Returns the follow-up question for a reply that ends in a CNAME to a name outside the cluster (an ExternalName
+ * Service), or null for other replies. Stub resolvers do not follow CNAMEs, so the server must resolve the target.
  */
 export function aliasQuestion({ questions = [], answers = [] }: Packet, zone: Zone): Question | null {
   const last = answers.at(-1);

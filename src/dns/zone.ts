@@ -163,7 +163,7 @@ export class Zone {
   }
 
   /**
-   * Whether `host` works for a pod in the namespace. If `need` is 'name', the host only has to resolve. If it is
+   * Whether a pod in the namespace can use `host`. If `need` is 'name', the host only has to resolve. If `need` is
    * 'connection', the host must also have a ready endpoint. Public names outside the cluster are assumed to work.
    */
   resolves(host: string, namespace: string, need: 'name' | 'connection'): boolean {
@@ -236,9 +236,9 @@ export class Zone {
   }
 
   /**
-   * Whether a name is the short form of a cluster name: `db`, `db.namespace`, `db.namespace.svc`. Such a name gets
-   * NXDOMAIN instead of being left to another nameserver. A resolver asks for it only after all its search domains have
-   * failed, and no nameserver outside the cluster could resolve it.
+   * Whether a name is the short form of a cluster name: `db`, `db.namespace` or `db.namespace.svc`. A resolver sends
+   * such a name only after all its search domains have failed, and no nameserver outside the cluster could resolve it.
+   * The zone therefore answers NXDOMAIN instead of leaving the name to another nameserver.
    */
   #isShort(name: string): boolean {
     const labels = name.split('.');

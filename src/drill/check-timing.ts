@@ -31,8 +31,8 @@ export function longestPause(served: readonly Acknowledged[], during: Span): Spa
 }
 
 /**
- * A period in which one member acted as the leader. The drill runs a writer in each member's pod, connected only to
- * that member. During a tenure, the member acknowledged every write from that writer.
+ * A period in which one member acted as the leader. To detect this, the drill runs a writer in each member's pod,
+ * connected only to that member. A tenure is an unbroken series of acknowledged writes from one such writer.
  */
 interface Tenure extends Span {
   readonly member: string;

@@ -51,8 +51,8 @@ export function streakOf(writes: readonly Write[], sinceMs: number): Streak {
 }
 
 /**
- * Checks that each shard accepts writes. The client pods cannot show that, because all their writes may miss a small
- * shard. This check instead looks at the latest write made from inside each shard leader's pod.
+ * Returns a reason if some shard accepts no writes. The client pods' writes may all happen to miss a small shard, so
+ * this check uses the latest write that the drill made from inside each shard leader's pod.
  */
 export function whyShardFails(
   writes: readonly Write[],

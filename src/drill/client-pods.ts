@@ -4,8 +4,8 @@ const CLIENT_NAME = 'perdure-drill-client';
 const LABEL = 'app.kubernetes.io/name';
 
 /**
- * The command that keeps a client pod running. The drill starts database clients in the pod through exec. The shell is
- * PID 1, so it also reaps clients that outlive their exec session.
+ * The command that keeps a client pod running, so that the drill can start database clients in it through exec. This
+ * shell is PID 1, so it also reaps the database clients that outlive their exec session.
  */
 const IDLE = ['sh', '-c', 'trap exit TERM; while :; do sleep 3600 & wait; done'];
 

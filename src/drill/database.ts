@@ -24,8 +24,8 @@ import { openSession } from '../operations/members/session.ts';
  */
 const NO_PROFILE: DataProfile = { name: 'none', images: [], unit: '', votes: false, observe: [] };
 /**
- * The minimum timeout for querying a member. Queries can be slow, because all members share one host. Giving up early
- * would add to the load, because an abandoned query keeps using CPU.
+ * The minimum timeout for querying a member. It is long because all members share one host, which can make queries
+ * slow. A shorter timeout would only add load, since an abandoned query keeps using CPU.
  */
 const QUERY_TIMEOUT_SECONDS = 60;
 
@@ -180,8 +180,8 @@ export class Database {
   }
 
   /**
-   * Stops tracking related StatefulSets that have no pod in `facts`, because they are not part of the database after
-   * all. Pass a result of `look()` from a time when the database was healthy, so that no real member is missing.
+   * Stops tracking StatefulSets that seemed to belong to the database, but have no pod among the members in `facts`.
+   * Pass a result of `look()` from a time when the database was healthy, so that no real member is missing.
    */
   keepOnly({ facts }: Look): void {
     const reports = (set: StatefulSet): boolean =>

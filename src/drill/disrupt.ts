@@ -42,8 +42,8 @@ interface Active {
 }
 
 /**
- * If a step gives no duration (`for`), its fault is healed RESUMED_MS after clients can write again. The fault never
- * lasts longer than MAX_HOLD_MS.
+ * If a step gives no duration (`for`), its fault is healed once clients have been able to write again for RESUMED_MS,
+ * or after MAX_HOLD_MS at the latest.
  */
 const RESUMED_MS = 10_000;
 const MAX_HOLD_MS = 45_000;
@@ -94,9 +94,11 @@ export class Disrupter {
   }
 
   /**
-   * Returns where the pods run and which members lead. `isLater` is true after the first step of a round. An earlier
-   * fault may then have caused a failover, and may keep members from answering queries. So in a single-leader database,
-   * the member that most recently began to acknowledge writes is taken to be the leader.
+   * Returns where the pods run and which members lead. Normally, the leaders are those from the start of the round.
+   *
+   * After the round's first step (`isLater`), a fault may have caused a failover, and the members may be unable to
+   * answer a query about their roles. In a single-leader database, the leader is then taken to be the member that most
+   * recently began to acknowledge writes.
    */
   #placement(isLater: boolean): Placement {
     const { database, cluster, history, singleLeader } = this.#scene;

@@ -23,8 +23,9 @@ export function withDataSpared({ kind, pods, evidence, dataVolumes }: Disruption
 }
 
 /**
- * Returns the steps that missed the database, because they affected no member. An annotation step never counts as a
- * miss. A step that hit another pod, such as a Sentinel, counts as a miss only if no step hit a member.
+ * Returns the steps that missed the database, because they affected no member. Two kinds of step are exempt:
+ * - an `annotate` step
+ * - a step that hit a non-member pod, such as a Sentinel, provided that another step hit a member
  */
 export function missesIn(disruptions: readonly Disruption[]): readonly Disruption[] {
   const hitMember = disruptions.some(({ pods }) => pods.length > 0);
@@ -54,8 +55,8 @@ export function unexercisedIn(
     const failedOver = twoLeaders.length > 0 || leaders.some((leader) => !former.includes(leader));
     for (const each of result === 'inconclusive' ? [] : disruptions) {
       const { kind, pods, evidence, dataVolumes = {} } = each;
-      // An API operation causes a clean switchover, which does not test a failover. Only faults count here, and they
-      // are recognized by their non-empty `evidence`.
+      // Only an injected fault tests a failover, because an API operation such as a drain causes a clean switchover.
+      // Faults have `evidence`, and API operations have none.
       if (failedOver && evidence.length > 0 && pods.some((pod) => former.includes(pod))) risks.add('failover');
       // A power cut tests the crash risk only if it hits every member. Otherwise a surviving member can supply the
       // writes that the others lose.

@@ -34,8 +34,8 @@ export class LineProcess {
       .exec(request, { input: this.#input, output, signal: this.#closed.signal })
       .then(
         () => null,
-        // Remove the script from the error message. The API server quotes the whole script if the command wrote nothing
-        // to stderr.
+        // If a failed command wrote nothing to stderr, the API server's error quotes the command, which can be a whole
+        // script. Remove that part.
         (error: Error) => error.message.replace(/: error executing command \[.*/s, ''),
       )
       .then((error) => {

@@ -68,8 +68,11 @@ function wantedRoute(wanted: string, input: RouteInput): Route {
 }
 
 /**
- * Chooses the hosts that client pods write to. The first choice is a Service that selects only the leader. The second
- * is a ClusterIP Service whose pods include the leader. The last is the members' own DNS names.
+ * Chooses the hosts that client pods write to. Unless the user named a Service, the order of preference is:
+ * 1. a ClusterIP Service that selects only the leader
+ * 2. a ClusterIP Service whose pods include the leader, if the database has one
+ * 3. a headless Service that selects only the leader
+ * 4. the members' own DNS names
  */
 export function chooseRoute(input: RouteInput): Route {
   const { services, leader, wanted, port } = input;

@@ -34,7 +34,7 @@ import { Writers } from './writers.ts';
 
 const BASELINE: Round = { name: 'no fault', steps: [] };
 
-/** Applies the manifests and creates their namespaces, because `helm template` output omits the Namespace. */
+/** Applies the manifests. Their namespaces are created first, because `helm template` output has no Namespace. */
 async function apply({ client, clock }: Context, given: readonly Manifest[]): Promise<void> {
   const { manifests } = writtenManifests(given);
   for (const name of new Set(manifests.flatMap(({ object }) => object.metadata.namespace ?? [])))

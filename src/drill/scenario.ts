@@ -128,8 +128,8 @@ const STEPS: Grammar<DrillStep> = {
 export const DRILL_STEPS: readonly string[] = Object.keys(STEPS);
 
 /**
- * Whether a heal step undoes an earlier step. Targets are compared as written, so `leader` means the member that led
- * when the earlier step ran.
+ * Whether a heal step undoes an earlier step. Targets are compared as written. For example, `restore-node leader`
+ * undoes `lose-node leader`, even if another member has become the leader in between.
  */
 export function undoes(heal: DrillStep, step: DrillStep): boolean {
   if (heal.do !== 'heal' || step.do === 'heal' || step.do === 'delete-pod' || !('target' in step)) return false;
@@ -195,8 +195,9 @@ export function describeDrillStep(step: DrillStep): string {
 }
 
 /**
- * Groups steps into rounds. Each fault gets a separate round. If a later step heals the fault, the round includes all
- * steps up to that heal step. A wait step after a fault joins its round and keeps the fault active.
+ * Groups steps into rounds. Each step normally gets a separate round, with two exceptions:
+ * - If a later step heals a fault, all steps from the fault to the heal step form one round.
+ * - A wait step after a fault joins the fault's round, so the fault stays active during the wait.
  */
 function roundsOf({ steps }: Steps<DrillStep>): readonly Round[] {
   const groups: DrillStep[][] = [];

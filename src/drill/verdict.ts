@@ -68,8 +68,8 @@ export function resultOf(findings: readonly Finding[]): Result {
 }
 
 /**
- * A recovery can miss its time limit just because the host is overloaded. The drill assumes that this happened if its
- * own process was stalled for this share of the recovery time.
+ * If the drill's own process got no CPU for more than this share of --max-recovery, a late recovery is blamed on an
+ * overloaded host instead of the database.
  */
 const OVERLOADED_SHARE = 0.1;
 
@@ -111,8 +111,11 @@ function timingFindings(
 const MAX_IDLE_MS = 10_000;
 
 /**
- * Returns the reasons why the round might have tested nothing. Clients must have been writing before the first step.
- * Later steps are exempt from that check, because the first step can stop all writes.
+ * Returns the reasons why the round might have tested nothing:
+ * - No write was acknowledged shortly before the first step. Later steps are not checked for this, because the first
+ *   step can stop all writes.
+ * - A step affected no member.
+ * - A power cut or a disk fault might have missed a member's data volume.
  */
 function effectFindings({ disruptions }: Measured, writes: readonly Write[]): Finding[] {
   const [first] = disruptions;
@@ -134,8 +137,8 @@ function effectFindings({ disruptions }: Measured, writes: readonly Write[]): Fi
 }
 
 /**
- * A drill can pass all its rounds without proving much, for example if no step disturbed a member. In that case, this
- * function marks the last round as inconclusive.
+ * Marks the last round as inconclusive if all rounds passed but the drill as a whole proved too little, for example
+ * because no step disturbed a member.
  */
 export function withOverallDoubts(
   rounds: readonly RoundReport[],

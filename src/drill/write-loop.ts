@@ -118,8 +118,8 @@ export class WriteLoop {
   }
 
   /**
-   * Sends and records one write. The timeout doubles while writes hang, so that fewer writes are abandoned. Each
-   * abandoned write can hold a connection on the server.
+   * Sends and records one write. A write that times out can leave a connection open on the server. To limit the number
+   * of such connections, the timeout doubles each time it expires, until a write is acknowledged.
    */
   async #write(process: LineProcess, send: () => Promise<Reply>, value: number, extraMs = 0): Promise<Reply> {
     const { history, writer } = this.#options;

@@ -9,8 +9,9 @@ const STOP = 'stop';
 const PARENT_POLL_MS = 500;
 
 /**
- * On Windows, a named pipe is used to identify a process and to ask it to stop. Windows has no signal that a process
- * can handle, and no cheap way to read a process's start time.
+ * Returns the name of a Perdure process's pipe on Windows. Windows has no signal that a process can handle, and no
+ * cheap way to read a process's start time. Other processes therefore use this pipe to request a stop, and to check
+ * that the pipe's owner is still running.
  */
 const pipeOf = (pid: number, ticks: number): string => `\\\\.\\pipe\\perdure-${pid}-${ticks}`;
 
@@ -85,8 +86,8 @@ export function requestStop(pid: number, ticks: number): void {
 }
 
 /**
- * Makes this process exit when its parent does. On Windows, killing the batch file that started this process would
- * otherwise leave the process running.
+ * On Windows, makes this process exit when its parent does. The parent is the batch file that started Perdure, and
+ * killing a batch file leaves its children running. Does nothing on other systems.
  */
 export function exitWithBatchFile(): void {
   const parent = process.ppid;

@@ -28,8 +28,8 @@ function isProgram(path: string): boolean {
 }
 
 /**
- * Looks up an environment variable. Windows ignores the case of variable names, but a copy of `process.env` is
- * case-sensitive.
+ * Looks up an environment variable, ignoring case on Windows. `process.env` does that by itself, but `env` may be a
+ * copy, which is case-sensitive.
  */
 const variable = (env: Environment, name: string): string | undefined =>
   isWindows ? Object.entries(env).find(([key]) => key.toUpperCase() === name)?.[1] : env[name];

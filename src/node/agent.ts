@@ -386,9 +386,9 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Gives a rejected pod a second chance, using a Node freshly read from the API. The scheduler may have placed the pod
-   * based on a Node change that the agent has not seen yet. Without the retry, the agent would wrongly reject this pod,
-   * and then its replacement too.
+   * Gives a rejected pod a second chance. The scheduler may have placed the pod because of a Node change that the agent
+   * has not seen yet. The agent would then wrongly reject both the pod and its replacement. So this method reads the
+   * Node from the API server, and repeats admission if the Node has changed.
    */
   async #retryAdmission(worker: PodWorker, known: KubeObject, rejection: Refusal): Promise<void> {
     const node = await this.#registration.reread();
@@ -413,8 +413,9 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Lets a worker run its pod, unless the pod has to wait. A stateful pod (`isFencedPod`) waits while a self-fencing
-   * node does not hold its Lease. A new pod waits until the containers of deleted pods have been removed.
+   * Lets a worker run its pod, except in two cases:
+   * - If the node uses self-fencing, a stateful pod (`isFencedPod`) waits until the node holds its Lease.
+   * - A new pod waits until the containers of deleted pods have been removed.
    */
   #release(worker: PodWorker): void {
     if (!this.#fencing.open && isFencedPod(worker.pod)) return;

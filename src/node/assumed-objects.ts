@@ -14,10 +14,11 @@ const KINDS = Object.keys(PLURALS) as AssumedKind[];
 const MAX_CHECKED = 10_000;
 
 /**
- * Lets simulated pods start without the Secrets and ConfigMaps that another workload would have created, such as
- * certificates from a hook Job or passwords from an operator. Simulated containers do not run the real program, so
- * those objects never appear. Instead, once a simulated pod has run, a missing Secret or ConfigMap counts as present if
- * that pod's service account is allowed to create it. Real nodes make no such assumption.
+ * Lets simulated pods start although a Secret or ConfigMap is missing. Real nodes do not use this class.
+ *
+ * Some pods need objects that another workload creates, such as certificates from a hook Job or passwords from an
+ * operator. A simulated container does not run the real program, so those objects would never appear. Therefore, once a
+ * simulated pod has run, every Secret or ConfigMap that its service account may create is assumed to exist.
  */
 export class AssumedObjects {
   readonly #client: Client;
@@ -52,8 +53,9 @@ export class AssumedObjects {
   }
 
   /**
-   * Checks where the pod's service account may create Secrets and ConfigMaps, and assumes from now on that they exist
-   * there. Call this method when a container of the pod has started.
+   * Call this when a container of the pod has started. It checks in which namespaces the pod's service account may
+   * create Secrets or ConfigMaps. From then on, any missing object of that kind in those namespaces is assumed to
+   * exist.
    */
   async ran(namespace: string, { metadata, spec }: PodView): Promise<void> {
     const account: string = spec.serviceAccountName || 'default';

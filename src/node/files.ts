@@ -22,7 +22,7 @@ export interface FileSystem {
   makeBeneath(root: string, path: string, mode: number): Promise<string | null>;
   /** Reads a file, resolving its path like `makeBeneath`. Returns null if the path escapes or is not a file. */
   readBeneath(root: string, path: string): Promise<Uint8Array | null>;
-  /** Sets the group of a directory tree and grants it read and write access. Does not follow symlinks. */
+  /** Changes the group of a directory tree to `gid`, and lets that group read and write. Does not follow symlinks. */
   giveToGroup(root: string, gid: number): Promise<void>;
   write(path: string, content: string | Uint8Array, mode?: number): Promise<void>;
   read(path: string): Promise<Uint8Array>;

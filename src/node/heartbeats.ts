@@ -119,8 +119,8 @@ export class Heartbeats {
 
   /**
    * Renews or creates the Lease. A GIVEN_UP annotation on the Lease means that the control plane has declared the node
-   * fenced, and may have replaced its stateful pods. The renewal removes that annotation, but only after `terms.yield`
-   * has stopped those pods on this node.
+   * fenced, and may have replaced the node's stateful pods. In that case, `terms.yield` first stops the original pods,
+   * and then the renewal removes the annotation.
    */
   async #write(name: string, beat: Beat, known: KubeObject | null): Promise<KubeObject> {
     const { client, terms, node } = beat;

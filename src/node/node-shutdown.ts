@@ -26,7 +26,7 @@ export const NODE_SHUTDOWN = {
 
 /**
  * The Node annotation that triggers a graceful shutdown. Its value is the total grace period, optionally followed by
- * the part reserved for critical pods (`30s` or `30s,10s`). Removing it starts the node again.
+ * the part reserved for critical pods (`30s` or `30s,10s`). Removing the annotation starts the node again.
  */
 export const SHUTDOWN = 'perdure.dev/shutdown';
 
@@ -42,9 +42,9 @@ export function shutdownOf(node: KubeObject): ShutdownGrace | null {
 }
 
 /**
- * Terminates pods for a node shutdown: regular pods first, then critical ones. Each pod gets its own grace period,
- * capped at its group's share of the shutdown grace period. The `ended` callback must resolve once the workers passed
- * to it are cleaned up.
+ * Terminates pods for a node shutdown. Regular pods go first, and have up to `totalMs - criticalMs` to exit. Critical
+ * pods then have up to `criticalMs`. No pod gets longer than its own grace period. `ended(workers)` must resolve once
+ * those workers are cleaned up.
  */
 export async function endPods(
   workers: Iterable<PodWorker>,

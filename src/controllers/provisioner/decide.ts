@@ -59,8 +59,9 @@ const modeOf = (claim: PersistentVolumeClaim): string => claim.spec.volumeMode ?
 export const isOurs = (provisioner: string): boolean => provisioner === PROVISIONER || provisioner === DRIVER;
 
 /**
- * The scope for a StorageClass that sets none. If the class names Perdure's own provisioner, a volume is a directory on
- * one node. If it names any other provisioner, a volume is zonal and outlives its node, like a cloud disk.
+ * Returns the topology scope of a volume whose StorageClass has no `scope` parameter. If the class names Perdure's own
+ * provisioner, the volume is a directory on one node. Otherwise the volume is zonal, like a cloud disk, and survives
+ * the loss of a node.
  */
 const defaultScope = (provisioner: string): Scope => (provisioner === PROVISIONER ? 'node' : 'zone');
 

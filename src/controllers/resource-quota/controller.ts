@@ -53,9 +53,11 @@ function countUsage(
 }
 
 /**
- * Keeps ResourceQuota status accurate. Admission charges new objects, and this controller recalculates usage after a
- * deletion or a quota change. It counts objects by listing them from the API server. A cache could lack a new object
- * that admission has already charged, and the recalculated usage would then be too low.
+ * Keeps ResourceQuota status accurate. Admission adds each new object to the usage, and this controller recalculates
+ * the usage after a deletion or a quota change.
+ *
+ * A cache could lack an object that was just admitted, which would make the recalculated usage too low. The controller
+ * therefore lists the objects from the API server.
  */
 export function createResourceQuotaController({
   client,

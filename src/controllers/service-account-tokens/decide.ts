@@ -25,8 +25,9 @@ export function accountOf({ type, metadata }: Secret): string | null {
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
 /**
- * Decides the action for a Secret of type service-account-token (upstream: tokens_controller.go). It must hold the token, the
- * cluster CA and the namespace, and is deleted with its ServiceAccount. Returns null if no change is needed.
+ * Decides the action for a Secret of type service-account-token (upstream: tokens_controller.go). The Secret is filled
+ * with a token, the cluster CA and the namespace, or deleted if its ServiceAccount is gone. Returns null if no change
+ * is needed.
  */
 export function decideTokenSecret(secret: Secret, account: KubeObject | undefined, rootCa: string): Decision | null {
   const { annotations = {} } = secret.metadata;

@@ -116,8 +116,8 @@ function removeCondemned(
 function chooseUpdates(observed: Observed, replicas: readonly Slot[], now: number): Pod[] {
   const { set, update } = observed;
   const boundary = set.spec.updateStrategy?.rollingUpdate?.partition ?? 0;
-  // A held-back replica has no pod yet, because it is waiting for an old PVC to be deleted. Never select it: the delete
-  // would go by name, and could hit an unrelated pod.
+  // A held-back replica has no pod yet, because an old PVC must be deleted first. Never select such a replica: its
+  // placeholder pod has no UID, so the delete request could hit an unrelated pod of the same name.
   const isOld = (slot: Slot) =>
     slot.pod.metadata.labels?.[REVISION_LABEL] !== update.name &&
     !isTerminating(slot.pod) &&

@@ -81,7 +81,7 @@ export function ownersMatch(observed: Observed, pod: Pod): boolean {
   return claimsOfPod(observed, pod).every((claim) => claimOwnersMatch(claim, observed.set, pod));
 }
 
-/** Whether the pod is terminating or unavailable. The phase is ignored. */
+/** Whether the pod is terminating or unavailable. Unlike `isRunningAndAvailable`, this ignores the pod's phase. */
 export function isUnavailable(set: StatefulSet, pod: Pod, now: number): boolean {
   return isTerminating(pod) || !isAvailable(pod, minReadySecondsOf(set), now);
 }

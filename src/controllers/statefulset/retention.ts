@@ -59,7 +59,10 @@ function wantedOwner(set: StatefulSet, pod: Pod): 'set' | 'pod' | null {
   return whenDeleted === 'Delete' ? 'set' : null;
 }
 
-/** Whether the PVC's owner references need no update. Either they match the policy, or they must be left alone. */
+/**
+ * Whether the PVC's owner references need no update, normally because they match the retention policy. References are
+ * also left alone if one of them points to an earlier set or pod of the same name.
+ */
 export function claimOwnersMatch(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
   if (hasStaleRef(claim, set, STATEFUL_SET) || hasStaleRef(claim, pod, POD)) return true;
   const bySet = hasRef(claim, set);

@@ -8,8 +8,8 @@ import { HASH_LABEL, type PodTemplate, STATEFUL_SET, type StatefulSet } from './
 const NAME_PREFIX_LIMIT = 223;
 
 /**
- * Appends the collision count, in decimal, to the revision data. Hashes the result with 32-bit FNV-1 (not FNV-1a). Then
- * maps the digits of the hash to characters that are safe in names.
+ * Computes the hash for a revision's name and label. The revision data and the decimal collision count are concatenated
+ * and hashed with 32-bit FNV-1 (not FNV-1a). Each digit of the hash is then mapped to a name-safe character.
  */
 export function revisionHash(bytes: string, collisionCount: number): string {
   return safeDigits(fnv32(bytes + String(collisionCount)));

@@ -203,9 +203,9 @@ export class MemberWriter {
   }
 
   /**
-   * Deletes the pod, using the pod's own grace period. A UID precondition protects a newer pod of the same name in case
-   * the cache is stale. Setting `unchanged` adds a resourceVersion precondition. Use it when any change to the pod
-   * could invalidate the decision to delete.
+   * Deletes the pod with its own grace period. The cache may be stale, so a UID precondition protects a newer pod of
+   * the same name. If any change to the pod could invalidate the decision to delete it, pass `unchanged`, which adds a
+   * resourceVersion precondition.
    */
   async delete(set: StatefulSet, pod: Pod, unchanged = false): Promise<void> {
     const { namespace, name = '', uid, resourceVersion } = pod.metadata;

@@ -55,8 +55,9 @@ export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport)
 const TEST_FOR = { crash: 'a power cut of all members', failover: 'a fault that causes a failover' };
 
 /**
- * Returns a line for each unsafe setting that no round lists in `settingsToChange`. A setting that no round tested
- * always gets a line, which says how to test it.
+ * Returns a line for each of these unsafe settings:
+ * - a setting that no round tested, with a hint on how to test it
+ * - a tested setting that no round already lists in `settingsToChange`
  */
 export const otherSettings = ({ unsafeSettings, unexercisedSettings, rounds }: DrillReport): readonly string[] =>
   unsafeSettings.flatMap((unsafe) => {

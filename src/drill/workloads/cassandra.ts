@@ -35,8 +35,9 @@ const cql = (session: Session, member: Peer, login: Login, statements: string): 
   runClient(session, member, login, CQLSH, '--request-timeout=50', '-e', statements);
 
 /**
- * Sends a statement followed by SHOW HOST. The extra output marks the end, because cqlsh prints nothing for a
- * successful write. After an error the outcome is unknown, because a replica might have applied the write.
+ * Builds the request for one statement. cqlsh prints nothing for a successful write, so SHOW HOST is sent after the
+ * statement, and its output marks the end of the reply. After an error, the outcome is unknown, because a replica might
+ * have applied the write.
  */
 const statement = (text: string): Exchange => ({
   send: `${text};\nSHOW HOST;\n`,

@@ -16,8 +16,8 @@ const PREFIX = 'perdure-drill/';
 const FLAGS = 'PERDURE_ETCDCTL_FLAGS';
 
 /**
- * Reads the etcd user name and password in a member. That needs a shell, so an image without a shell yields no
- * credentials. This is not an error, because etcdctl itself runs without a shell.
+ * Reads the etcd user name and password by running a shell script in a member. If the image has no shell, this returns
+ * no credentials instead of failing, because the drill can still run etcdctl directly.
  */
 const loginOf = (session: Session, member: Peer) =>
   session

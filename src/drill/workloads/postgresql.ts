@@ -71,8 +71,8 @@ export const postgresql: Workload = {
     }),
     write: (value) =>
       statement(`insert into public.perdure_drill values (${value})`, (state, output) => {
-        // Require empty output too. If the wait for a synchronous standby is cancelled, the write reports success with
-        // only a warning.
+        // If the wait for a synchronous standby is cancelled, PostgreSQL reports success and merely prints a warning.
+        // So a write counts as acknowledged only if there is no output.
         if (state === '00000' && output === '') return ACKNOWLEDGED;
         return REFUSALS.includes(state) ? refused(output) : unknown(output);
       }),

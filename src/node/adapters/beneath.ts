@@ -8,8 +8,8 @@ import { chmod, chown, type FileHandle, lchown, mkdir, open, readdir, readlink }
 
 const DIRECTORY = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /**
- * O_PATH from open(2), which Node.js does not export. This flag opens a path even without read permission, which this
- * process may lack for a directory that belongs to a container's user.
+ * O_PATH from open(2), which Node.js does not export. Perdure may have no read permission for a directory that belongs
+ * to a container's user. With this flag, the directory can be opened anyway.
  */
 const O_PATH = 0o10000000;
 const PATH_ONLY = O_PATH | constants.O_NOFOLLOW;
@@ -115,7 +115,10 @@ export function readBeneath(root: string, path: string): Promise<Uint8Array | nu
   });
 }
 
-/** Applies an fsGroup: sets the group of a directory tree, grants it read and write access, and makes new files inherit it. */
+/**
+ * Applies an fsGroup to a directory tree. The group `gid` becomes the group of every file, gets read and write access,
+ * and is inherited by new files.
+ */
 export async function giveToGroup(root: string, gid: number): Promise<void> {
   const top = await open(root, constants.O_RDONLY | constants.O_DIRECTORY);
   try {

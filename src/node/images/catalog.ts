@@ -26,7 +26,7 @@ export class ImageCatalog {
     return found;
   }
 
-  /** The error for an unavailable image. It lists every way to provide the image. */
+  /** Builds the error for an unavailable image. The message lists every way to provide the image. */
   missing({ normalised, repository }: ImageReference, similar?: string): RuntimeError {
     return new RuntimeError(
       'ErrImagePull',

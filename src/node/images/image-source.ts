@@ -102,8 +102,9 @@ export class ImageSource {
   }
 
   /**
-   * Like `paths`, but for rootless containers with subordinate IDs. A layer with non-root files gets an extra directory
-   * above it, which holds copies of those files with the correct owners.
+   * Like `paths`, but for rootless containers with subordinate IDs. A rootless store cannot set file owners when it
+   * unpacks a layer. So if a layer has files of users other than root, an extra directory is stacked above the layer,
+   * with correctly owned copies of those files.
    */
   async pathsWithOwners(layers: readonly string[], others: OtherUsers): Promise<string[]> {
     const paths: string[] = [];
@@ -130,9 +131,9 @@ export class ImageSource {
   }
 
   /**
-   * Returns the directories that an overlay of these layers would show with the wrong owner or mode. That happens if a
-   * layer's archive has a file but no entry for its parent directory. The directory is then created with default
-   * attributes, which hide those from a lower layer. The result is cached.
+   * Returns the directories that an overlay of these layers would show with the wrong owner or mode. For example, if a
+   * layer's archive has `tmp/file` but no entry for `tmp`, unpacking creates `tmp` with a default owner and mode. In
+   * the overlay, these defaults hide the real owner and mode of `tmp` in a lower layer. The result is cached.
    */
   owners(layers: readonly string[]): readonly FolderOwner[] {
     const key = layers.join();

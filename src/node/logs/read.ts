@@ -47,8 +47,8 @@ class LogStream extends Readable {
   #rest = '';
   #left: number;
   /**
-   * The number of lines still to return. Without `follow`, this limit keeps lines that are written during the read from
-   * making the tail longer than requested.
+   * The number of lines still to return, for a request with `tailLines` but without `follow`. The container may write
+   * more lines during the read, and without this limit the client would get more than it asked for.
    */
   #linesLeft: number;
   #started = false;

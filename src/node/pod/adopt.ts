@@ -32,8 +32,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
     record.resources = resourcesOf(worker, record);
     if (newest.phase === 'running') watchContainer(host, worker, record);
   }
-  // The runtime may know only some of the pod's containers, if the previous agent exited while it was restarting them
-  // after a power loss. Restore the others from the pod status.
+  // After a power loss, an agent restarts the pod's containers. If the previous agent exited partway through that, the
+  // runtime knows only some of them. Rebuild the records of the others from the pod status.
   recallContainers(host, worker);
 }
 

@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
 /**
- * The longest time that the timer sleeps, equal to the longest restart backoff. Wake-up times are wall clock times, so
- * a clock that jumps backwards makes them seem much further away. The clock may be corrected later, so the worker wakes
- * after this time and checks again.
+ * The longest time that the timer sleeps, equal to the longest restart backoff. Wake-up times are wall clock times. If
+ * the clock briefly jumps back an hour, a timer that is set just then would fire an hour late. With this limit, the
+ * pod's worker wakes sooner and reads the clock again.
  */
 const LONGEST_SLEEP_MS = 300_000;
 

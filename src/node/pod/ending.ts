@@ -35,7 +35,10 @@ export async function hurry(host: PodHost, worker: PodState, longestMs: number):
   );
 }
 
-/** Stops a pod's containers within `graceMs` and releases its network when the node stops. The pod is kept. */
+/**
+ * Halts a pod because its node is stopping: stops the containers within `graceMs`, and releases the pod's network. The
+ * pod stays in the API.
+ */
 export async function haltContainers(
   host: PodHost,
   worker: PodState,

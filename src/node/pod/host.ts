@@ -29,8 +29,8 @@ export interface PodHost {
   allocatable(): Readonly<Record<string, string>>;
   sandboxSpec(pod: KubeObject): SandboxSpec;
   /**
-   * Checks whether the pod's resized resource requests fit on the node, and admits them if they do. Returns null in
-   * that case, and otherwise the reason, `Deferred` or `Infeasible`.
+   * Admits a resize if the pod's new resource requests fit on the node. Returns null if the resize is admitted, and
+   * otherwise a refusal with the reason `Deferred` or `Infeasible`.
    */
   admitResize(pod: KubeObject): { readonly reason: string; readonly message: string } | null;
   logDirectory(pod: KubeObject): string;

@@ -127,7 +127,8 @@ function startFailed(
         : record.pullFailure === null
           ? 0
           : record.pullBackoff.readyAt(record.pullFailure.at);
-    // Retry after one second, so that the pod status briefly shows ErrImagePull before it changes to ImagePullBackOff.
+    // After a failed pull, try again in one second. That attempt runs into the pull backoff, so the pod status shows
+    // ErrImagePull briefly and then ImagePullBackOff.
     record.retryAt =
       reason === 'ErrImagePull'
         ? clock.now() + 1000

@@ -28,9 +28,8 @@ function capabilitiesOf(context: ContainerTemplate): readonly string[] | null {
 }
 
 /**
- * Derives a container's security settings from its securityContext. This is stricter than upstream: privilege
- * escalation is blocked unless `allowPrivilegeEscalation` is true, whereas upstream allows it unless that field is
- * false.
+ * Derives a container's security settings from its securityContext. One default is stricter than upstream's: if
+ * `allowPrivilegeEscalation` is unset, Perdure blocks privilege escalation, whereas upstream allows it.
  */
 export function securityOf(template: ContainerTemplate): ContainerSecurity {
   const context = template.securityContext ?? {};

@@ -101,7 +101,10 @@ const claimState = (claim: PersistentVolumeClaim): string =>
     ? `which is ${claim.status?.phase ?? 'Pending'}`
     : 'which is being deleted';
 
-/** The reason of the first waiting container. ErrImagePull alternates with ImagePullBackOff, so both are reported as the latter. */
+/**
+ * Returns the reason why the pod's first waiting container is waiting. A container whose image cannot be pulled
+ * alternates between ErrImagePull and ImagePullBackOff, so both are reported as ImagePullBackOff.
+ */
 function waitingReason(pod: Pod): string {
   const { initContainerStatuses = [], containerStatuses = [] } = (pod.status ?? {}) as {
     readonly [list: string]: readonly { readonly state?: { readonly waiting?: { readonly reason?: string } } }[];

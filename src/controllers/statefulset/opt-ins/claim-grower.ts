@@ -62,9 +62,11 @@ export class ClaimGrower {
   }
 
   /**
-   * Performs the next step in expanding the set's PVCs. A pod is restarted only if `idle` is true, which means that all
-   * pods are available and the pass changed nothing. A PVC that cannot be expanded blocks only the PVCs that are later
-   * in the expansion order. Returns the retry delay after a failure, and null otherwise.
+   * Performs the next step in expanding the set's PVCs. Returns a retry delay if the step failed, and null otherwise. A
+   * failure holds up only the PVCs that are expanded later, not the rest of the controller's work.
+   *
+   * An offline expansion needs a pod restart. The restart waits until `idle` is true, which means that all pods are
+   * available and the controller's pass changed nothing.
    */
   async step(set: StatefulSet, pods: readonly Pod[], idle: boolean): Promise<number | null> {
     try {

@@ -12,7 +12,10 @@ import { ordinalAtIndex } from './reserved-ordinals.ts';
  * ordinal at a time, highest first. It never shrinks a PVC and changes only bound ones.
  */
 
-/** StorageClass annotation. With `offline`, the file system is resized only at mount time, so a running pod must be restarted once. */
+/**
+ * StorageClass annotation. The value `offline` means that a file system is resized only when it is mounted, so a
+ * running pod must be restarted once to complete an expansion.
+ */
 export const EXPANSION_ANNOTATION = 'perdure.dev/volume-expansion';
 
 type GrowthStep =

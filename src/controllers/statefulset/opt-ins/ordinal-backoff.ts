@@ -6,9 +6,10 @@ import type { StatefulSet } from '../types.ts';
 
 /**
  * `perdure.dev/ordinal-backoff` recreates a repeatedly failing pod with exponential backoff (Kubernetes issue 89067).
- * The backoff runs from the time at which the pod failed, and the failed pod is kept for inspection until it expires.
- * The failure count is stored in an annotation on the replacement pod. A controller restart therefore loses the count
- * only if the failed pod has been deleted and its replacement does not exist yet.
+ * The backoff starts when the pod fails. Until the backoff expires, the failed pod is kept for inspection.
+ *
+ * Each replacement pod carries the failure count in an annotation, so the count survives a controller restart. The
+ * exception is a restart between the deletion of the failed pod and the creation of its replacement.
  */
 
 /** Number of consecutive failures at this ordinal before the pod was created. Absent if zero. */
@@ -94,7 +95,7 @@ export class OrdinalFailures {
     return this.#bySet.get(setUid)?.get(podName) ?? 0;
   }
 
-  /** Drops the count once the replacement pod, which carries it in an annotation, has been created. */
+  /** Drops the in-memory count after the replacement pod has been created. The pod's annotation now has the count. */
   carried(setUid: string, pod: Pod): void {
     this.#bySet.get(setUid)?.delete(pod.metadata.name ?? '');
   }

@@ -11,11 +11,12 @@ import { REVISION_LABEL } from '../types.ts';
  */
 
 /**
- * Whether the pod has provably never been Ready. That is the case if it has no Ready condition. It is also the case if
- * the condition is not True and has not changed since the kubelet's first status report, whose time is `startTime`.
+ * Whether the pod has provably never been Ready. Either of these is proof:
+ * - The pod has no Ready condition.
+ * - The Ready condition is not True, and has not changed since the kubelet's first status report (`startTime`).
  *
- * Timestamps have only whole seconds, so they can hide a pod that was Ready very briefly. The `lostReadiness` callback
- * covers that case: it reports whether the controller saw the pod lose readiness.
+ * Timestamps have only whole seconds, so they can hide that a pod was Ready very briefly. To catch such a pod,
+ * `lostReadiness` reports whether the controller saw it go from Ready to not Ready.
  */
 export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): boolean {
   const ready = conditionOf(pod, 'Ready');

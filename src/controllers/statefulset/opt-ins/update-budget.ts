@@ -9,8 +9,8 @@ export interface BudgetMember {
   /** True if the pod is at an old revision, is not terminating, and is at or above the partition. */
   readonly replaceable: boolean;
   /**
-   * Whether the pod is already unavailable and can be replaced without reducing availability. Upstream treats such a
-   * pod like any other unavailable pod.
+   * True if the pod is already unavailable, so that replacing it costs no availability. Such a pod may be replaced even
+   * when unavailable pods have used up maxUnavailable. Upstream has no such exemption.
    */
   readonly free: boolean;
 }

@@ -45,7 +45,7 @@ function findDependency(name: string, dependent: string): string {
 
 /**
  * Lays out dependencies as npm does, regardless of how they are installed on this host. Each goes in the top-level
- * node_modules, unless another version is already there.
+ * node_modules. If that would conflict with another version, the dependency is nested in the package that needs it.
  */
 function placeDependencies(root: Placed): readonly Placed[] {
   const queue = [root];

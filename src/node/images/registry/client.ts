@@ -20,7 +20,7 @@ export interface Blob {
 }
 
 interface Request {
-  /** The HTTP method. The default is GET, and the methods listed here are used only to push images. */
+  /** Defaults to GET. The other methods are needed only to push images. */
   readonly method?: 'HEAD' | 'POST' | 'PUT';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Buffer;

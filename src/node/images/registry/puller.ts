@@ -69,8 +69,8 @@ export class Puller implements Registries {
           );
         } catch (error) {
           const isRefusal = error instanceof RegistryError && error.kind === 'unauthorized';
-          // If the registry rejects both the credentials and the anonymous request, report the first rejection, which
-          // is more informative.
+          // The anonymous request is tried last. If the registry has already rejected credentials, keep that error,
+          // which says more than the rejection of the anonymous request.
           if (!isRefusal || credential !== null || credentials.length === 0) failures.set(host, error as Error);
           if (!isRefusal) break;
         }

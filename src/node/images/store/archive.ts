@@ -35,7 +35,7 @@ export async function textOf(files: Files, name: string): Promise<Buffer | null>
   return Buffer.concat(parts);
 }
 
-/** Reads regular files from a directory. Neither `..` nor a symbolic link can leave it. */
+/** Reads regular files from a directory. A name cannot escape the directory through `..` or a symbolic link. */
 const inFolder = (folder: string): Files => ({
   open(name) {
     const path = join(folder, placeOf(name));

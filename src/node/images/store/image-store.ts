@@ -57,7 +57,7 @@ export const pinnedTo = (reference: ImageReference): { readonly digest?: string 
 };
 const repositoryOf = (name: string): string => name.replace(/@.*$/, '').replace(/:[^/:]+$/, '');
 
-/** Adds the layers of a new image, and protects them from garbage collection until the image has a name. */
+/** Adds the layers of a new image, and protects them from garbage collection until the image itself is stored. */
 export interface Adding {
   /** Whether the layer is already present. Also protects it from garbage collection. */
   has(layer: string): boolean;
@@ -196,7 +196,10 @@ export class ImageStore {
     }
   }
 
-  /** Creates a work directory that belongs to this process until it exits. */
+  /**
+   * Creates a work directory. Its name identifies the current process, so that `#sweep` does not delete the directory
+   * while the process is running.
+   */
   #begin(): string {
     const owner = `${process.pid}.${ticksOf(process.pid)}`;
     const work = join(this.directory, 'work', `${owner}.${randomBytes(6).toString('hex')}`);
@@ -259,9 +262,9 @@ export class ImageStore {
   }
 
   /**
-   * Returns a directory with copies of the layer's files that do not belong to root. The copies are owned by the
-   * subordinate IDs that rootless containers use. The directory is created on first use. Returns null if all files
-   * belong to root, or if the layer was stored before Perdure recorded owners.
+   * Returns a directory with copies of the layer's files whose owner in the image is not root. Each copy belongs to the
+   * subordinate ID that stands for its owner in a rootless container. The directory is created on first use. Returns
+   * null if the layer has no such files, or was stored by a Perdure release that did not record owners.
    */
   async owned(layer: string, others: OtherUsers): Promise<string | null> {
     const path = this.#ownedPath(layer);

@@ -13,10 +13,11 @@ interface Layered {
 const isHidden = (info: Stats): boolean => info.isCharacterDevice() && info.rdev === 0;
 
 /**
- * Resolves a path in an image, given its layers top first. Symlinks resolve as in a container and never lead to a host
- * file. If `itself` is true, a final symlink is not followed. Opaque whiteouts, which hide a directory's content in
- * lower layers, are ignored. That is acceptable because they are rare, and this lookup serves only user names and
- * volumes.
+ * Resolves a path in an image, given the image's layers top first. Symlinks resolve as in a container, and never lead
+ * to a host file. If `itself` is true, a final symlink is not followed.
+ *
+ * Unlike overlayfs, this function ignores opaque whiteouts, the markers that hide all of a directory's content in lower
+ * layers. Such markers are rare, and the function is used only to look up an image's users and volumes.
  */
 export function findInLayers(layers: readonly string[], path: string, itself = false): Layered | null {
   const rest = path.split('/').filter((name) => name !== '');

@@ -50,8 +50,8 @@ const platformOf = ({ platform }: Descriptor): string => `${platform?.os}/${plat
 /** The entries that may match this host, best first. An entry without a platform may match any host. */
 function candidates(entries: readonly Descriptor[]): Descriptor[] {
   const fitting = entries.filter((entry) => platformOf(entry) === `linux/${ARCHITECTURE}`);
-  // Prefer the variant v7, which most 32-bit ARM hosts run. On other architectures, prefer an entry without a variant,
-  // which runs on every host.
+  // On 32-bit ARM, prefer the variant v7, which most such hosts run. Elsewhere, prefer an entry without a variant,
+  // which runs on every host of that architecture.
   const isUsual = ({ platform }: Descriptor): boolean => (platform?.variant ?? 'v7') === 'v7';
   return [...new Set([...fitting.filter(isUsual), ...fitting, ...entries.filter(({ platform }) => !platform)])];
 }
@@ -81,8 +81,8 @@ async function imageOf({ config, layers, ...manifest }: Partial<Manifest>, docum
 }
 
 /**
- * Returns the entries that the archive contains. An archive that contains none of them is damaged. In that case all
- * entries are returned, so that the caller gets an error when it reads the first.
+ * Returns the index entries whose manifests are present, because an archive may omit some platforms. If none is
+ * present, the archive is damaged. All entries are then returned, so that reading one reports the missing manifest.
  */
 async function presentAmong(entries: readonly Descriptor[], documents: Documents): Promise<readonly Descriptor[]> {
   if (documents.has === undefined || entries.length > MOST_MANIFESTS) return entries;

@@ -14,15 +14,18 @@ export const asText = (path: string): string => Buffer.from(path, 'latin1').toSt
 /** The inverse of `asText`. */
 export const asArchived = (path: string): string => Buffer.from(path).toString('latin1');
 
-/** Yields a layer's files whose owner is not root, each with its owner and after its parent directories. */
+/**
+ * Yields the path and owner of those files in a layer that do not belong to root. Each file is preceded by its parent
+ * directories, including directories that root owns.
+ */
 export function* filesOfOthers(layer: string, owners: Owners): Generator<{ path: string; owner: Owner }> {
   const visited = new Map<string, boolean>();
   const visit = function* (path: string): Generator<{ path: string; owner: Owner }, boolean> {
     const known = visited.get(path);
     if (known !== undefined) return known;
     const slash = path.lastIndexOf('/');
-    // Check that each parent is still a real directory. It may be a symlink, or a later archive entry may have replaced
-    // it.
+    // Skip the file unless each parent is a real directory. A parent may be a symlink, or may have been replaced by a
+    // later archive entry.
     const isFolder = (slash < 0 || (yield* visit(path.slice(0, slash)))) && kindOf(join(layer, asText(path)));
     visited.set(path, isFolder === 'folder');
     if (isFolder !== false) yield { path: asText(path), owner: owners.get(path) ?? ROOT };
