@@ -69,9 +69,9 @@ export class SelfFencing implements LeaseTerms {
   }
 
   /**
-   * Call this with the Node at registration. Stateful pods are blocked until the first Lease renewal, even if
-   * self-fencing is now off. An earlier agent may have advertised a fencing deadline in the Lease, and the control
-   * plane relies on that deadline until the Lease changes.
+   * Call this with the Node at registration. An earlier agent may have advertised a fencing deadline in the Lease, and
+   * the control plane relies on that deadline until the Lease changes. Stateful pods are therefore blocked until the
+   * first Lease renewal, even if self-fencing is now off.
    */
   begin(node: KubeObject): void {
     this.seen(node);

@@ -8,10 +8,11 @@ import { standInStatus } from './status/stand-in-status.ts';
 const RETRY_MS = 1_000;
 const RETRY_MAX_MS = 30_000;
 /**
- * When an external client deletes a pod, the agent waits this long (at most the grace period) before it confirms the
- * deletion, which removes the pod from the API. The reason is that `kubectl delete` deletes the pod, then lists it and
- * waits for it to disappear. If the pod is replaced under the same name before kubectl lists it, kubectl waits forever
- * for the new pod to disappear. This race occurs only when a pod stops almost instantly.
+ * The minimum time that the agent keeps a pod in the API after an external client has deleted it, unless the grace
+ * period is shorter.
+ *
+ * `kubectl delete` deletes the pod, then lists it and waits for it to disappear. A pod that stops almost instantly can
+ * be replaced under the same name before that list, and kubectl then waits forever for the new pod to disappear.
  */
 const DELETE_CONFIRM_DELAY_MS = 500;
 

@@ -20,9 +20,9 @@ import type { PodVerdict } from './verdict.ts';
 import { probeAnswered } from './watch-container.ts';
 
 /**
- * Manages the lifecycle of one pod on this node. It is level-triggered: `kick` inspects the state and starts whatever
- * is due, and every task kicks again when it ends. Two instances of a container never run at once. The lifecycle steps
- * are in the neighboring modules: preparation, run-container, exits, stop-containers and ending.
+ * Manages the lifecycle of one pod on this node. The worker is level-triggered: `kick` inspects the state and starts
+ * whatever task is due, and every task calls `kick` again when it ends. Two instances of a container never run at once.
+ * The lifecycle steps are in the neighboring modules: preparation, run-container, exits, stop-containers and ending.
  */
 export class PodWorker implements PodState {
   readonly uid: string;
@@ -286,8 +286,8 @@ export class PodWorker implements PodState {
   }
 
   /**
-   * Undoes a halt, so that containers restart according to their restart policy. A halt in progress finishes first,
-   * because it would otherwise stop the newly started containers.
+   * Undoes a halt, so that containers restart according to their restart policy. If a halt is still in progress, it
+   * would stop the newly started containers, so the pod resumes only once that halt has finished.
    */
   resume(): void {
     if (this.stage !== 'halted') return;

@@ -36,8 +36,8 @@ const SIGNALS: Readonly<Record<Signal, Pick<Shortage, 'pressure' | 'resource'>>>
 };
 
 /**
- * The default hard eviction thresholds. The memory threshold is upstream's. The disk threshold is a fixed size, because
- * a percentage means little on a host that is not a dedicated node. It reserves just enough space for pods and the API
+ * The default hard eviction thresholds. The memory threshold is upstream's. For the disk, a percentage means little on
+ * a host that is not a dedicated node, so the threshold is a fixed size: just enough space for pods and the API
  * server's store to keep writing.
  */
 export const DEFAULT_EVICTION = 'memory.available<100Mi,nodefs.available<256Mi';

@@ -237,10 +237,9 @@ export interface Runtime {
    */
   pushedProbe?(podUid: string, container: string, kind: 'startup' | 'readiness' | 'liveness'): boolean | null;
   /**
-   * Arms the fencing watchdog, or disarms it with null. The watchdog fires unless this method is called again within
-   * `afterMs`. It then kills the containers of all pods subject to fencing (`isFencedPod`). None of them can start
-   * until the next call. The watchdog fires even if the agent is dead. A runtime without this method cannot guarantee
-   * fencing.
+   * Arms the fencing watchdog, or disarms it with null. Unless this method is called again within `afterMs`, the
+   * watchdog kills the containers of all pods subject to fencing (`isFencedPod`), even if the agent is dead. Those
+   * containers cannot start again until the next call. A runtime without this method cannot guarantee fencing.
    */
   watchdog?(afterMs: number | null): void;
   /**

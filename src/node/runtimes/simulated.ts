@@ -202,8 +202,8 @@ class SimulatedRuntime implements Runtime {
       this.#containers.delete(container.state.id);
       restarted ||= container.spec.attempt > 0;
     }
-    // If any container was restarted, also delete its earlier instances. They are listed only in `#containers`, so the
-    // whole map must be scanned.
+    // `pod.containers` holds just the latest instance of each container. If any container was restarted, scan the
+    // runtime's whole `#containers` map to delete the earlier instances too.
     if (restarted) for (const [id, { spec }] of this.#containers) if (spec.podUid === uid) this.#containers.delete(id);
     for (const timer of pod.timers?.values() ?? []) timer.cancel();
     this.#pods.delete(uid);

@@ -219,8 +219,8 @@ export class ClaimVolumes implements VolumeManager {
   claimSeen(namespace: string, name: string): void {
     const now = this.#options.lookup.claim(namespace, name);
     if (now === undefined) return;
-    // Compare revisions as well as UIDs. A different UID alone does not prove that the pod's claim was replaced,
-    // because the cache may still hold an earlier claim of the same name.
+    // A pod's claim was replaced if the cached claim has a different UID and a newer revision. The UID alone is no
+    // proof, because the cache may still hold an earlier claim of the same name.
     const isStale = ({ claim: { metadata } }: ClaimOfPod): boolean =>
       metadata.namespace === namespace &&
       metadata.name === name &&

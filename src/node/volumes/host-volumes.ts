@@ -186,8 +186,9 @@ class HostVolumes implements VolumeManager {
 
   /**
    * Applies fsGroup once per pod, even across Perdure restarts. A second run would undo modes that the application has
-   * set since. For example, it would make a private key group-readable, which many programs refuse. Memory-backed
-   * volumes are the exception: a power loss empties them, so they are checked again.
+   * set since. For example, a private key would become group-readable, and many programs refuse such a key.
+   * Memory-backed volumes are the exception: a power loss empties them, so fsGroup is applied again if the volume's
+   * root has the wrong group or mode.
    */
   async #fsGroup(pod: KubeObject, volume: Volume, path: string): Promise<void> {
     const { files, canChangeOwner } = this.#options;

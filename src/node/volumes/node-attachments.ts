@@ -4,9 +4,10 @@ const listed = (node: KubeObject | null): readonly { readonly name: string }[] =
 
 /**
  * Tracks two lists in the Node status: `volumesInUse`, which the agent writes, and `volumesAttached`, which the
- * attach/detach controller writes. A volume may be mounted only once the API shows it in both lists. The mount then
- * cannot race with a detach, because the controller detaches only if the Node version that it acts on does not list the
- * volume as in use.
+ * attach/detach controller writes. The controller does not detach a volume that its version of the Node lists as in
+ * use. To keep a mount from racing with a detach, a volume may be mounted only once the API shows it in both lists.
+ *
+ * A "device" below is a volume's name in these lists.
  */
 export class NodeAttachments {
   readonly #report: () => void;

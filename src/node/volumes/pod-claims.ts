@@ -68,8 +68,8 @@ function checkVolume(name: ClaimName, key: string, claim: KubeObject, volume: Ku
 
 /**
  * Resolves a pod's claims and volumes for mounting. A stale cache could return an earlier claim with the same name, so
- * upstream always reads from the API. This class uses the cache if the cache is at least as new as the pod. That is
- * safe because a claim cannot be removed while a scheduled pod references it.
+ * upstream always reads from the API. However, a claim cannot be removed while a scheduled pod references it. A cache
+ * that is at least as new as the pod therefore has the right claim, and this class uses the cache in that case.
  */
 export class PodClaims {
   readonly #client: Client;

@@ -6,7 +6,7 @@ import { type Subject, type SubjectKind, subjectOf } from './subject.ts';
 import type { World } from './world.ts';
 
 /**
- * The result of evaluating a `Cause`. `explain` turns the result into a `Finding` by also explaining the objects in
+ * The result of evaluating a `Cause`. `explain` turns it into a `Finding`, and adds the findings about the objects in
  * `next`.
  */
 export interface Found {

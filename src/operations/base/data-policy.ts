@@ -14,12 +14,13 @@ export const DATA_POLICIES: ResourceId = { group: 'perdure.dev', version: 'v1alp
 export const OVERRIDE_ANNOTATION = 'perdure.dev/let-go';
 
 /**
- * The override value that makes the policy accept the leader's current data in place of the recorded history. It is not
- * a valid object name, so it cannot be confused with a pod or StatefulSet.
+ * A value of `OVERRIDE_ANNOTATION`. It makes the policy accept the leader's current data, even if that data does not
+ * match what the policy recorded earlier (`status.history`). The value is not a valid object name, so it cannot be
+ * confused with a pod or StatefulSet.
  */
 export const ACCEPT_DATA = 'acceptData';
 
-/** The override value that makes the policy stop waiting for the disrupted member, which holds the `Permit`. */
+/** A value of `OVERRIDE_ANNOTATION`. It makes the policy stop waiting for a disrupted member to come back. */
 export const END_PERMIT = 'endPermit';
 
 /** A StatefulSet annotation that records the partition that its DataPolicy last wrote. */
@@ -60,8 +61,8 @@ export interface Connection {
  * - `beforeStop` prepares a running member for a restart, for example by moving its leadership.
  * - `afterStart` undoes `beforeStop`, once the member runs again or the restart was cancelled.
  * - `drain` moves the data off a member that is being scaled away, and takes the member out of the membership.
- * - `cancelDrain` makes it a full member again, if the scale-down is reverted at any point before `afterLeave` is done.
- * - `afterLeave` cleans up once the pod of the removed member is gone.
+ * - `afterLeave` cleans up once the pod of the drained member is gone.
+ * - `cancelDrain` restores the member's full membership, if the scale-down is reverted before `afterLeave` is done.
  * - `afterRollout` runs once all members are updated and healthy.
  */
 export const ACTION_NAMES = ['beforeStop', 'afterStart', 'drain', 'cancelDrain', 'afterLeave', 'afterRollout'] as const;
@@ -226,7 +227,8 @@ export interface StatusCondition {
 
 export interface PolicyStatus extends StoredReason {
   /**
-   * Written only by the controller, never by the admission webhook. It is -1 until the controller has seen the policy.
+   * The generation that the controller last saw, or -1 if it has not seen the policy yet. The admission webhook also
+   * writes this status, but never advances this field.
    */
   readonly observedGeneration?: number;
   readonly phase?: Phase;

@@ -5,8 +5,12 @@ import type { Params } from './reason.ts';
 import type { Subject } from './subject.ts';
 
 /**
- * `blocks`: needs intervention. `waits`: should resolve on its own. `warning`: something is wrong, but nothing is stuck.
- * `risk`: works now, but not after the next failure. `note`: configured that way, and worth knowing.
+ * How serious a finding is:
+ * - `blocks`: needs intervention.
+ * - `waits`: should resolve on its own.
+ * - `warning`: something is wrong, but nothing is stuck.
+ * - `risk`: works now, but not after the next failure.
+ * - `note`: configured that way, and worth knowing.
  */
 export type Severity = 'blocks' | 'waits' | 'warning' | 'risk' | 'note';
 

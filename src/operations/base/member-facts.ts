@@ -21,9 +21,10 @@ export const unless = (why: Reason | null | undefined): DatabaseVerdict => (why 
 export interface Identity {
   readonly id: string;
   /**
-   * What the ID names. `data`, the default: a data set, whose ID is the same on all members and never changes.
-   * `stream`: a replication stream, which the members share until their leader restarts (Redis). `server`: one member's
-   * data directory, so members differ (MySQL).
+   * What the ID names:
+   * - `data` (the default): a data set. The ID is the same on all members and never changes.
+   * - `stream`: a replication stream. The members share the ID until their leader restarts (Redis).
+   * - `server`: one member's data directory. Each member has a different ID (MySQL).
    */
   readonly of?: 'data' | 'stream' | 'server';
   /** A position that decreases only if writes are lost. */
@@ -119,13 +120,15 @@ export interface KnownData {
   readonly items?: number;
   readonly observedAt: string;
   /**
-   * Set after the leader lost data and the user accepted the loss. It lists the members that may still hold the lost
-   * data. MariaDB reuses the lost GTIDs, so these members can resume replication even though their data differs.
+   * The members that may still hold data that the leader lost. Set once the user has accepted the loss. These members
+   * must be remembered because replication may not reveal that their data differs: a MariaDB leader reuses the lost
+   * GTIDs, so they can resume replicating from it.
    */
   readonly survivors?: readonly string[];
   /**
-   * Present while the leader lacks the recorded data. `leader` holds that leader's name, term and identity. `run` is
-   * the leader's `MemberFacts.run`, and is dropped once the leader has written past the recorded position.
+   * Present while the current leader lacks the data that this record describes. `leader` combines that leader's name,
+   * term and identity. `run` is an ID that changes when the leader restarts (`MemberFacts.run`). `run` is dropped once
+   * the leader has written past `position`.
    */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
@@ -198,8 +201,8 @@ export interface MemberFacts extends SafetyFacts {
   /** The database would accept the member as the candidate of a switchover. */
   readonly mayLead?: DatabaseVerdict;
   /**
-   * A step of the member's drain was cut short. The next step only repairs the interrupted step, and runs even while
-   * other members are unhealthy.
+   * True if a step of the profile's `drain` action for this member was cut short. The next step does nothing but repair
+   * the interrupted one, and runs even while other members are unhealthy.
    */
   readonly interrupted?: boolean;
   /**

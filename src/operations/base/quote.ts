@@ -3,8 +3,8 @@ import type { Observed } from './observed.ts';
 const MASK = '***';
 
 /**
- * The longest line that is quoted in full. It equals the kubelet's limit for a termination message. Events are shorter
- * than that, so only log lines are ever shortened.
+ * The longest line that is quoted in full. The value is the kubelet's limit for a termination message, so termination
+ * messages and events always fit. A log line may be longer, and is then shortened.
  */
 const MAX_QUOTE_LENGTH = 4096;
 

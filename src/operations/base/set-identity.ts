@@ -3,10 +3,10 @@ import type { KubeObject } from '../../schema/object.ts';
 
 /**
  * Records the original UID of a StatefulSet that was recreated while its pods kept running. The value has the form
- * `ORIGINAL/CURRENT`, where `CURRENT` is the recreated object's UID, and is empty until that UID is known.
+ * `ORIGINAL/CURRENT`. `CURRENT` is the recreated object's UID, or empty until that UID is known.
  *
- * If a user creates another StatefulSet from a copy of the manifest, its UID does not match `CURRENT`. It is therefore
- * not mistaken for the original.
+ * A user may copy the manifest, annotation included, to create another StatefulSet. The copy's UID does not match
+ * `CURRENT`, so the copy is not mistaken for the original.
  */
 export const ORIGINAL_UID_ANNOTATION = 'perdure.dev/original-uid';
 

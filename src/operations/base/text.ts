@@ -28,8 +28,8 @@ export const namesOf = (objects: readonly { readonly metadata: { readonly name?:
 export const ageText = (ms: number): string => (Number.isNaN(ms) ? 'an unknown time' : humanDuration(Math.max(0, ms)));
 
 /**
- * Cuts a text down to one line of at most `limit` characters. Use `World.quote` for error messages instead, because
- * their cause tends to come at the end.
+ * Shortens a text to one line of at most `limit` characters by cutting off its end. An error message tends to end with
+ * its cause, so use `World.quote` for errors instead.
  */
 export function shortened(text: string, limit = 160): string {
   const line = text.replace(/\s+/g, ' ').trim();

@@ -73,7 +73,7 @@ export interface ChangeResult extends ChangePlan {
 
 /**
  * The member that a change is taking down. Depending on how far the change got, the member may have been prepared for a
- * restart, its pod may have our finalizer, and it may have stopped.
+ * restart, and may have stopped. Its pod may carry the finalizer that keeps a stopped pod from being replaced.
  */
 export interface Disruption {
   readonly member: string;
@@ -81,7 +81,7 @@ export interface Disruption {
   readonly wasHealthy: boolean;
   /** The state of the `beforeStop` action that prepared the member. That action has to be undone afterwards. */
   readonly action?: ActionStatus | undefined;
-  /** The DataPolicy on which an override was set. */
+  /** The name of the DataPolicy that this change annotated to let the member bypass the policy's safety checks. */
   readonly overrides?: string | undefined;
 }
 
@@ -112,8 +112,8 @@ export interface ChangeState extends JournalState {
   /** The address of the backup from before an upgrade. */
   readonly backup?: string | undefined;
   /**
-   * All members are switching to this volume set. If the change is interrupted before the switch is committed, the
-   * switch is undone.
+   * Present while all members are switching to new volumes. `id` identifies their `VolumeSet`. If the change is
+   * interrupted before the switch is committed, the switch is undone.
    */
   readonly cutOver?: { readonly id: string; readonly isCommitted?: boolean } | undefined;
 }

@@ -56,8 +56,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const member = memberOf(snapshot.facts, options.member);
   const { name } = member;
   const reason = `${name} was rebuilt`;
-  // Check whether an earlier run has already given the member an empty volume. The member's sync can outlast the
-  // command's timeout, and running the command again must not restart that sync.
+  // A member's sync can outlast the command's timeout, and running the command again must not restart that sync. So
+  // check whether an earlier run has already given the member an empty volume.
   const syncing = (await setsIn(run.context, options.namespace)).find(
     (each) => each.isRebuilt && each.member === name && !each.isOutdated,
   );

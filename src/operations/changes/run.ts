@@ -1,5 +1,6 @@
-// Runs a change under the StatefulSet's lock. A plan follows from the cluster's state alone, so a second run needs no
-// list of finished steps. It finishes or undoes the first run's interrupted step, and then plans the remaining work.
+// Runs a change under the StatefulSet's lock. If a run is interrupted, the next run finishes or undoes the interrupted
+// step, and then plans the remaining work. No list of finished steps is kept, because a plan follows from the cluster's
+// state alone.
 
 import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
@@ -30,8 +31,8 @@ export interface Change {
   /** The change repairs a broken member, so it does not wait for a member that an interrupted change left down. */
   readonly isRepair?: boolean;
   /**
-   * True if this command can be used to undo an interrupted change. If the interrupted change had a different command
-   * line, this change is treated as a repair (see `isRepair`).
+   * True if this command can be used to undo an interrupted change. A run counts as an undo if its command line differs
+   * from that of the interrupted change. Like a repair, an undo does not wait for a member that was left down.
    */
   readonly mayUndo?: boolean;
   /** True if `plan` refuses a database with an unhealthy member. Such a member gets a few seconds to recover first. */

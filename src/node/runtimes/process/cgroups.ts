@@ -14,8 +14,8 @@ import type { ContainerSpec } from '../runtime.ts';
 import { delegatedCgroup, CGROUP_MOUNT as ROOT } from './cgroup-delegation.ts';
 
 /**
- * Containers also join these cgroup v1 controllers, although no limit is set in them. A JVM ignores its container's
- * limits unless it finds these controllers too.
+ * The cgroup v1 controllers that containers join besides memory and cpu. No limit is set in them, but a JVM that does
+ * not find them ignores its container's limits.
  */
 const ALSO_JOINED = ['cpuacct', 'cpuset'];
 
@@ -174,8 +174,8 @@ function makeSplitBases(prefix: string): string[] {
 }
 
 /**
- * Creates the cgroup v2 parent of this Perdure instance's containers. It is not nested in this process's own cgroup, so
- * the pods keep running if Perdure's systemd unit crashes.
+ * Creates the cgroup v2 parent of this Perdure instance's containers. The parent is outside the cgroup that Perdure
+ * itself runs in, so the pods keep running if Perdure's systemd unit crashes.
  */
 function makeUnifiedBase(prefix: string): string {
   const top = delegatedCgroup() ?? ROOT;

@@ -35,15 +35,15 @@ export interface ContainerFile {
   /** The layers of each image volume. */
   readonly mountedImages?: readonly (readonly string[])[];
   /**
-   * True if the shim writes the container's log itself. A container started by Perdure 0.1.0 lacks this field, and
-   * writes raw output files that `LogPump` converts.
+   * True if the shim (the native helper that supervises the container) writes the log. The field is absent if Perdure
+   * 0.1.0 started the container. Such a container writes raw output files, which `LogPump` converts.
    */
   readonly ownLog?: true;
 }
 
 /**
- * How often to check that a container taken over from an earlier Perdure process is still alive. Its shim (the native
- * helper that supervises it) is not a child of this process, so no event fires if the shim dies.
+ * How often to check that a container taken over from an earlier Perdure process is still alive. The container's shim
+ * is not a child of the current Perdure process, so no event fires if the shim dies.
  */
 const CHECK_MS = 5_000;
 const SOON_MS = 100;
@@ -138,9 +138,9 @@ export class ProcessContainer {
     }
     if (this.identity !== null && existsSync(join(this.directory, 'started')) && this.state.phase === 'created') {
       this.state = { ...this.state, phase: 'running', pid: this.identity.pid };
-      // The shim's `mnt` file names the container's mount namespace, which identifies any processes left after the
-      // container exits. The file exists only if the container shares a PID namespace. A private PID namespace leaves
-      // no processes behind, because the kernel kills them all when PID 1 exits.
+      // A container that shares a PID namespace can leave processes behind when it exits. They are recognized by the
+      // container's mount namespace, which the shim records in the `mnt` file. A container with a private PID namespace
+      // has no such file, because the kernel kills all its processes when PID 1 exits.
       const mounts = readText(join(this.directory, 'mnt'));
       if (mounts !== null) this.#leftovers = holdLeftovers(this.identity, mounts);
       this.#started?.();

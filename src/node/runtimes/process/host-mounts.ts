@@ -1,9 +1,10 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * Host mounts of these file system types are left out of containers that run on the host's files. Some types hold no
- * binaries. Others are kernel file systems, which a container mounts itself. Network file systems are left out so that
- * an unreachable server cannot block every container start.
+ * Host mounts of these file system types are left out of containers that run on the host's files:
+ * - types that hold no binaries;
+ * - kernel file systems, which a container mounts itself;
+ * - network file systems, where an unreachable server would block every container start.
  */
 const NOT_FILES = new Set(
   (

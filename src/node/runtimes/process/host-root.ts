@@ -6,9 +6,7 @@ import type { WritableLayer } from './writable-layers.ts';
 
 /** These directories are never taken from the host, because a container mounts its own. */
 const OWN = ['/proc', '/sys', '/dev'];
-/**
- * The host's /boot is left out of containers. They do not need it, and its file system often does not support links.
- */
+/** The host's /boot is left out. Containers do not need it, and its file system often does not support links. */
 const BOOT = '/boot';
 
 /** A container root built from overlays on the host's file systems. */

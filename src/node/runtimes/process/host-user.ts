@@ -17,8 +17,9 @@ export function mappedIds(map: string): IdRange[] {
 const ALL_IDS = 2 ** 32 - 1;
 
 /**
- * Whether this process is root of the host. Root of a user namespace (`unshare -r`, LXC, rootless Docker) is not: the kernel
- * restricts its mounts as it does an ordinary user's, so its containers are set up in the rootless way.
+ * Whether this process runs as the host's root user. Returns false for root of a user namespace (`unshare -r`, LXC,
+ * rootless Docker). The kernel restricts mounts there as it does for an ordinary user, so Perdure has to set up
+ * containers in rootless mode.
  */
 export function isHostRoot(): boolean {
   if (process.getuid?.() !== 0) return false;

@@ -75,7 +75,7 @@ export class HostsFiles {
 
 /**
  * Overwrites a hosts file in place. The file is bind-mounted into containers, so they would not see a new file that was
- * renamed over it. It is truncated only after the write, so that readers never find it empty.
+ * renamed over it. Truncation comes after the write, so that readers never find the file empty.
  */
 function writeInPlace(path: string, text: string): void {
   let file: number;

@@ -13,8 +13,8 @@ interface Source {
   /** Whether this process is root and can chown files. */
   readonly root: boolean;
   /**
-   * Maps a file's host path to the UID and GID that the image gives it. Only rootless containers need this, because
-   * their files can be chowned only from inside the container.
+   * Maps a file's host path to the UID and GID that the image gives the file. In rootless mode, Perdure cannot chown a
+   * volume's files from the host, so it collects their owners to apply inside the container.
    */
   readonly ownerOf: ((path: string) => readonly [number, number]) | null;
 }

@@ -37,8 +37,8 @@ const MASKED = [
   '/sys/firmware',
 ];
 /**
- * Where the host's /proc is temporarily mounted in a rootless container, until the container has mounted its own. In a
- * user namespace, the kernel allows mounting proc only if another proc mount is already visible.
+ * In a user namespace, the kernel allows mounting proc only if another proc mount is already visible. A rootless
+ * container therefore has the host's /proc at this path until it has mounted its own.
  */
 const OUTER_PROC = '/dev/.proc';
 

@@ -26,7 +26,8 @@ export interface Launch extends KernelView {
   readonly layers: readonly string[] | null;
   /**
    * The image's directories whose owner and mode must be set explicitly. Overlayfs takes both from the highest layer
-   * that has the directory, even if only a lower layer specifies them.
+   * that has the directory. That is wrong if the image specifies them in a lower layer, and the higher layer merely
+   * adds files to the directory.
    */
   readonly owners: readonly FolderOwner[];
   /** The files in image-declared volumes that must get a non-root owner. */
@@ -195,8 +196,8 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .filter((path) => isUnder(path, absent))
     .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const own = new Set(spec.mounts.map((mount) => mount.containerPath));
-  // /etc/hosts stays writable even with readOnlyRootFilesystem, to match Kubernetes. In Kubernetes, the setting affects
-  // only the generated files that the container runtime mounts, and /etc/hosts is mounted by the kubelet.
+  // readOnlyRootFilesystem makes the pod's generated files read-only, except /etc/hosts. That matches Kubernetes, where
+  // the setting covers the files that the container runtime mounts, but the kubelet mounts /etc/hosts.
   const pod = what.podMounts
     .filter((mount) => !own.has(mount.containerPath))
     .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));

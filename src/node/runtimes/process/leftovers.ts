@@ -16,9 +16,9 @@ export interface Leftovers {
 }
 
 /**
- * Holds a running container's mount namespace open, so that its leftover processes can be found later by `name`, the
- * namespace ID that the shim recorded. Otherwise the kernel could destroy the namespace and reuse its ID for unrelated
- * processes. Returns null if the container has already exited.
+ * Prepares to kill a running container's leftover processes later. They will be found by `name`, the ID of the
+ * container's mount namespace as the shim recorded it. The kernel can reuse the ID of a destroyed namespace for
+ * unrelated processes, so this function holds the namespace open. Returns null if the container has already exited.
  */
 export function holdLeftovers(first: ProcessIdentity, name: string): Leftovers | null {
   let held: number;

@@ -7,8 +7,9 @@ import type { ProcessContainer } from './container.ts';
 import { outputLost } from './session.ts';
 
 /**
- * An attached client is detached once it has this much unread output. A container that Perdure 0.1.0 started writes its
- * output to files, so a slow client cannot slow it down, and the buffer would grow without limit.
+ * A container that Perdure 0.1.0 started writes its output to files, so an attached client cannot apply backpressure.
+ * To keep a slow client's buffer from growing without limit, the client is detached once it has this much unread
+ * output.
  */
 const MAX_UNREAD_BYTES = 16 * 1024 * 1024;
 

@@ -2,7 +2,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { ipBatch, ipEnsure, runIp } from './ip-command.ts';
 
 export const BRIDGE = 'pods';
-/** The name prefix of the host interface that leads to a cluster's hub (see `Hub`). */
+/** The name prefix of the host interface that leads to the hub, the network namespace that holds the pod bridge. */
 export const LINK_PREFIX = 'perdure-';
 const UPLINK = 'machine';
 /** Routing rule priorities, chosen to come before the rules of VPNs and similar software. */
@@ -77,8 +77,8 @@ export class Hub {
         ['-n', this.name],
       ),
       ipEnsure(rulesOf(network).map((rule) => `rule add ${rule}`)).catch((error: Error) => {
-        // Continue without the rules if the kernel has no policy routing. The rules only keep forwarded traffic away
-        // from the pods, and a host without policy routing rarely forwards traffic.
+        // The rules stop forwarded traffic from reaching the pods. If the kernel has no policy routing, continue
+        // without the rules, because such a host rarely forwards traffic.
         if (!/not supported/i.test(error.message)) throw error;
       }),
     ]);

@@ -53,8 +53,8 @@ const linesOfAll = (self: number, given: readonly IdRange[]): number[][] =>
   linesOf(0, self, [{ first: self, count: 1 }, ...given]);
 
 /**
- * Returns the host ID that container ID `n` maps to, provided that the container does not itself run as `n` (see
- * `linesOf`). Returns null if there are too few subordinate IDs.
+ * Returns the subordinate host ID that container ID `n` maps to, or null if there are too few subordinate IDs. The
+ * result does not apply to the ID that a container runs as, which maps to Perdure's own (see `linesOf`).
  */
 export function outside(n: number, given: readonly IdRange[]): number | null {
   let at = 0;
@@ -97,8 +97,8 @@ const programOf = (name: string): string | undefined =>
 let found: OtherUsers | null | undefined;
 
 /**
- * The subordinate IDs of Perdure's user, or null if there are none. The host's root user needs none and also gets null.
- * The result is cached.
+ * The subordinate IDs of Perdure's user. Null if there are none, or if Perdure runs as the host's root user, which
+ * needs none. The result is cached.
  */
 export function otherUsers(): OtherUsers | null {
   if (found === undefined) {

@@ -14,8 +14,9 @@ export type SharedProcesses = ProcessIdentity | null;
  * Returns the steps that create a container's namespaces. Throws RuntimeError if a rootless container asks for
  * something that needs root, such as hostPID.
  *
- * `shared` is the PID namespace to join, or 'none' for a new one. Only the container's first process joins it, after
- * switching to its own root file system. `own` lists the other namespaces to create, one letter each.
+ * `shared` is the PID namespace to join, or 'none' for a new one. The process that sets up the container stays outside
+ * that namespace. The container's first process starts in it, once the root file system has been switched. `own` lists
+ * the other namespaces to create, one letter each.
  */
 export function namespaceSteps(
   support: Support,
@@ -48,8 +49,8 @@ export function namespaceSteps(
 }
 
 /**
- * Starts the pause process, PID 1 of a pod with a shared PID namespace. It holds the namespace, reaps orphans and
- * outlives this process. Its root file system is empty. `directory` must be private to the pod.
+ * Starts the pause process, PID 1 of a pod with a shared PID namespace. The pause process holds the namespace, reaps
+ * orphans and keeps running if Perdure exits. Its root file system is empty. `directory` must be private to the pod.
  */
 export async function startPause(support: Support, shim: string, directory: string): Promise<ProcessIdentity> {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -92,8 +93,8 @@ export async function startPause(support: Support, shim: string, directory: stri
 }
 
 /**
- * Whether the user namespace that a container will run in maps several IDs. Namespaces that an earlier release created
- * map only one ID.
+ * Whether the user namespace that a container will run in may map several IDs. False if the container joins an existing
+ * namespace that maps a single ID, as those created by earlier Perdure releases do.
  */
 export function mayHaveOthers(shared: SharedProcesses | 'none'): boolean {
   if (shared === 'none' || shared === null) return true;

@@ -96,8 +96,8 @@ export async function prepareContainer(host: ContainerHost, request: ContainerRe
   const { stored } = spec.image;
   const layers = stored === undefined ? null : host.images.paths(stored.layers);
   const identity = identityOf(spec);
-  // In rootless mode, files have the owners that the image specifies only if the container starts as root. If it starts
-  // as another user, that user owns all files.
+  // In rootless mode, a container that starts as root sees its files with the owners that the image specifies. In a
+  // container that starts as another user, that user owns all files.
   const others = identity.uid === 0 && mayHaveOthers(processes) ? (host.support.others ?? null) : null;
   const shown =
     stored === undefined || others === null ? layers : await host.images.pathsWithOwners(stored.layers, others);

@@ -280,9 +280,9 @@ export class ProcessRuntime implements Runtime {
   }
 
   /**
-   * Arms the fencing watchdog, which kills the pods subject to fencing unless it is armed again within `afterMs`. It is
-   * only a timer in this process, so it cannot fire after the process dies. That is safe because the control plane dies
-   * with the same process, and so cannot start replacement pods.
+   * Arms the fencing watchdog, which kills the pods subject to fencing unless it is armed again within `afterMs`. The
+   * watchdog is a timer in the Perdure process, so the pods keep running if Perdure dies. That is safe: the control
+   * plane dies with the same process, and so cannot start replacement pods.
    */
   watchdog(afterMs: number | null): void {
     this.#watchdog.arm(afterMs);

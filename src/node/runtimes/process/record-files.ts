@@ -3,8 +3,8 @@ import { dirname } from 'node:path';
 import { parsedObject } from '../../../base/json.ts';
 
 /**
- * Reads a record file. If a power loss destroyed the content, deletes the file and returns null. The container or
- * sandbox that the record described did not survive the power loss either.
+ * Reads the record of a container or sandbox. If a power loss destroyed the content, deletes the file and returns null.
+ * Nothing is lost by that, because the container or sandbox did not survive the power loss either.
  */
 export function loadRecord<T extends object>(path: string): T | null {
   const record = existsSync(path) ? parsedObject<T>(readFileSync(path, 'utf8')) : null;

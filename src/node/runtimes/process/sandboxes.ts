@@ -76,9 +76,10 @@ export class Sandboxes {
   }
 
   /**
-   * Repairs an adopted pod's network. Two things can disappear while the pod keeps running. One is the hub (the
-   * namespace with the pod bridge). The other is the name of the pod's network namespace: the name is only a mount, so
-   * it is lost with the mount namespace in which it was created.
+   * Repairs an adopted pod's network. Two things can disappear while the pod keeps running:
+   * - the hub, which is the network namespace that holds the pod bridge;
+   * - the entry in /run/netns that names the pod's network namespace. The entry is a mount, so it is lost with the
+   *   mount namespace in which it was created.
    */
   async restoreNetwork(uid: string, pid: number): Promise<void> {
     const record = this.#records.get(uid);

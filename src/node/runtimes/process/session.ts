@@ -14,7 +14,10 @@ function frame(kind: string, bytes: Uint8Array): Buffer {
   return Buffer.concat([head, bytes]);
 }
 
-/** Calls back with each complete frame. Output frames are passed on in parts, as they arrive. */
+/**
+ * Calls `onFrame` with each complete frame, except that stdout and stderr frames are passed on in parts, as they
+ * arrive.
+ */
 function readFrames(socket: Socket, onFrame: (kind: string, bytes: Buffer) => void): void {
   let head = Buffer.alloc(0);
   let kind = '';
@@ -69,8 +72,8 @@ export function sessionOver(socket: Socket, options: SessionOptions): ExecSessio
     if (isShimGone || !(stdout.writableNeedDrain || stderr?.writableNeedDrain)) socket.resume();
   };
   for (const output of [stdout, stderr]) output?.on('drain', resume).on('close', resume);
-  // Once the shim has exited, any write to the socket would discard the output that is still unread. So read it all
-  // now, ignoring backpressure. It is at most one socket buffer.
+  // Once the shim has exited, any write to the socket would discard the output that is still unread. So read that
+  // output now, ignoring backpressure. At most one socket buffer of it is left.
   options.shim?.once('exit', () => {
     isShimGone = true;
     resume();

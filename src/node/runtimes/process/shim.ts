@@ -39,8 +39,8 @@ export function runnableShim(directory: string): string {
 }
 
 /**
- * Starts the shim, which outlives this process. The steps go through a pipe, because other users can read a process's
- * arguments and environment. Throws RuntimeError if the steps cannot be encoded.
+ * Starts the shim, which keeps running if Perdure exits. Other users can read a process's arguments and environment, so
+ * the steps are sent through a pipe instead. Throws RuntimeError if the steps cannot be encoded.
  */
 export function startShim(
   path: string,

@@ -17,9 +17,11 @@ function hasFilesOf(folder: string, uid: number): boolean {
 }
 
 /**
- * Gives a rootless container ownership of its files in volumes. The container's own UID maps to Perdure's user on the
- * host. But if a root container chowned files to that UID (`chown -R 1001 /data` in an init container), they belong to
- * a subordinate ID on the host. This function transfers such files to Perdure's user.
+ * Gives a rootless container ownership of its files in volumes.
+ *
+ * Suppose that an init container, as root, has run `chown -R 1001 /data`. On the host, the files then belong to a
+ * subordinate ID (subuid(5)). A container that runs as 1001 is mapped to Perdure's user instead, and would not own
+ * them. This function transfers such files to Perdure's user.
  */
 export async function takeVolumes(
   mounts: readonly MountSpec[],
@@ -30,7 +32,7 @@ export async function takeVolumes(
   if (hostUid === null) return;
   for (const { hostPath, layers, readOnly } of mounts)
     if (layers === undefined && !readOnly && hasFilesOf(hostPath, hostUid))
-      // This step runs with the ID map from `linesOfAll`, in which container ID n appears as n + 1 and Perdure's user
-      // as 0.
+      // The `pass` step changes the files' owner and group. It runs in a user namespace in which container ID n appears
+      // as n + 1 and Perdure's user as 0 (`linesOfAll` in other-users.ts).
       await onFilesOfOthers(['pass', hostPath, uid + 1, 0, gid + 1, 0]);
 }

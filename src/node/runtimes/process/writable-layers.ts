@@ -20,9 +20,11 @@ export interface WritableLayer {
 }
 
 /**
- * Returns the overlayfs mount options that work for upper layers in `directory`. Returns null if its file system cannot
- * hold upper layers, like NFS or another overlay. The option `volatile` (Linux 5.10) is preferred, because it avoids
- * syncing the whole file system at each container exit. That is safe because a layer is discarded with its container.
+ * Returns the overlayfs mount options that work for upper layers in `directory`. Returns null if the directory is on a
+ * file system that cannot hold upper layers, such as NFS or another overlay.
+ *
+ * The option `volatile` (Linux 5.10) is preferred, because it avoids syncing the whole file system at each container
+ * exit. Skipping the sync is safe because a layer is discarded with its container.
  */
 export function overlayOptionsIn(directory: string, support: Support): string | null {
   const works = (options: string): boolean => {

@@ -22,7 +22,7 @@ export interface Behaviour {
   /** The time from SIGTERM to exit. */
   readonly stopDelay: number;
   readonly ignoreSigterm: boolean;
-  /** The time from running until any probe can succeed. If set, the probes run on their schedule. */
+  /** All probes fail for this long after the container starts. A value above 0 turns on `honorProbes`. */
   readonly recovery: number;
   /** Memory usage in bytes. If it exceeds the limit, the container is OOM-killed as soon as it starts. */
   readonly memory: number;

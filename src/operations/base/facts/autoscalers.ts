@@ -34,8 +34,8 @@ export function autoscalerCaveat(
 }
 
 /**
- * Returns the StatefulSet with `spec.replicas` clamped to the bounds of its autoscaler, if it has one. Helm charts omit
- * the field when they include an autoscaler, so the StatefulSet would otherwise seem to have a single replica.
+ * Returns the StatefulSet with `spec.replicas` clamped to the bounds of its autoscaler, if it has one. Helm charts that
+ * include an autoscaler omit `spec.replicas`. Without clamping, such a StatefulSet would seem to have a single replica.
  */
 export function autoscaled(set: StatefulSet, objects: readonly KubeObject[]): StatefulSet {
   const autoscaler = autoscalerOf(set, objects, HORIZONTAL);

@@ -15,7 +15,7 @@ const TOGETHER_MS = 10_000;
 
 /**
  * Returns when `spec.replicas` was last written, or NaN if unknown. A managedFields entry has one timestamp for all its
- * fields. The time is therefore known only from an entry that owns just `spec.replicas`, as after `kubectl scale`.
+ * fields, so an entry counts only if `replicas` is its sole spec field, as after `kubectl scale`.
  */
 function replicasWrittenAt(set: StatefulSet): number {
   const times = (set.metadata.managedFields ?? [])
@@ -34,9 +34,9 @@ function replicasWrittenAt(set: StatefulSet): number {
 const SHORTEST_ABSENCE_MS = 3000;
 
 /**
- * Returns when the StatefulSet controller deleted this member's previous pod, or NaN if unknown. The events may show
- * that the controller recreated the pod more often than it deleted it. Another client must then have deleted the pod
- * too, so the result is NaN.
+ * Returns when the StatefulSet controller deleted this member's previous pod, or NaN if unknown. If the events show
+ * more recreations than deletions by the controller, another client has deleted the pod too. The controller's deletion
+ * may then not be the latest one, so the result is NaN.
  */
 function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod, world: World): number {
   const about = world
@@ -49,10 +49,11 @@ function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod,
 }
 
 /**
- * Returns when a scale-down removed the member's previous pod, or NaN if no scale-down is on record.
- *
- * A rollout also deletes pods, but works from the highest ordinal down. Suppose that db-2 was deleted, and came back at
- * a revision that db-1 was already running. A rollout would have updated db-2 first, so this was not a rollout.
+ * Returns when a scale-down removed the member's previous pod, or NaN if no scale-down is on record. The controller
+ * also deletes pods in a rollout, so a deletion counts as a scale-down only in these cases:
+ * - The pod was recreated more than a minute after its grace period ended.
+ * - The pod was not recreated immediately, and came back at a revision that a lower ordinal was already running. A
+ *   rollout works from the highest ordinal down, so it would have updated this member first.
  */
 function scaledAwayAt(facts: SetFacts, { name, ordinal, pod }: Member, world: World): number {
   if (pod === null) return Number.NaN;

@@ -66,7 +66,8 @@ function isolates(policy: KubeObject, pod: Endpoint, direction: Direction): bool
 }
 
 /**
- * Whether a selector may match a namespace. Only the name label is known, so other requirements are assumed to hold.
+ * Whether a selector may match a namespace. The namespace's labels are unknown here, except for
+ * `kubernetes.io/metadata.name`, so requirements on other labels are assumed to hold.
  */
 function mayMatchNamespace({ matchLabels, matchExpressions }: LabelSelector, namespace: string): boolean {
   const name = matchLabels?.[NAMESPACE_NAME];
@@ -118,8 +119,9 @@ function denial(
 }
 
 /**
- * The NetworkPolicies that deny a connection, egress first. Empty unless the denial is certain: a rule that depends on an
- * unknown address or namespace label counts as allowing it. Without `port`, only a denial of every port is reported.
+ * Returns the NetworkPolicies that certainly deny a connection, egress first. A rule that depends on an unknown address
+ * or namespace label is assumed to allow the connection. If `port` is omitted, the connection counts as denied only if
+ * every port is denied.
  */
 export function deniedConnection(
   policies: readonly KubeObject[],

@@ -14,8 +14,9 @@ type StoppedOperator = { readonly namespace: string; readonly name: string; read
 const renewedAt = ({ spec }: Lease): number => parseTime(spec?.renewTime) || 0;
 
 /**
- * Returns the operator's Lease if it has expired. A missing Lease does not show that the operator has stopped: the user
- * may lack permission to list Leases, or this may be a Perdure cluster, whose built-in controller uses no Lease.
+ * Detects a stopped operator by its expired Lease. Returns undefined if no Lease was found, because that proves
+ * nothing: the user may lack permission to list Leases, or this may be a Perdure cluster, whose built-in controller
+ * uses no Lease.
  */
 export function stoppedOperator({ observed, now }: World): StoppedOperator | undefined {
   const [lease] = (observed.operatorLeases ?? []).toSorted((a, b) => renewedAt(b) - renewedAt(a));

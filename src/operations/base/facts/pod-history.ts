@@ -57,8 +57,8 @@ export function onePerPod(events: readonly TimedEvent[]): readonly TimedEvent[] 
 }
 
 /**
- * Finds a workload's pods that a kubelet recently evicted or rejected. Returns one event for each, newest first. If the
- * subject is a pod, the search covers all pods that have had its name.
+ * Finds a workload's pods that a kubelet recently evicted or rejected. Returns one event for each, newest first. If
+ * `workload` is itself a pod, the search includes earlier pods of the same name.
  */
 export function recentRemovals(workload: Subject, world: World): readonly TimedEvent[] {
   const createdAt = workload.kind === 'Pod' ? 0 : parseTime(world.find(workload)?.metadata.creationTimestamp);

@@ -4,7 +4,10 @@ import type { World } from '../world.ts';
 
 type Entries = Readonly<Record<string, unknown>>;
 
-/** The entries of a ConfigMap or Secret in the StatefulSet's namespace, or undefined if it was not read. A Secret's values are never read. */
+/**
+ * The entries of a ConfigMap or Secret in the StatefulSet's namespace, or undefined if the object was not read. For a
+ * Secret, just the keys are known, because its values are never read.
+ */
 export function entriesOf(
   kind: 'ConfigMap' | 'Secret',
   name: string | undefined,

@@ -18,8 +18,8 @@ export function containerEvent(pod: Pod, container: string, reason: string, worl
 }
 
 /**
- * Returns the FailedPostStartHook event if a postStart hook ended the container's last run. The event is needed because
- * the container's status shows `PostStartHookError` only briefly, and then looks like an ordinary kill.
+ * Returns the FailedPostStartHook event if a postStart hook ended the container's last run. The container's status is
+ * not enough to tell: it shows `PostStartHookError` briefly, and then looks like an ordinary kill.
  */
 export function failedPostStart(pod: Pod, status: ContainerStatus, world: World): TimedEvent | undefined {
   const event = containerEvent(pod, status.name, 'FailedPostStartHook', world);

@@ -146,8 +146,8 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
 }
 
 /**
- * Waits until a member may safely stop, and evicts it. With `holds`, a finalizer keeps the pod object until `release`
- * is called.
+ * Waits until a member may safely stop, and evicts it. If `holds` is true, a finalizer keeps the stopped pod from being
+ * replaced until the caller calls `release`.
  */
 export async function evictMember(
   run: Run,
@@ -158,15 +158,15 @@ export async function evictMember(
   const { journal } = run;
   let switchovers = 0;
   await waitUntil(run, `${name} may stop`, async () => {
-    // Remove our finalizer from the pod first. The previous attempt may have left the finalizer there if a response was
-    // lost.
+    // The previous attempt may have left our finalizer on the pod, if a response was lost. Remove it first.
     await release(run);
     const view = await look(run, { member: name });
     const { spec, facts } = view.snapshot;
-    // If `soak` had to wait, the cluster state that was read before is outdated, so check again.
+    // Wait until the members restarted so far have stayed up long enough. After a wait, `view` is outdated, so start
+    // the checks again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
-    // Crashes of other members normally block the eviction. A repair goes ahead anyway, because it may fix the cause of
-    // those crashes. A change counts as a repair if it may override DataPolicy refusals (`answers`).
+    // A crash loop in another member normally blocks the eviction. A change that may override DataPolicy refusals
+    // (`answers`) is treated as a repair and goes ahead anyway, because it may fix the cause of the crashes.
     const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
@@ -182,8 +182,9 @@ export async function evictMember(
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
-    // A DataPolicy normally refuses the first eviction, and runs `beforeStop` itself. Run that action here only if no
-    // policy refused, or if this change is going to override the refusal.
+    // A `prepare` verdict means that the profile's `beforeStop` action must run first. Normally a DataPolicy refuses
+    // the first eviction and runs that action itself. Run it here if the dry run (`expected`) was not refused, or if
+    // this change is going to override the refusal.
     if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
     if (expected !== null && answers.includes(expected.reason)) {

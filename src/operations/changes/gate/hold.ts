@@ -44,8 +44,9 @@ const hasStopped = (pod: Pod): boolean =>
   containersOf(pod).every(({ status }) => status?.state?.running === undefined);
 
 /**
- * Waits until the member's containers have exited. @throws OperationError if our finalizer is gone, because a
- * replacement pod may then have written to the member's volumes
+ * Waits until the member's containers have exited.
+ * @throws OperationError if our finalizer is gone, because a replacement pod may then have written to the member's
+ * volumes
  */
 export const untilStopped = (run: Run, member: string): Promise<void> =>
   waitUntil(run, `${member} has stopped`, async () => {

@@ -34,8 +34,9 @@ const rebuilding = reasons({
 });
 
 /**
- * Whether a member can rejoin with an empty volume. Voters and shard owners cannot, because their identity is on the
- * volume. MongoDB is the exception: it keeps identities in the replica set's configuration.
+ * Whether a member can rejoin with an empty volume. A member that votes or owns shards cannot, because its identity in
+ * the cluster is stored on the volume. MongoDB is the exception: it keeps identities in the replica set's
+ * configuration.
  */
 const rejoinsEmpty = ({ profile, votes, verdicts }: SetDataFacts): boolean =>
   profile === 'mongodb' || !(votes || verdicts);
@@ -54,9 +55,9 @@ function whyUnproven(
   const { name, term } = report;
   if (data.history?.some(({ survivors }) => survivors?.includes(name)))
     return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
-  // A member that does not respond may hold data that no other member has, even if all the others look healthy. The
-  // leader may have lost data, and the followers would have copied that loss. Or this member may have accepted writes
-  // as a second leader.
+  // Even if all other members look healthy, a member that does not respond may hold the only copy of some data:
+  // - The leader may have lost that data, and the other followers have copied the loss.
+  // - The unresponsive member may have accepted writes as a second leader.
   if (!responds(report))
     return rebuilding.RebuildDiscards({
       cause: `it does not answer, so its data was not examined${detail(errorOf(report).error)}`,
@@ -84,7 +85,8 @@ function whyNeededNow({ name, ordinal }: Member, snapshot: PolicySnapshot, data:
   if (blocker !== null && blocker.ordinal < ordinal) return rebuilding.RebuildOutOfOrder({ member: blocker.name });
   const commits = spec.allowDowntime ? null : whyCommitsNeed(name, data, 'restart');
   if (commits !== null) return unlessDowntimeAllowed(commits);
-  // All other voters must be healthy. Otherwise the empty member's vote could elect a member that is behind.
+  // The rebuilt member has no data at first, so its vote could elect a member that is behind. All other voters must
+  // therefore be healthy.
   const [other] = allMembers(snapshot).flatMap(
     (each) => (data.votes && each.name !== name && whyUnhealthy(each, snapshot)) || [],
   );

@@ -48,8 +48,8 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
 }
 
 /**
- * Waits until a member is healthy. Any volumes that were kept from an earlier swap of this member are then marked as
- * outdated, because they lack the writes that the member accepts from now on.
+ * Waits until a member is healthy. If the member's volumes were swapped earlier and the old ones were kept, marks the
+ * old volumes as outdated, because they lack the writes that the member accepts from now on.
  */
 export async function untilHealthy(run: Run, name: string): Promise<void> {
   const { clock } = run.context;
@@ -85,8 +85,8 @@ export async function endDisruption(run: Run): Promise<void> {
   const { disruption } = run.journal.state;
   if (disruption === undefined) return;
   await withdrawOverride(run);
-  // Only warn if the undo fails. Otherwise a member that stays down would keep the StatefulSet locked, and block the
-  // command that repairs it.
+  // If the undo fails, warn instead of throwing. Otherwise a member that stays down would keep this change from
+  // releasing its lock on the StatefulSet, and so block the command that repairs the member.
   if (disruption.action !== undefined)
     await complete(run, 'afterStart').catch((error: Error) => {
       run.context.signal.throwIfAborted();

@@ -77,8 +77,8 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     ...journal.state,
     memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
   };
-  // If the first query finds only followers, the leader may be in another StatefulSet. The reader searches for that
-  // StatefulSet only once the roles have been recorded, so read again.
+  // If the first query finds only followers, the leader may be in another StatefulSet. `PolicyReader` needs the
+  // recorded roles before it searches for that StatefulSet. They were just stored in `memory`, so read again.
   const isLeaderless =
     members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
   if (isLeaderless && status.members === undefined) return look(run, { member, query });

@@ -56,8 +56,8 @@ export async function consumersOf(
 }
 
 /**
- * Refuses if another database uses the same password. That database would keep the old password, and no Secret would
- * hold it any longer.
+ * Refuses the rotation if another database uses the same Secret key. That database would still expect the old password,
+ * which the rotation removes from the Secret.
  * @throws OperationError
  */
 export async function checkNoOtherDatabase(

@@ -1,4 +1,5 @@
-// How each database changes a password, and in which variables the official and Bitnami images take it.
+// For each database: how to change a password, and which environment variables pass the password to the official and
+// Bitnami images.
 import { createHash } from 'node:crypto';
 import { LOGIN as MONGODB_LOGIN, mongosh } from '../../databases/mongodb/client.ts';
 import { type Flavor, loginTo } from '../../databases/mysql/client.ts';
@@ -81,7 +82,8 @@ const sha1 = (data: string | Buffer): Buffer => createHash('sha1').update(data).
 const nativeHash = (password: string): string => `*${sha1(sha1(password)).toString('hex').toUpperCase()}`;
 
 const redis: Engine = {
-  // All of these variables must come from the same Secret key.
+  // These variables all hold the default user's password, so a rotation is refused unless they come from the same
+  // Secret key.
   conventions: ['_PASSWORD', 'CLI_AUTH', '_MASTER_PASSWORD'].map((suffix) => ({
     passwords: [`REDIS${suffix}`, `VALKEY${suffix.replace('MASTER', 'PRIMARY')}`],
     defaultUser: 'default',

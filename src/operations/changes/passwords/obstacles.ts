@@ -91,9 +91,9 @@ export function whyServersObject(
 }
 
 /**
- * Whether a pod must restart to use the new password. A server that stores its own accounts can keep running if it gets
- * the password from a file that the kubelet updates. A sidecar with the same file must restart, because it may have
- * read the file only at startup.
+ * Whether a pod must restart to use the new password. Any container that is given the password needs a restart, because
+ * it may read the value only at startup. The exception is the database's container, named by `server`, if it gets the
+ * password from a file that the kubelet updates: the server stores its accounts itself, and can keep running.
  */
 export function needsRestart(
   spec: Pod['spec'],

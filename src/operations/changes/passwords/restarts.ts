@@ -24,9 +24,10 @@ import { expectInSecret } from './steps.ts';
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
 /**
- * Returns a login with the new password for the safety checks, or undefined if they need none. The checks normally log
- * in with the administrator's password from the container's environment. That is the old password until the pod
- * restarts, and some databases reject the old password as soon as it has been changed.
+ * Returns the login that the safety checks must use during the rotation, or undefined if their usual login still works.
+ * They usually take the administrator's password from the container's environment, which holds the old password until
+ * the pod restarts. Some databases reject the old password as soon as it is changed, so the checks then need the new
+ * one.
  */
 export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
   isAdmin && ENGINES.get(profile)?.overlap === 'none'
@@ -58,8 +59,8 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
       },
     }),
   );
-  // When a rotation is resumed, the database may already have the new password while the Secret has the old one.
-  // Refusing the plan would leave them that way, so do not check yet whether the members may restart.
+  // A resumed rotation may already have changed the password in the database, but not in the Secret. Refusing the plan
+  // would leave the two out of sync, so skip the planning-time check that the members may restart.
   const stops = hasBegun
     ? {
         steps: [],

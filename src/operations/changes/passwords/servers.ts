@@ -35,7 +35,7 @@ export interface Server extends Peer {
 export async function inSet<T>({ journal }: Run, focus: string, work: () => Promise<T>): Promise<T> {
   journal.state = { ...journal.state, focus };
   const result = await work();
-  // Clear the focus only on success, because the cleanup after a failure needs it.
+  // Clear `focus` only on success. After a failure, the cleanup must look at the same StatefulSet as `work` did.
   journal.state = { ...journal.state, focus: undefined };
   return result;
 }

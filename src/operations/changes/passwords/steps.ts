@@ -86,8 +86,8 @@ export async function publish(run: Run, rotation: Rotation): Promise<void> {
     await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));
     return null;
   });
-  // If the database does not persist passwords, add the new password again. A server that restarted just before the
-  // Secret was updated has forgotten it.
+  // If the database does not persist passwords, a server that restarted just before the Secret was updated has
+  // forgotten the new password. Add it again.
   if (ENGINES.get(rotation.profile)?.overlap === 'until-restart') await addPassword(run, rotation);
   else await untilAll(run, rotation, 'accepts the new password', acceptsNew);
   const members = (await viewsOf(run, rotation.sets)).flatMap(({ snapshot }) => snapshot.facts.members);

@@ -146,8 +146,8 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
   const before = detached({ ...live, metadata: { ...live.metadata, annotations } });
   const after = change(before);
   await journal.save({ replacing: { uid, before } });
-  // Remove the claims' owner references before the StatefulSet is deleted. The garbage collector normally removes them
-  // in an orphaning deletion, but can miss a reference that was just added. It would then delete that claim.
+  // In an orphaning deletion, the garbage collector normally removes the claims' owner references. But it can miss a
+  // reference that was just added, and would then delete that claim. So remove the references before the deletion.
   await disownClaims(context, namespace, live);
   await waitUntil(run, `sts/${name} can be deleted`, async () => {
     const latest = await liveSet(run);

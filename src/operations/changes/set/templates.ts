@@ -24,8 +24,9 @@ export async function planTemplates(
   if (deepEqual(change(set).spec, set.spec)) return NO_WORK;
   const value = storage.size ?? `class ${storage.storageClass}`;
   const busy = whyBusy(snapshot);
-  // The StatefulSet cannot always be recreated, for example during a rollout. Skip the template update then, instead of
-  // failing. The rollout may be stuck on a full volume, so expanding the claims must still work.
+  // Changing a template means recreating the StatefulSet, which is not always possible, for example during a rollout.
+  // That rollout may be stuck on a full volume, so expanding the claims must still work. Skip the template update
+  // instead of failing.
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) {
     run.context.warn(`the volumeClaimTemplate does not get ${value}, because ${obstacle}`);
