@@ -9,10 +9,10 @@ export interface Place {
 }
 
 /**
- * Returns the endpoints that a connection may go to, following kube-proxy (KEP-1669, KEP-2433, KEP-3015). Ready
- * endpoints are preferred. If there are none, terminating endpoints that still serve are used. The `Local` policy
- * considers only endpoints on the client's node. Topology hints apply only if every ready endpoint has a hint and at
- * least one hint matches the client.
+ * Returns the endpoints that a connection may go to, following kube-proxy (KEP-1669, KEP-2433, KEP-3015):
+ * - With the `Local` policy, only endpoints on the client's node are considered.
+ * - Ready endpoints are preferred. If there are none, terminating endpoints that still serve are used.
+ * - Topology hints apply only if every ready endpoint has a hint and at least one hint matches the client.
  */
 export function candidates(
   endpoints: readonly Endpoint[],

@@ -49,8 +49,7 @@ function endpointOf(from: SliceEndpoint, port: number): Endpoint {
 
 /**
  * Collects the distinct endpoints of a Service port from its EndpointSlices. Ports are matched by name and protocol.
- * Endpoints on simulated nodes are skipped because they are unreachable. The `here` callback returns false for those
- * nodes.
+ * `here` tells whether a node runs real pods. Endpoints on other, simulated nodes are unreachable and are skipped.
  */
 export function endpointsOf(
   wanted: { readonly name: string; readonly protocol: string },

@@ -6,8 +6,8 @@ import type { ListenerPlan } from './plan.ts';
 import type { Listener, Sockets } from './sockets.ts';
 
 /**
- * The delay before the retry after the first EADDRINUSE. That first error is not reported, because a listener that was
- * just closed may still hold the port for this long.
+ * A listener that was just closed may hold its port for a moment longer. The first EADDRINUSE is therefore not
+ * reported, and listening is retried after this delay.
  */
 const QUIET_RETRY_MS = 50;
 /** A port that another process holds is retried with exponential backoff. */

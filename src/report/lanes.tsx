@@ -165,8 +165,8 @@ function Legend({ plot: { timeline, maxLag } }: { readonly plot: Plot }) {
 }
 
 /**
- * Draws a lane for each member, with the tracks below, a legend, and a table of the same data. `children` are overlaid
- * on the plot.
+ * Draws a timeline: a row for each member (a lane), rows such as Faults or Events (tracks), a legend, and a table of
+ * the same data. `children` are overlaid on the plot.
  */
 export function Lanes(props: { readonly timeline: Timeline; readonly children?: ComponentChildren }) {
   const timeline = { ...props.timeline, lanes: foldLanes(props.timeline.lanes, props.timeline) };

@@ -22,7 +22,7 @@ export interface LaneInterval extends Span {
   readonly node?: string | undefined;
   /** An ID, such as the UID, that distinguishes this pod from an earlier pod of the same name. The ID is not shown. */
   readonly pod?: string | undefined;
-  /** The revision or image name that labels the lane's second band. */
+  /** The pod's revision or image name, which is shown in a strip below the member's states. */
   readonly revision?: string | undefined;
   /** True if the interval was reconstructed afterwards rather than observed. */
   readonly inferred?: boolean | undefined;

@@ -10,7 +10,7 @@ import { type PodInfo, podInfo, podKey } from './pod-info.ts';
 import { type PodTally, Tallies } from './tallies.ts';
 import type { Listers, World } from './types.ts';
 
-/** The maximum number of cached `Domains`, one for each distinct set of node requirements. */
+/** The size limit of the cache of topology domains, which has one entry for each distinct set of node requirements. */
 const MOST_DOMAINS = 256;
 
 /**
@@ -26,8 +26,8 @@ function samePlacement(info: PodInfo, pod: KubeObject, assumed: boolean): boolea
 }
 
 /**
- * The nodes and their pods, including assumed pods. A pod counts against its node as soon as the scheduler picks the
- * node, before the binding is written, so that two decisions never use the same capacity.
+ * The scheduler's view of the nodes and their pods. A pod counts against a node as soon as the scheduler picks that
+ * node, so that two decisions never use the same capacity. Until its binding is confirmed, such a pod is "assumed".
  */
 export class SchedulerCache implements World {
   readonly listers: Listers;

@@ -1,4 +1,7 @@
-/** The topology domain (value of the topology key) of each node that is eligible for a constraint, by node name. */
+/**
+ * Maps each node that is eligible for a topology spread constraint to its domain. A node's domain is the value of its
+ * `topologyKey` label, such as the name of its zone.
+ */
 export interface Domains {
   /**
    * Encodes the constraint's node requirements. Constraints with the same key have the same domains as long as no node
@@ -11,8 +14,8 @@ export interface Domains {
 }
 
 /**
- * Pod counts by domain. The counts and their minimum are updated incrementally. Empty domains take no memory, because
- * there may be thousands of domains for each of thousands of selectors.
+ * Pod counts by domain. The counts and their minimum are updated incrementally. To save memory, domains without pods
+ * are not stored: there may be thousands of domains for each of thousands of selectors.
  */
 export class DomainCounts {
   readonly domains: Domains;

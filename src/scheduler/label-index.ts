@@ -26,8 +26,8 @@ export class LabelIndex {
   }
 
   /**
-   * Returns the candidates for a label match, which the caller must still filter. These are the pods with the rarest of
-   * the labels, or all pods in the namespace if `labels` is empty.
+   * Returns the pods that might have all these labels; the caller must still check each pod. The result is the pods
+   * that have the rarest of the labels, or all pods in the namespace if `labels` is empty.
    */
   with(namespace: string, labels: Readonly<Record<string, string>>): ReadonlySet<PodInfo> {
     let rarest = this.#buckets.get(namespace);

@@ -15,10 +15,14 @@ export interface PodInfo {
   readonly uid: string;
   readonly namespace: string;
   readonly name: string;
-  /** The pod object. A newer version replaces this object only if the pod's scheduling properties are unchanged. */
+  /**
+   * The pod object. The scheduler cache swaps in a newer version as long as the precomputed values stay valid.
+   * Otherwise it builds a new `PodInfo`.
+   */
   pod: KubeObject;
   /**
-   * Only the scheduler cache may change the labels, because the cache's label indexes must be updated at the same time.
+   * The pod's labels. Do not assign to this field outside `SchedulerCache`, which indexes pods by label and must update
+   * its indexes at the same time.
    */
   labels: Readonly<Record<string, string>>;
   readonly priority: number;

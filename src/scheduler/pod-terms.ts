@@ -58,7 +58,10 @@ export function termMatcher(term: AffinityTerm, owner: PodInfo, world: World): T
   };
 }
 
-/** The tallies of the pods that a term of `owner` selects, or null if the term has a namespaceSelector. */
+/**
+ * Returns per-node counts of the pods that match an affinity term of the pod `owner`, with one tally for each
+ * namespace. Returns null if the term has a `namespaceSelector`; use `termMatcher` for such a term.
+ */
 export function talliesOf(term: AffinityTerm, owner: PodInfo, world: World): readonly PodTally[] | null {
   const { labelSelector, namespaceSelector, namespaces = [] } = term;
   if (namespaceSelector) return null;

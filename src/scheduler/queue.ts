@@ -27,7 +27,10 @@ const before = (a: Queued, b: Queued): boolean =>
       ? a.since < b.since
       : a.order < b.order;
 
-/** A binary heap of queued pods. The queue skips stale entries when it pops them. */
+/**
+ * A binary heap of the pods that are ready to be tried. A pod that leaves the queue stays in the heap, and
+ * `SchedulingQueue.pop` skips it.
+ */
 class ActiveHeap {
   readonly #items: Queued[] = [];
 
@@ -228,8 +231,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Requeues a pod. Until its backoff expires, the pod waits behind the pods that have not been tried yet. Otherwise,
-   * if events arrived faster than pods can be tried, pods that keep failing would starve the others.
+   * Requeues a pod. A pod whose backoff has not expired waits behind the active pods. Without this rule, a rapid stream
+   * of cluster events would keep requeuing pods that always fail, and those pods would starve the others.
    */
   #release(item: Queued): void {
     if (item.backoffUntil > this.#clock.now()) {

@@ -81,8 +81,8 @@ export const permitFor = (
 });
 
 /**
- * Ends a permit that was not used. The pod may still be down from an earlier disruption. In that case the permit
- * becomes a `Stop` permit instead, which makes the other members wait until the pod has recovered.
+ * Ends a permit (the approval to disrupt one member) that was not used. If the pod is still down from an earlier
+ * disruption, returns a `Stop` permit for it, which makes the other members wait until the pod has recovered.
  */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
@@ -134,8 +134,8 @@ export function switchingOver(switchover: Switchover, base: DecisionBase): Decis
 }
 
 /**
- * Whether the members' reports behind a permit are so old that the gates must be checked again before the pod is
- * deleted.
+ * Whether a permit is too old to rely on. It was granted on what the members reported at the time, so the gates must be
+ * checked again before the pod is deleted. A permit from a user's override (`LetGo`) never becomes stale.
  */
 export const isStale = (
   { reason, since }: Permit,
@@ -144,12 +144,12 @@ export const isStale = (
 ): boolean => reason !== 'LetGo' && now - parseTime(since) >= intervals * spec.observeMs;
 
 /**
- * Handles a pod that was approved for deletion but still exists. The StatefulSet controller usually deletes the pod at
- * once. But it does not delete a pod that is not Ready (kubernetes#67250), and it backs off after a refused attempt.
- * The policy then deletes the pod itself.
+ * Handles a pod that was approved for deletion but still exists. That happens because the StatefulSet controller does
+ * not delete a pod that is not Ready (kubernetes#67250), and backs off after a refused attempt.
  *
- * If a gate has closed in the meantime, the policy waits until the permit is too old for the webhook to honour. This
- * function then returns null, which revokes the permit.
+ * After one observation interval, returns `remove`, so that the policy controller deletes the pod itself. If a gate has
+ * closed since the approval, returns `{}` (keep waiting) until the permit is too old for the admission webhook to
+ * honour, and then null, which revokes the permit.
  */
 export function overdue(
   permit: Permit,

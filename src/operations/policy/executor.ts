@@ -146,9 +146,11 @@ export class Executor {
 }
 
 /**
- * Whether the policy still has to adopt the StatefulSet. That is the case if the set lacks the partition annotation, or
- * belongs to another policy. It is also the case if `managedFields` still lists our controller as an owner of the
- * partition, as it does after an upgrade of Perdure.
+ * Whether the policy still has to take over the StatefulSet by writing its partition. True in any of these cases:
+ * - The set lacks the partition annotation.
+ * - The set is annotated as belonging to another policy.
+ * - `managedFields` still lists our controller as an owner of the partition, as after an upgrade of Perdure.
+ *   `writePartition` removes that entry.
  */
 function needsAdoption(facts: SetFacts, policy = facts.name): boolean {
   const set = objectOf(facts);

@@ -6,7 +6,7 @@ import { responds } from '../members/verdicts.ts';
 import { about, progress, type Statement } from './reasons.ts';
 import { leaderAfter } from './roles.ts';
 
-/** Whether the policy asked this leader to step down, since it last became the leader. */
+/** Whether the policy asked the member `from` to step down during that member's latest period as the leader. */
 function wasRequested(from: string, { action, timeline = [] }: PolicyStatus): boolean {
   if (action?.member === from && (action.name === 'beforeStop' || action.name === 'drain')) return true;
   const last = timeline.findLast(

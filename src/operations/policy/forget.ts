@@ -31,7 +31,10 @@ function remembering(before: number, snapshot: PolicySnapshot) {
 const rediscovering = (snapshot: PolicySnapshot) =>
   countsOf(snapshot).find(({ voters }) => (voters ?? 0) < snapshot.facts.members.length);
 
-/** Keeps the permit of a deleted member while the others still count it towards their quorum. */
+/**
+ * Keeps a deleted member's permit while the other members still count that member towards their quorum. A policy has
+ * only one permit, so no other member is disrupted in the meantime.
+ */
 export function untilForgotten(permit: Permit, snapshot: PolicySnapshot): Permit | undefined {
   const { profile, spec, facts } = snapshot;
   if (profile?.forget === undefined || spec.paused || facts.onDelete) return undefined;

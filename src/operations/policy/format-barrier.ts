@@ -4,8 +4,8 @@ import { gate } from './reasons.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /**
- * A member's data format. If the member reports none, the newest format observed with its image is assumed. A member
- * without a pod has no image, so the formats of all images are considered.
+ * Returns a member's data format. If the member reports none, assumes the newest format observed with the member's
+ * image. If the member has no pod, and so no image, assumes the newest format observed with any image.
  */
 function formatOf(name: string, snapshot: PolicySnapshot): string | null {
   const reported = reportOf(name, snapshot)?.format ?? null;

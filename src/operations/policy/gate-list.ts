@@ -1,4 +1,5 @@
-// Evaluates every gate of an update, for display. By contrast, `updateGate` stops at the first closed gate.
+// Evaluates every safety check (gate) of a member's update, so that all results can be displayed. The policy controller
+// uses `updateGate` instead, which stops at the first gate that is closed (does not pass).
 
 import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus } from '../base/data-policy.ts';

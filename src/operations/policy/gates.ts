@@ -60,8 +60,8 @@ export function roleGate(next: Member, snapshot: PolicySnapshot): GateResult {
 }
 
 /**
- * Checks a member that does not report its role. If no other member leads, this member may be the leader, so it is held
- * back if a restart could lose its data. If it is Ready, `pauseBeforeLeader` holds it back too.
+ * Checks a member that does not report its role. If no other member leads, this member may be the leader. Its update is
+ * then held back if a restart could lose its data, or if its pod is Ready and `pauseBeforeLeader` is set.
  */
 function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Reason | null {
   if (pod === null || snapshot.data?.verdicts === true) return null;
@@ -107,8 +107,8 @@ function othersGate(next: Member, snapshot: PolicySnapshot): Reason | null {
 }
 
 /**
- * Checks that there is exactly one leader, and a quorum without this member. This applies only to databases that are
- * judged by roles and log positions.
+ * Checks that the database can run without this member. A quorum-based database must keep its quorum, and any other
+ * must have exactly one leader. Skipped if the database itself reports whether a member may stop (`verdicts`).
  */
 export function quorumGate(next: Member, snapshot: PolicySnapshot): Reason | null {
   const { data, spec } = snapshot;

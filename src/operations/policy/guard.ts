@@ -46,8 +46,9 @@ const CONTROLLERS = /^system:(?!serviceaccount:(?!kube-system:))/;
 
 interface GuardOptions extends DatabaseClientOptions {
   /**
-   * A cache that spares a read for StatefulSets without a policy. Pass it only inside the API server's process: a watch over a
-   * network can stall, and a policy that is missing from the cache would protect nothing.
+   * Provides a cache of policies, which saves an API read for StatefulSets that have no policy. Pass this option only
+   * inside the API server's process. A watch over a network can stall, and the guard would then allow unsafe writes
+   * because their policy is missing from the cache.
    */
   readonly informers?: InformerFactory;
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
@@ -146,7 +147,7 @@ export class Guard {
     }
   }
 
-  /** Stores the permit before the pod is deleted. */
+  /** Stores the permit (the approval to disrupt this one member) in the policy's status, before the pod is deleted. */
   #grant(
     { policy, snapshot }: PolicyTarget,
     verdict: Verdict & { readonly kind: 'allowed' },
@@ -166,9 +167,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store the history (what is known about the database's data), so that the member can be checked against it after
-      // its restart. Skip a history that shows data loss, and leave that finding to the policy controller. The guard
-      // may have reused answers that are older than the stored history, so the leader may only seem to have lost data.
+      // Store the history (what is known about the database's data), so that the member can be checked for lost data
+      // after its restart. If the history already shows a loss, leave that finding to the policy controller. Here it
+      // could be a false alarm, because `#queried` may reuse answers that are older than the stored history.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };

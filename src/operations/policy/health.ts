@@ -73,8 +73,8 @@ export function healthWithoutQuery(snapshot: ObjectSnapshot): HealthStatus | und
 }
 
 /**
- * Computes the history to store. A recent record is kept if its figures have changed only slightly, because even an
- * idle Redis advances its position through pings.
+ * Computes `status.history`. Log positions change constantly: even an idle Redis advances its position through pings.
+ * To avoid a status write for each change, a recent record is kept if its figures have changed only slightly.
  */
 export function historyAfter({ status, now }: ObjectSnapshot, { history = [] }: SetDataFacts): readonly KnownData[] {
   const gist = ({ position: _, items: __, observedAt: ___, ...rest }: KnownData) => rest;

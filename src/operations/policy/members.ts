@@ -22,8 +22,8 @@ const stableFields = ({ observedAt: _, lagReceived = 0, lagApplied = 0, silent, 
 });
 
 /**
- * Computes `status.members`. A change is recorded at once, a persisting lag once a minute, and unknown values are
- * omitted.
+ * Computes `status.members`, omitting unknown values. Most changes are recorded at once, but while a member keeps
+ * lagging, the size of its lag is refreshed only once a minute.
  */
 export function membersAfter(snapshot: ObjectSnapshot, data: SetDataFacts): readonly MemberStatus[] {
   const { status, spec, now } = snapshot;

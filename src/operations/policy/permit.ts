@@ -22,9 +22,9 @@ export type PermitState = { readonly events: readonly Statement[] } & (
 const RELEASED: PermitState = { events: [] };
 
 /**
- * Decides whether the permit, which allows one member to be disrupted, can be released. That member must have been
- * healthy for the soak time, or have been removed for good. The permit then passes in turn to each member in `beside`,
- * the members that were already down when it was granted.
+ * Decides whether to release the permit, which allows one member to be disrupted. That member must have been healthy
+ * again for the soak time, or have been removed for good. If other members were already down when the permit was
+ * granted (`beside`), the permit then passes to each of them in turn, so that the policy waits for their recovery too.
  */
 export function checkPermit(snapshot: PolicySnapshot): PermitState {
   const { status } = snapshot;
@@ -85,9 +85,11 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
 function isStillValid({ member: name, reason, since }: Permit, { facts, now }: PolicySnapshot): boolean {
   const isRecent = now - parseTime(since) <= APPROVAL_EXPIRES_MS;
   if (reason === 'Stop' || (reason === 'LetGo' && isRecent)) return isRecent;
-  // Otherwise the permit stays valid only for an update that is about to happen. It expires if its scale-down was
-  // cancelled, its update was undone, the controller stopped before lowering the partition, or other members now come
-  // first. The member must then pass the gates again.
+  // Any other permit stays valid only if this member is about to be updated. So the permit expires, and the member must
+  // pass the safety checks again, in these cases:
+  // - The scale-down was cancelled, or the update was undone.
+  // - The policy controller stopped before lowering the partition.
+  // - Other members now come first.
   if (facts.condemned.length > 0) return false;
   const next = facts.members.findLast(({ pod }) => pod !== null && revisionLabel(pod) !== facts.updateRevision);
   return reason !== 'Leave' && next?.name === name && facts.members.indexOf(next) >= facts.partition;

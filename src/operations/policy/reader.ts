@@ -165,9 +165,10 @@ export class PolicyReader {
   }
 
   /**
-   * Reads the policy again, and uses the new copy if only `wantedAt` of its `beforeStop` action has changed. The
-   * admission guard renews that timestamp while a client retries an eviction. If querying the members takes longer than
-   * the interval between renewals, storing a decision on the old copy would always fail with a Conflict.
+   * Prevents needless Conflicts when a decision is stored. While a client retries an eviction, the admission guard
+   * keeps renewing the timestamp `status.action.wantedAt`. After a slow query of the members, our copy of the policy
+   * would therefore always be outdated. This method reads the policy again, and uses the new copy if that timestamp is
+   * the only difference.
    */
   async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
     const { metadata, status } = target.policy;
@@ -185,8 +186,8 @@ export class PolicyReader {
   }
 
   /**
-   * Whether a StatefulSet's spec or this member's pod has changed since it was read. That can happen during a query,
-   * which takes seconds if it times out.
+   * Whether a StatefulSet's spec or this member's pod has changed since the snapshot was read. Either can change while
+   * the database is being queried, because a query that times out takes seconds.
    */
   async hasChanged({ snapshot, pods }: PolicyTarget, member: string | undefined): Promise<boolean> {
     const { namespace } = snapshot.facts;

@@ -4,8 +4,8 @@ import { isReadiness, type Readiness, readinessConditions } from '../base/readin
 import type { progress } from './reasons.ts';
 
 /**
- * How long a database may be unhealthy before it is `Stalled`. Startup and failover take a while, and `Stalled` makes
- * Flux fail the release, and perhaps roll it back.
+ * How long a database may be unhealthy before its policy gets the `Stalled` condition. That condition makes Flux fail
+ * the release, and perhaps roll it back, so the delay allows for a normal startup or failover.
  */
 const STALLED_AFTER_MS = 5 * 60_000;
 
@@ -41,8 +41,8 @@ export function policyReadiness(status: PolicyStatus, now: number): Readiness {
 }
 
 /**
- * Derives the standard conditions from the rest of the status. They come last, because scripts read the other
- * conditions by index.
+ * Derives the standard conditions, such as `Ready` and `Stalled`, from the rest of the status. They go at the end of
+ * the list, because scripts read the other conditions by index.
  */
 export function withReadiness(status: PolicyStatus, now: number): PolicyStatus {
   const { phase, conditions = [] } = status;

@@ -186,11 +186,11 @@ const inContext = (why: Reason, params: Reason['params'], text: string): Reason 
 export type Action = 'Update' | 'Remove';
 const VERBS: Readonly<Record<Action, string>> = { Update: 'update', Remove: 'remove' };
 
-/** Builds the statement that a closed gate is holding back the next member. */
+/** Builds the reason for a member whose update or removal is held back by a failed safety check (`why`). */
 export const holding = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `cannot ${VERBS[action]} ${member}: ${why.message}`);
 
-/** Builds the statement that the next member is waiting for the member that holds the permit. */
+/** Builds the reason for a member that must wait its turn, because another member is being disrupted. */
 export const queued = (member: string, action: Action, why: Reason): Reason =>
   inContext(why, { action }, `waiting to ${VERBS[action]} ${member}: ${why.message}`);
 

@@ -7,9 +7,11 @@ import { gate } from './reasons.ts';
 import { dataImage, getsNewTemplate, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
 
 /**
- * Why an update of a StatefulSet is rejected. Only irreversible changes are rejected: an image that might be unable to
- * read the members' data, a scale-up that would start such an image, and a scale-down that deletes every volume. The
- * gates deal with all other changes.
+ * Returns why an update of a StatefulSet is rejected, or null if it is accepted. Most changes are accepted, and checked
+ * later, before each member is updated or removed. These are rejected at once, because they are irreversible:
+ * - an image that might be unable to read the members' data
+ * - a scale-up that would start such an image
+ * - a scale-down that deletes every volume
  */
 export async function whyChangeRejected(
   before: KubeObject,

@@ -8,7 +8,10 @@ import { gate } from './reasons.ts';
 import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
-/** Whether files at this path of the database container outlive the pod. Null if that depends on an image that we do not know. */
+/**
+ * Whether the files in this directory of the database container outlive the pod. Null if the answer depends on the
+ * image's VOLUME declarations, and we do not know this exact image.
+ */
 function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnapshot): boolean | null {
   const container = containerFor(facts.set, profile, pod.spec.containers);
   const mount = container && mountHolding(directory, container);

@@ -27,8 +27,8 @@ import { leaveGate } from './verdict-gates.ts';
 export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: DecisionBase): Decision | null {
   const { facts, override } = snapshot;
   const { permit } = state;
-  // Continue with the member that has the permit or a running action, whatever its ordinal. That member may already be
-  // down, so starting on another member could leave two down at once.
+  // If a member already holds the permit (the approval to disrupt it) or has a running action, continue with that
+  // member, whatever its ordinal. It may already be down, so starting on another member could leave two down at once.
   const begun = permit?.member ?? given.action?.member;
   const pod = facts.condemned.find(({ metadata }) => metadata.name === begun) ?? facts.condemned[0];
   if (pod === undefined || isStopped(snapshot)) return null;
@@ -70,9 +70,10 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
 }
 
 /**
- * Returns the number of voters that the remaining members report, and the number of pods other than `name` that could
- * be voters. The second number counts all remaining pods, plus leaving pods that still respond. A leaving pod that does
- * not respond may already be out of the membership.
+ * Returns two counts for deciding whether `name` is still a voter:
+ * - `voters`: the number of voters that the remaining members report.
+ * - `others`: the number of other pods that could be voters. A pod that is also being scaled away counts only if it
+ *   responds, because otherwise it may already be out of the membership.
  */
 function votersOf(name: string, snapshot: PolicySnapshot) {
   const { facts, data, profile } = snapshot;
@@ -122,9 +123,9 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
 }
 
 /**
- * Rechecks a removal that was approved earlier. Once a pod is out of the membership, it may be deleted whatever the
- * state of the other members. But if the pod has restarted, its start script may have added it to the membership again,
- * which closes the gate.
+ * Rechecks a removal that was approved earlier. Once a pod is out of the database's membership, it may be deleted
+ * whatever the state of the other members. But a pod that restarts may rejoin through its start script, and the check
+ * then fails.
  */
 export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const objection = databaseGate(snapshot) ?? leaveGate(pod.metadata.name ?? '', snapshot);
@@ -157,8 +158,8 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
     // leader themselves.
     if (!data.votes) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
   }
-  // Skip the check that the others can do without this member if the profile has a `leave` command. The member is then
-  // first removed from the membership, which lowers the quorum, and `removeVoter` checks that new quorum.
+  // If the profile has a `leave` command, the member is removed from the membership before it stops, which lowers the
+  // quorum. `removeVoter` checks that new quorum, so `whyNeeded`, which uses the current quorum, is skipped.
   const needed = profile.leave === undefined ? whyNeeded(pod, data, snapshot.spec.maxLag) : null;
   return needed ?? departureGate(pod, data, snapshot);
 }

@@ -36,7 +36,10 @@ function portsOf({ snapshot }: PolicyTarget, services: readonly KubeObject[]): r
   );
 }
 
-/** The selector labels for a Service. Services have no matchExpressions, so those keys take the template's values. */
+/**
+ * Converts a StatefulSet's selector to a Service selector. Services do not support `matchExpressions`, so each
+ * expression is replaced by the pod template's label with the same key.
+ */
 function labelsOf({ set }: SetFacts): Readonly<Record<string, string>> {
   const { selector, template } = set.spec;
   const keys = (selector?.matchExpressions ?? []).map(({ key }) => key);
@@ -51,9 +54,11 @@ function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>
 }
 
 /**
- * Creates and updates the Services that a policy names, and deletes those that it no longer names. An owner reference
- * makes the Services disappear with the policy, because they select by role labels that only the policy keeps up to
- * date. Returns a message for each Service that cannot be created.
+ * Creates and updates the Services listed in a policy, and deletes those that are no longer listed. Returns a message
+ * for each Service that cannot be created.
+ *
+ * The Services select by role labels, which would go stale without the policy. So each Service has an owner reference,
+ * and is deleted with the policy.
  */
 export async function reconcileServices(client: Client, found: PolicyTarget): Promise<readonly string[]> {
   const { apiVersion, kind, metadata } = found.policy;

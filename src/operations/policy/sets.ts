@@ -34,8 +34,8 @@ export function focusOn<T extends ObjectSnapshot>(member: string | undefined, sn
 }
 
 /**
- * Whether all StatefulSets are scaled to 0, which stops the database and keeps its volumes. Scaling only some of them
- * to 0 removes members.
+ * Whether all the policy's StatefulSets are scaled to 0, which stops the database and keeps its volumes. If some set
+ * still has replicas, scaling another set to 0 counts as an ordinary scale-down, which removes members for good.
  */
 export const isStopped = (snapshot: Pick<ObjectSnapshot, 'facts' | 'partners'>): boolean =>
   governedSets(snapshot).every(({ replicas }) => replicas === 0);

@@ -22,7 +22,7 @@ export interface ObjectSnapshot {
    */
   readonly partners?: readonly { readonly facts: SetFacts; readonly governed: boolean }[];
   readonly profile: DataProfile | undefined;
-  /** All profiles, since a member may report that another profile applies. */
+  /** All known profiles. A member's answer may show that one of these applies instead of `profile`. */
   readonly profiles?: readonly DataProfile[];
   /** The pod or StatefulSet for which the user has overridden the gates once. */
   readonly override: string | undefined;
@@ -42,8 +42,8 @@ export interface PolicySnapshot extends ObjectSnapshot {
   /** What the members report. Null if they were not queried, or none is running. */
   readonly data: SetDataFacts | null;
   /**
-   * Set by commands such as `perdure resize`, which check the side effects of a restart (`sideEffectOf`) while
-   * planning. The gates then do not check them again.
+   * Makes the gates skip their check for side effects of a restart (`sideEffectOf`). Set by commands such as `perdure
+   * resize`, which have already made that check while planning.
    */
   readonly acceptsSideEffects?: boolean;
   /** Changes of leader that this observation found. They are already in the timeline. */

@@ -1,18 +1,18 @@
 /**
- * The golden ratio is used for staggering, because the fractional parts of its multiples are evenly spread between 0
- * and 1, however many multiples are taken.
+ * Used to spread the policies' database queries over time. The fractional parts of the golden ratio's multiples are
+ * evenly spread between 0 and 1, however many multiples are taken.
  */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 /**
- * With this many policies, the first idle queries are spread over the whole interval. With fewer policies, they are
- * spread over a proportional part of the interval.
+ * The number of policies at which their queries are spread over the whole query interval. Fewer policies use a
+ * proportional part: 100 policies are spread over a tenth of the interval.
  */
 const MANY_POLICIES = 1000;
 
 /**
- * Staggers the periodic queries that idle policies send to their databases. Returns the delay before the first such
- * query of the policy with this index, as a share of the query interval (at most 1). At startup, the controller queries
- * all members at once. Without staggering, that burst would recur in every interval and slow down admission reviews.
+ * Staggers the periodic database queries of idle policies. At startup, the controller queries all databases at once.
+ * Without staggering, that burst would recur in every interval and slow down admission reviews. Returns the delay
+ * before the first periodic query of policy number `index`, as a fraction of the interval (at most 1).
  */
 export const firstIdleShare = (index: number, policies: number): number =>
   1 - ((index * GOLDEN_RATIO) % 1) * Math.min(1, policies / MANY_POLICIES);

@@ -45,7 +45,10 @@ export type Verdict =
 const ALLOWED: Verdict = { kind: 'allowed' };
 const refused = (why: Reason): Verdict => ({ kind: 'refused', why });
 
-/** Whether a pod is already out of service. Such a pod may be stopped without waiting for the permit. */
+/**
+ * Whether a pod is already out of service. Such a pod may be stopped without waiting for the permit, which otherwise
+ * limits disruptions to one member at a time.
+ */
 function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>): boolean {
   const { facts, data = null } = snapshot;
   const isPreparing = isPrepared(pod, snapshot) && responds(reportOf(pod.metadata.name ?? '', { data }));
@@ -107,8 +110,8 @@ const otherUnavailable = (pod: Pod, snapshot: ObjectSnapshot): Reason | undefine
   )[0];
 
 /**
- * Why another member is unhealthy. Readiness is not enough: a member stays Ready without replicating, and for most of a
- * minute after its node has died.
+ * Returns a reason if another member is unhealthy according to the database. Checking readiness is not enough: a pod
+ * can be Ready without replicating, and it stays Ready for most of a minute after its node has died.
  */
 function otherUnhealthy(name: string, snapshot: PolicySnapshot): Reason | null {
   const { data, spec } = snapshot;
@@ -246,8 +249,8 @@ const voterGate = (name: string, snapshot: PolicySnapshot): Reason | null =>
   isVoter(name, snapshot) ? gate.StillVoter({ automatic: !snapshot.spec.paused && !snapshot.facts.onDelete }) : null;
 
 /**
- * Allows the stop, and gives the member the permit. If another member holds the permit, that member keeps it: the pod
- * being stopped is then already down, and needs none.
+ * Allows the stop, and gives this pod the permit if it is free. While another member holds the permit, only a pod that
+ * is already down gets this far, and such a pod needs no permit.
  */
 const allow = (pod: Pod, snapshot: ObjectSnapshot): Verdict => {
   const { permit } = snapshot.status;

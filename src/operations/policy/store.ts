@@ -48,9 +48,10 @@ const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }
 });
 
 /**
- * Like `storeStatus`, but retries after a Conflict if only `wantedAt` of the `beforeStop` action has changed. The
- * admission guard renews that timestamp while a client retries an eviction, more often than a slow database can be
- * queried. Without the retry here, the controller could never store its decision and prepare the member to stop.
+ * Like `storeStatus`, but tolerates one kind of Conflict. While a client retries an eviction, the admission guard keeps
+ * renewing the timestamp `status.action.wantedAt`. If the database is slow to query, every decision would conflict with
+ * a renewal, and the member would never be prepared to stop. So the write is retried if that timestamp is the only
+ * change to the policy.
  */
 export async function storeDecision(
   client: Client,

@@ -1,4 +1,4 @@
-// The gates that rest on what the database itself says about a member.
+// Safety checks (gates) that use the database's own verdict on whether a member may stop or leave.
 import type { ActionStatus } from '../base/data-policy.ts';
 import { isReady } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
@@ -26,8 +26,8 @@ export const isPrepared = (pod: Pod, { status: { action } }: Pick<PolicySnapshot
 const MAY_LOSE_FILES = ['DataOutsideVolume', 'StorageUnknown'];
 
 /**
- * Why the database objects to a restart of this pod. Restarting a member that is already down does no further harm,
- * unless it is recovering.
+ * Returns why the database objects to a restart of this pod, or null. Most objections are ignored if the member is
+ * already down and is not recovering, because a restart then does no further harm.
  */
 export function stopGate(pod: Pod, snapshot: PolicySnapshot, purpose: 'Update' | 'Stop'): Reason | null {
   const report = reportOf(pod.metadata.name ?? '', snapshot);

@@ -52,8 +52,8 @@ const testNamespaceOf = ({ namespace, name }: ProtectOptions): string =>
   `${`restore-test-${namespace}-${name}`.slice(0, 55).replaceAll('.', '-')}-${fnv32a(`${namespace}/${name}`).toString(36)}`;
 
 /**
- * The objects for scheduled backups, with the BackupSchedule last. `podSecurity` holds the labels that the test
- * namespace needs to admit the same pods as the source.
+ * Builds the objects for scheduled backups, with the BackupSchedule last. `podSecurity` holds the Pod Security labels
+ * for the restore test's namespace, so that it admits the same pods as the StatefulSet's namespace.
  */
 export function backupObjects(
   set: StatefulSet,

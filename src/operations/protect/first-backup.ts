@@ -64,8 +64,8 @@ async function whyPending(context: Context, { metadata, status }: BackupSchedule
 }
 
 /**
- * Requests a backup and its restore test, and then waits for both. A newly created schedule already carries that
- * request. Earlier runs prove nothing, because the store or the database may have been replaced since.
+ * Requests a backup and its restore test, and waits for both. Earlier runs do not count, because the store or the
+ * database may have been replaced since. If `isNew`, the schedule was created with the request, so this only waits.
  */
 export async function firstBackup(
   context: Context,

@@ -14,7 +14,7 @@ import { type OperatorStatus, statusOf } from '../operator/install/status.ts';
 import type { ProtectOptions } from './options.ts';
 import { gap } from './reasons.ts';
 
-/** The pod of examples/backups/store-reader.yaml. */
+/** The name of the pod in examples/backups/store-reader.yaml. It mounts the backup store, but is not a workload. */
 const READER = 'backup-reader';
 
 /** Why no operator would act on objects in this namespace. Null if an operator serves the namespace. */

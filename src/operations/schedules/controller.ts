@@ -42,8 +42,8 @@ export interface BackupSchedulesOptions {
 }
 
 /**
- * The BackupSchedule controller. A run is stored in the status before its Job is created, and the Job's name is derived
- * from the stored run, so neither a restart nor a second instance loses or repeats a run.
+ * The BackupSchedule controller. It stores each run in the status before creating the run's Job, and derives the Job's
+ * name from the stored run. So no run is lost or repeated if the controller restarts, or if two instances are running.
  */
 export class BackupSchedules {
   readonly #options: BackupSchedulesOptions;

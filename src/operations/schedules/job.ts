@@ -12,7 +12,9 @@ export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
 const TASK_LABEL = 'perdure.dev/task';
 const KEY_DIRECTORY = '/key';
 const USER = 65532;
-/** The scratch volume is not mounted at /tmp, because it would hide a copy of Perdure that is installed there. */
+/**
+ * The mount path of the scratch volume. A mount at /tmp would hide any copy of Perdure that is installed under /tmp.
+ */
 const SCRATCH = '/scratch';
 const REQUESTS = { cpu: '10m', memory: '128Mi' };
 const LEAST_MEMORY_LIMIT = '512Mi';

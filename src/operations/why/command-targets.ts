@@ -25,8 +25,8 @@ const COMMAND =
   /^kubectl (?:-n (\S+) )?(annotate|delete|drain|taint|edit|patch|scale|set \w+|rollout (?:restart|undo|resume)) (?:(\w+)[ /])?(\w[\w.-]*)(.*)$/s;
 
 /**
- * Matches a perdure command that restarts a member, and captures the pod and namespace. The member's old volumes are
- * kept.
+ * Matches `perdure rebuild` and `perdure move`, and captures the pod and namespace. Both commands restart a member and
+ * keep its old volumes, so only the pod counts as affected.
  */
 const RESTARTS_MEMBER = /^perdure (?:rebuild pod\/|move \S+ --member )(\S+).* -n (\S+)$/;
 

@@ -60,7 +60,10 @@ export function hasProfile(set: StatefulSet, world: World): boolean {
   return profileFor(set, profiles, policySpec(policyOf(set, world)).connection.container) !== undefined;
 }
 
-/** The entries of `Observed.unseen` for the StatefulSets that have a profile and were not queried. */
+/**
+ * Builds the entry of `Observed.unseen` (what could not be read) that lists the StatefulSets whose members were not
+ * queried, although a database profile matches them.
+ */
 export function unqueried(sets: readonly StatefulSet[], world: World, why: string): Observed['unseen'] {
   const skipped = sets.filter(
     (set) => set.spec.replicas !== 0 && reportsOf(set, world) === undefined && hasProfile(set, world),

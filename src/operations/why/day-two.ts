@@ -93,8 +93,9 @@ function canSwapVolumes(set: StatefulSet, member: string, world: World): boolean
   const pod = facts.members.find(({ name }) => name === member)?.pod;
   const claims = claimsOfMember(facts, member, world);
   const data = reportsOf(set, world);
-  // Offer no fix if a member other than the first is the leader, unless the database uses a quorum. The members might
-  // not keep their roles across a restart, so `perdure move` or `perdure rebuild` may require --trust-roles.
+  // If a member other than the first is the leader, the members might not keep their roles across a restart, and
+  // `perdure move` or `perdure rebuild` may require --trust-roles. Offer no fix in that case. Quorum-based databases
+  // are exempt.
   const keepsRoles =
     data?.votes ||
     !data?.members.some(
@@ -125,8 +126,8 @@ export function moveFix(set: StatefulSet, pod: Pod, world: World): readonly Fix[
 }
 
 /**
- * Suggests `perdure rebuild` to resync a replica whose only problem is its replication link. A healthy third member
- * must exist to confirm the leader's data. The suggested command never includes --discard.
+ * Suggests `perdure rebuild` to resync a replica whose only problem is its replication link. Besides the replica and
+ * the leader, there must be a healthy member to confirm the leader's data. The command never includes --discard.
  */
 export function rebuildFix(set: StatefulSet, member: string, world: World): readonly Fix[] {
   const [data, health] = [reportsOf(set, world), dataHealthOf(set, world)];

@@ -208,8 +208,8 @@ function eventEvidence(subject: Subject, object: KubeObject | undefined, world: 
     .filter((event) => isRecentWarning(event, world));
   const isCurrent = ({ event }: TimedEvent): boolean =>
     object !== undefined && (event.involvedObject.uid ?? object.metadata.uid) === object.metadata.uid;
-  // Earlier pods may have had the same name. If the current pod has warnings, keep only the eviction and rejection
-  // events of those earlier pods.
+  // The list includes events of earlier pods with the same name. If the current pod has warnings of its own, drop those
+  // earlier events, except for evictions and rejections.
   const hasOwn = all.some(isCurrent);
   const relevant = all.filter((event) => isCurrent(event) || (subject.kind === 'Pod' && (!hasOwn || isRemoval(event))));
   const merged = new Map<string, { readonly event: TimedEvent; count: number }>();

@@ -14,7 +14,10 @@ import { evidenceOf } from './evidence.ts';
 import { isPrecaution, withDataEffects } from './fix-effect.ts';
 import { headline } from './headline.ts';
 
-/** The longest chain is CronJob ← Job ← pod ← claim ← node ← budget ← pod. */
+/**
+ * The maximum number of objects in a chain of causes. The longest chain, in which each object is explained by the next,
+ * is CronJob ← Job ← pod ← claim ← node ← budget ← pod.
+ */
 const MAX_DEPTH = 7;
 const MAX_TIMELINE_ENTRIES = 8;
 
@@ -23,15 +26,19 @@ export function applyCauses(causes: readonly Cause[], subject: Subject, world: W
   return evaluate(causes, subject, world, []).sort(bySeverity);
 }
 
-/** The findings about one object, worst first. Objects in `trail` are not revisited: a pod and its claim can wait for each other. */
+/**
+ * Returns the findings about one object, worst first. `trail` lists the objects that are already in the chain of
+ * causes. They are not revisited, because the chain could loop: a pod and its claim can wait for each other.
+ */
 export function findingsOf(subject: Subject, world: World, trail: readonly Subject[] = []): Finding[] {
   return trail.length >= MAX_DEPTH ? [] : withoutRepeats(evaluate(CAUSES, subject, world, trail).sort(bySeverity));
 }
 
 /**
- * Evaluates the causes in three rounds. Ordinary causes come first. Causes marked `fallback` run if none of those
- * explained the object. Causes marked `suspect`, which only suggest a possible reason, run if a finding shows that the
- * object is blocked or waiting.
+ * Evaluates the causes in three rounds:
+ * 1. Ordinary causes.
+ * 2. Causes marked `fallback`, if nothing has explained the object yet.
+ * 3. Causes marked `suspect`, which offer a possible reason, if a finding shows that the object is blocked or waiting.
  */
 function evaluate(
   causes: readonly Cause[],

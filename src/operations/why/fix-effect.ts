@@ -90,8 +90,8 @@ const LOOK_FIRST = 'before you risk data, see which pods and claims there are, a
 export const isPrecaution = ({ does }: Fix): boolean => does === LOOK_FIRST;
 
 /**
- * Labels each fix with its effect on data. Fixes that can lose data come last. On a live cluster, a read-only step is
- * added if such a fix would otherwise be first.
+ * Labels each fix with its effect on data, and moves the fixes that can lose data to the end. If all of them can, and
+ * the objects come from a live cluster, a read-only step (`LOOK_FIRST`) is added at the front.
  */
 export function withDataEffects(ways: readonly Fix[], namespace: string, world: World): readonly Fix[] {
   const ranked = ways

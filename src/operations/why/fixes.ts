@@ -117,7 +117,7 @@ export const restartPerdure = (option: string): Fix =>
     `perdure up --detach ${option}`,
   ]);
 
-/** On Perdure, the options that add a node or a zone; empty on other clusters. */
+/** Suggests restarting a Perdure cluster with an extra node or zone. Empty on other clusters. */
 export function addPerdureNode(world: World, topologyKeys: readonly string[] = []): readonly Fix[] {
   if (!isPerdure(world)) return [];
   const { nodes } = world.observed;

@@ -90,10 +90,12 @@ export async function readVolumeUsage(client: Client, clock: Clock, pods: readon
 }
 
 /**
- * Lists the objects around the subject, as `observe` does, and then reads what only kubelets know: the logs of the pods
- * that are in trouble, and the usage of volumes. It also reads the ConfigMaps, Secrets and ServiceAccounts that the
- * pods refer to, and keeps the Secrets' values so that they can be masked in quoted text. A client without a `logs`
- * method cannot reach kubelets, so logs and volume usage are then skipped.
+ * Reads what is needed to explain the subject:
+ * - The related objects, as listed by `observe`.
+ * - The ConfigMaps, Secrets and ServiceAccounts that the pods refer to. The Secrets' values are kept, so that they can
+ *   be masked in quoted text.
+ * - From the kubelets, the logs of troubled pods and the usage of volumes. Both are skipped if the client has no `logs`
+ *   method, because such a client cannot reach kubelets.
  */
 export async function inspect(client: InspectClient, subject: Subject, clock: Clock): Promise<Observed> {
   const observed = await observe(client, subject);

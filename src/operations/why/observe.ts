@@ -206,8 +206,9 @@ async function aboutNodes(client: Client): Promise<Listing> {
 }
 
 /**
- * Lists, in parallel, the objects that an explanation can use: the subject's namespace and the cluster's volumes, classes and
- * nodes. For a node, it reads the namespaces of the node's pods. Errors that do not come from the API server are thrown.
+ * Lists, in parallel, the objects that an explanation can use: those in the subject's namespace, and the cluster's
+ * volumes, classes and nodes. If the subject is a node, the namespaces of its pods are read. Errors from the API server
+ * are recorded in `unseen`, and other errors are thrown.
  */
 export async function observe(client: Client, subject: Subject): Promise<Observed> {
   const { kind, name } = subject;
@@ -252,6 +253,6 @@ function merged(listings: readonly Listing[]): Observed {
     if (why !== undefined && !OPTIONAL.has(list)) unseen[list] = why;
   }
   const lists = Object.fromEntries([...found].map(([list, items]) => [list, [...items.values()]]));
-  // The API server guarantees the shape of what it lists.
+  // The cast is safe, because the API server guarantees the shape of the objects that it lists.
   return { ...NOTHING_OBSERVED, ...(lists as Partial<Objects>), unseen };
 }

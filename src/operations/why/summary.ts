@@ -1,7 +1,10 @@
 import type { Chain, Finding } from '../base/finding.ts';
 import { shortName } from '../base/subject.ts';
 
-/** The chain on one line, for events, conditions and timelines: `sts/web: web-2 has not been Ready … ← pod/web-2: the readiness probe …`. */
+/**
+ * Formats the chain of causes as one line, for events, conditions and timelines. For example:
+ * `sts/web: web-2 has not been Ready … ← pod/web-2: the readiness probe …`.
+ */
 export function summary(chain: Chain): string {
   const links: string[] = [];
   let at: Finding | undefined = chain.findings[0];

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { SocketAddress } from '../sockets.ts';
 
-/** Whether packets from one address to another are dropped. */
+/** An injected network partition. Returns true if packets from one address to the other are dropped. */
 export type Barrier = (from: string, to: string) => boolean;
 
 /** One direction of one TCP connection. */
@@ -17,9 +17,9 @@ interface Relay {
 }
 
 /**
- * Tracks the proxy's TCP connections and the injected network partitions (barriers) that apply to them. The proxy
- * connects to endpoints from the host's address, so dropping packets between two pod IPs would miss traffic that goes
- * through a Service. Only the proxy knows which pod such a connection comes from.
+ * Applies injected network partitions (barriers) to traffic that goes through a Service. Dropping packets between two
+ * pod IPs misses that traffic, because the proxy connects to endpoints from the host's address. This class therefore
+ * tracks the client and the endpoint of each TCP connection that the proxy relays.
  */
 export class Relays {
   readonly #open = new Set<Relay>();

@@ -99,7 +99,7 @@ export class PolicyEnforcer {
     if (this.#written.get(uid) === UNKNOWN) throw new Error('the network policies of the pod could not be applied');
   }
 
-  /** Rewrites the rules of pods that were started before this process, because those rules may be stale. */
+  /** Rewrites the rules of pods that were already running when Perdure started, because those rules may be stale. */
   async adopt(uids: readonly string[]): Promise<void> {
     for (const uid of uids) if (!this.#written.has(uid)) this.#written.set(uid, UNKNOWN);
     await this.#sync();

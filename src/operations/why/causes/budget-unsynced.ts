@@ -15,7 +15,7 @@ const RULE = {
   source: 'PodDisruptionBudget status.conditions (DisruptionAllowed)',
 };
 
-/** Built-in controllers without a scale subresource, and a label that only their pods carry. */
+/** Maps each built-in workload kind that has no scale subresource to a label that identifies that kind's pods. */
 const UNSCALABLE: Readonly<Record<string, string>> = { Job: 'job-name', DaemonSet: 'pod-template-generation' };
 const SCALABLE: readonly string[] = ['StatefulSet', 'ReplicaSet', 'ReplicationController'];
 

@@ -10,7 +10,10 @@ import { describeFix, restartPerdure } from '../fixes.ts';
 
 /** A working provisioner creates the volume or reports an error within this time. */
 const STUCK_AFTER_MS = 60_000;
-/** Perdure's provisioner needs less than this time, even when a StorageClass refers to it by an alias. */
+/**
+ * The corresponding limit on a Perdure cluster. Perdure's provisioner creates a volume within this time, even if the
+ * StorageClass names another provisioner that is aliased to it (`perdure up --alias-provisioner`).
+ */
 const PERDURE_STUCK_AFTER_MS = 3000;
 
 const RULE = {

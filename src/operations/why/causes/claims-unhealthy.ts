@@ -18,8 +18,8 @@ const isResizing = ({ spec, status }: PersistentVolumeClaim): boolean =>
   ) > 0;
 
 /**
- * Reports claims that have problems while their pods are still Ready. Other causes reach a claim through a failing pod,
- * so they would miss these claims.
+ * Reports claims that have problems while their pods are still Ready. Other causes examine a pod's claims only if the
+ * pod is failing, so they would miss these claims.
  */
 export const claimsUnhealthy = causeForKinds([...WORKLOAD_KINDS, 'Pod'], {
   id: 'claims-unhealthy',

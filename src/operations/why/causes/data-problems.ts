@@ -160,8 +160,8 @@ const memberSilent = cause({
 });
 
 /**
- * These causes are evaluated for a StatefulSet that is the subject of `why`. They are also evaluated if the subject is
- * the set's namespace or one of its pods.
+ * The causes about a StatefulSet's database. They are evaluated when the user asks `why` about the StatefulSet, its
+ * namespace or one of its pods.
  */
 export const DATA_CAUSES: readonly Cause[] = [
   severalLeaders,

@@ -26,8 +26,8 @@ function removalsOf(member: string, facts: SetFacts, world: World): readonly Tim
 }
 
 /**
- * A kubelet evicts or rejects a member, and the StatefulSet recreates it. Each new pod looks healthy or new, so only the events
- * of its predecessors show the loop.
+ * A kubelet keeps evicting or rejecting a member's pod, and the StatefulSet keeps recreating it. The current pod looks
+ * healthy or just started, so the loop is detected from the events of earlier pods with the same name.
  */
 export const evictedRepeatedly = cause({
   id: 'evicted-repeatedly',

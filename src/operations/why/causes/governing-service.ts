@@ -53,7 +53,8 @@ export const governingService = cause({
       return { severity: 'warning', says, rule: RULE, ways };
     }
     const { clusterIP, selector } = found.spec;
-    // Without a selector, the endpoints are managed manually.
+    // Do not report a Service without a selector as selecting the wrong pods, because its endpoints are managed
+    // manually.
     if (selector === undefined || labelSetMatcher(selector).matches(set.spec.template.metadata?.labels)) {
       if (clusterIP === 'None') return null;
       const says = reason(

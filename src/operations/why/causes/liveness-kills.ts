@@ -85,7 +85,8 @@ function startupProbeFix(
 ): readonly Fix[] {
   const limits = { periodSeconds: STARTUP_PERIOD_SECONDS, failureThreshold: STARTUP_SECONDS / STARTUP_PERIOD_SECONDS };
   const startupProbe = { httpGet, tcpSocket, exec, grpc, ...limits };
-  // If the probe contains credentials, do not print it in a patch.
+  // `world.quote` masks credentials. If it finds any in the probe, suggest `kubectl edit` instead of a patch that would
+  // print them.
   const text = JSON.stringify(startupProbe);
   const canPrint = world.quote(text) === text;
   return templateFix(

@@ -76,8 +76,9 @@ function destinationsOf(pod: Pod, mentions: ReadonlySet<string>, world: World) {
 }
 
 /**
- * Finds a destination that NetworkPolicies keep the pod from reaching. One denied port is enough if the pod mentions
- * that port. Otherwise all ports must be denied, so that a blocked metrics port is not blamed.
+ * Finds a destination that NetworkPolicies keep the pod from reaching. Normally all the destination's ports must be
+ * denied, so that a blocked metrics port is not blamed. One denied port is enough if that port appears in the pod's
+ * configuration or output.
  */
 function deniedDestination(pod: Pod, world: World) {
   const policies = world.observed.networkPolicies;

@@ -97,8 +97,8 @@ function withPolicy(policy: DataPolicy, facts: SetFacts, update: Update | null, 
     return { severity: 'blocks', says, ...advice };
   }
   if (phase !== undefined && phase !== 'Settled') return null;
-  // The revision's age alone does not show when the update began, because a rollback reuses an old revision. The time
-  // of the last write to the spec is therefore considered too.
+  // Estimate how long the update has been waiting. The revision's age is not enough, because a rollback reuses an old
+  // revision, so also consider the last write to the StatefulSet's spec.
   const ages = [
     world.age(policy),
     sinceSpecWrite(facts.set, world),

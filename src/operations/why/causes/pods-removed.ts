@@ -51,8 +51,9 @@ export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
 });
 
 /**
- * A member's pod has been recreated several times with Warning events, for a reason that the cause `evicted-repeatedly`
- * does not cover. The current pod may be absent, or too new to show the problem.
+ * A member's pod has been recreated several times, and the earlier pods had Warning events. Those events are used
+ * because the current pod may be absent, or too new to show the problem. Evictions and rejections by a kubelet are left
+ * to the cause `evicted-repeatedly`.
  */
 export const recreatedRepeatedly = cause({
   id: 'recreated-repeatedly',

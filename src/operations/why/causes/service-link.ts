@@ -8,9 +8,10 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * Matches connection errors, which are ignored when a log is searched for a variable that the kubelet sets for a
- * Service, such as `DB_PORT=tcp://10.0.0.1:5432`. A mention normally suggests that the program mistook the variable for
- * one of its own settings. But a client that uses it as intended also prints the value when it cannot connect.
+ * The kubelet sets a variable for each Service, such as `DB_PORT=tcp://10.0.0.1:5432`. If a crashed container's log
+ * mentions that variable or its value, the program probably mistook it for one of its own settings. Log lines that
+ * match this pattern do not count, because a client that uses the variable correctly also prints the value when it
+ * cannot connect.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 

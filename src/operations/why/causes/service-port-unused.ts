@@ -21,8 +21,9 @@ export function knownPorts(pod: Pod, world: World): readonly number[] {
     (spec.ports ?? []).map(({ containerPort }) => containerPort),
   );
   const database = roleOf(asSet(pod, world), world);
-  // In a leader-follower database, followers connect to the same port as clients, so `peerPorts` also gives the client
-  // port. That does not hold for a quorum-based database, which usually has a separate peer port.
+  // If the pod declares no ports, the only known ones are `peerPorts`, on which the database's members reach each
+  // other. That is enough for a leader-follower database, whose followers and clients use the same port. A quorum-based
+  // database usually has a separate client port, so its ports count as unknown.
   const isClientPort = database?.hasLeader === true && !database.votes && pod.spec.containers.length === 1;
   return declared.length > 0 || isClientPort ? [...declared, ...(database?.peerPorts ?? [])] : [];
 }

@@ -68,7 +68,7 @@ function sinceLastChange(subject: Subject, object: KubeObject, world: World): nu
 const differencesText = (differences: readonly Difference[]): string =>
   differences.map(({ field, desired, observed }) => `${field}: ${observed}, want ${desired}`).join('; ');
 
-/** Names the controller as the cause where the objects prove that the controller is lagging. */
+/** Explains the differences. Blames the workload's controller if the objects prove that it has fallen behind. */
 function reasonOf(subject: Subject, differences: readonly Difference[], world: World): Reason {
   if (differences.some(({ field }) => field === 'observedGeneration'))
     return reason(

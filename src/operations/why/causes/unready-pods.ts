@@ -10,7 +10,10 @@ import { listedAre, namesOf } from '../../base/text.ts';
 
 const MAX_EXPLAINED = 3;
 
-/** Unavailable members that nothing waits for: those of a Parallel StatefulSet, and those above the blocking ordinal. */
+/**
+ * Reports unavailable members that are not holding up the StatefulSet controller. With Parallel, that can be any
+ * member. With OrderedReady, they are the members above the ordinal that the controller is waiting for.
+ */
 export const unreadyPods = cause({
   id: 'unready-pods',
   kind: 'StatefulSet',

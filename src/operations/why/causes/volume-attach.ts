@@ -12,7 +12,7 @@ import { ageText } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
 import { describeFix, recreateStrategyFix } from '../fixes.ts';
 
-/** After this long, a volume is detached without the kubelet confirming the unmount. */
+/** After this long, Kubernetes detaches a volume from a lost node without the kubelet confirming the unmount. */
 const FORCE_DETACH_MS = 360_000;
 
 const RULE = {

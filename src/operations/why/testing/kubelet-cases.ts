@@ -14,8 +14,8 @@ import {
 } from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
 
-// Messages and statuses are those of kubelet 1.34 with containerd 1.6; tests/cluster/why.test.ts runs the same on a
-// real kubelet.
+// The messages and statuses below are those of kubelet 1.34 with containerd 1.6. tests/cluster/why.test.ts runs the
+// same scenarios against a real kubelet.
 const subject = at('pod/web-2');
 const withPod = (made: Pod, ...events: readonly Event[]): Observed => changed(healthy(), { pods: [made], events });
 const about = (reason: string, message: string, seconds = 20, container = 'db'): Event =>
