@@ -70,9 +70,9 @@ export function without(tally: PodTally, gone: Iterable<PodInfo>): PodTally {
 }
 
 /**
- * Tallies for the selectors in use. Each tally is indexed by the first label of its selector, and adding or removing a
- * pod updates only the tallies indexed under that pod's labels. As a result, neither scheduling a pod nor evaluating a
- * node scans other pods.
+ * Caches a tally for each selector in use, so that scheduling a pod does not require a scan of the other pods. Each
+ * tally is indexed by the first label of its selector. Adding or removing a pod therefore visits only the tallies that
+ * are indexed under that pod's labels.
  */
 export class Tallies {
   readonly #bySelector = new Map<string, Tally>();

@@ -41,7 +41,10 @@ export interface Score {
 export interface Listers {
   claim(namespace: string, name: string): KubeObject | undefined;
   volume(name: string): KubeObject | undefined;
-  /** The PVs an unbound claim could bind: those whose claimRef names it, and those of its class without a claimRef. */
+  /**
+   * The PVs that an unbound claim could bind to: PVs whose claimRef names the claim, and PVs in the claim's storage
+   * class that have no claimRef.
+   */
   volumesFor(claim: KubeObject): Iterable<KubeObject>;
   storageClass(name: string): KubeObject | undefined;
   namespace(name: string): KubeObject | undefined;
@@ -61,8 +64,8 @@ export interface World {
   /** How many pods of the namespace the selector selects on each node. */
   tally(namespace: string, selector: LabelSelector): PodTally;
   /**
-   * The cached topology domains for `key`. `domainOf` returns undefined for an ineligible node. It is called only if
-   * the key is new or a node has changed.
+   * Groups the nodes into topology domains, and caches the result under `key`. `domainOf` must return a node's domain,
+   * or undefined for an ineligible node. The grouping is recomputed only if the key is new or a node has changed.
    */
   domains(key: string, domainOf: (node: NodeInfo) => string | undefined): Domains;
   /**

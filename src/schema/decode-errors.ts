@@ -28,7 +28,7 @@ interface Place {
 const ROOT: Place = { struct: '', goPath: '', path: '' };
 const join = (path: string, name: string): string => (path === '' ? name : `${path}.${name}`);
 
-/** Thrown to abort a `Walk` at an invalid value whose Go type has a custom decoder, such as a quantity or a time. */
+/** Thrown to stop checking a body at an invalid value whose Go type has a custom decoder, such as a quantity. */
 class Ended extends Error {
   readonly why: Mismatch | RangeError;
   readonly place: Place;
@@ -89,9 +89,9 @@ class Walk {
   }
 
   /**
-   * Checks a union in a nested walk. A union is a CRD schema field that holds either a schema or another type of value
-   * (see decode-unions.ts). The first error in the union also aborts the outer walk. The error names the struct that
-   * contains the union, and its field path continues into the union.
+   * Checks a union: a CRD schema field that holds either a schema or another type of value (see decode-unions.ts). The
+   * union's contents get a separate `Walk`, whose first error aborts the outer walk. The error message names the struct
+   * that contains the union, and gives the full path to the invalid field inside the union.
    */
   private union(go: string, value: unknown, place: Place): void {
     const inner = new Walk([]);

@@ -240,8 +240,9 @@ export interface Decoded {
 /**
  * Decodes a JSON body as Go's decoder would, and returns what Go's encoder would then write: canonical quantities, UTC
  * times in whole seconds, and zero values for non-optional fields. Decoding is idempotent.
- * `forms` (from `parseBody`) has the source text of numbers such as `1.0`, which look like integers once parsed. If the
- * caller passes it, such numbers are rejected in integer fields, as in Go.
+ *
+ * Go rejects `1.0` in an integer field, but JSON.parse makes it look like `1`. To get the same rejection, pass the
+ * `forms` from `parseBody`, which hold the source text of such numbers.
  * @throws DecodeError with Go's message (`json: cannot unmarshal string into Go struct field …`)
  */
 export function decodeObject(struct: StructInfo, json: unknown, forms: readonly NumberForm[] = []): Decoded {

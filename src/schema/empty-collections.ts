@@ -2,8 +2,8 @@ import { isRecord, type JsonRecord } from '../base/json.ts';
 import type { FieldInfo, StructInfo, TypeRef } from './types.ts';
 
 /**
- * The name prefix of the structs that make up a CRD. Their empty lists are left alone, because upstream stores CRDs as
- * JSON, which distinguishes an empty list from an absent list.
+ * The name prefix of the structs that make up a CRD. `emptyToNull` does not replace empty lists with null in these
+ * structs, because upstream stores CRDs as JSON, which distinguishes an empty list from an absent list.
  */
 const STORED_AS_JSON = 'io.k8s.apiextensions-apiserver.';
 
@@ -59,10 +59,12 @@ function isEmpty(value: object): boolean {
 }
 
 /**
- * Replaces empty lists and maps with null in the fields that have no `omitempty` tag in Go, because storage does not
- * distinguish empty from absent. This cannot be done during decoding, because managed fields need the distinction: a
- * manager that sends an empty list owns the field, and one that sends null does not.
- * Modifies `object` in place. Frozen parts are skipped, because they come from storage and are already normalized.
+ * Replaces empty lists and maps with null, in place, because storage does not distinguish empty from absent. This
+ * applies to the fields that have no `omitempty` tag in Go. Frozen parts of `object` are skipped, because they come
+ * from storage and are already normalized.
+ *
+ * The decoder cannot make this replacement, because managed fields are computed from the decoded object. A manager that
+ * sends an empty list owns the field, but a manager that sends null does not.
  */
 export function emptyToNull(struct: StructInfo, object: JsonRecord): void {
   if (Object.isFrozen(object)) return;

@@ -18,8 +18,9 @@ const UTC =
   'cacheStart:(int64)0 cacheEnd:(int64)0 cacheZone:(*time.zone)<nil>}';
 
 /**
- * Prints a struct on one line as Go's spew library does, with types and sorted keys (`%#v` without methods, pointer addresses or
- * capacities). Kubernetes hashes this text for pod templates. Empty lists and maps are nil, as after a protobuf round trip.
+ * Prints a struct on one line as Go's spew library does. Kubernetes computes the hash of a pod template from this text.
+ * The format is `%#v` with types and sorted keys, but without methods, pointer addresses or capacities. Empty lists and
+ * maps are printed as nil, as they would be after a protobuf round trip.
  */
 export function goText(value: unknown, struct: StructInfo): string {
   return `(${struct.go})${structText(value as Json, struct.fields, 0)}`;

@@ -70,8 +70,9 @@ export interface RowCondition {
 /** How one endpoint (the main resource, status or another subresource) prepares and validates an update. */
 export interface UpdateStrategy {
   /**
-   * The metadata checks that this endpoint repeats on update. The default is `['change']` for the status endpoint, and
-   * the kind's `metadataOnUpdate` for other endpoints.
+   * The metadata checks that this endpoint runs a second time, after the checks that all kinds share: `change` for the
+   * update rules, and `itself` for the create rules. The default is `['change']` for the status endpoint, and the
+   * kind's `metadataOnUpdate` for other endpoints.
    */
   readonly metadataOnUpdate?: KindDefinition['metadataOnUpdate'];
   /**
@@ -94,7 +95,7 @@ export interface CreateStrategy {
  * HorizontalPodAutoscaler (v1 and v2) and Event are served this way.
  */
 interface SecondVersion {
-  /** `group/version/plural` of the definition that stores it. */
+  /** The `group/version/plural` under which objects of this kind are stored. */
   readonly storedAs: string;
   toStored(object: Draft): Draft;
   fromStored(object: KubeObject): Draft;

@@ -12,8 +12,8 @@ const IMMUTABLE = 'field is immutable';
 type Texts = Readonly<Record<string, string>>;
 
 /**
- * Replaces the end of a generateName prefix with a letter if it ends in a dash, as upstream does. A prefix may end in a
- * dash but a name may not, so this lets the rules for names validate the prefix.
+ * Prepares a generateName prefix to be validated as a name. A prefix may end in a dash but a name may not, so such an
+ * ending is replaced with a letter, as upstream does.
  */
 function maskTrailingDash(name: string): string {
   return name.length > 1 && name.endsWith('-') ? `${name.slice(0, Math.max(0, name.length - 2))}a` : name;
@@ -232,10 +232,11 @@ function suspicious(object: KubeObject, old: KubeObject, kind: MetadataRules): b
 }
 
 /**
- * Validates updated metadata against the stored object. The create and update checks that all kinds share run first,
- * and then those that `metadataOnUpdate` lists run again. The same error can therefore be found more than once. It
- * appears only once in the Status message, but every occurrence is listed in the causes.
- * resourceVersion is not checked here, but when the update is committed.
+ * Validates updated metadata against the stored object. The resourceVersion is checked later, at commit.
+ *
+ * All kinds first go through the same create and update checks. `metadataOnUpdate` lists the checks that then run a
+ * second time: `itself` for the create checks, and `change` for the update checks. An error can therefore be found more
+ * than once. The Status message shows it once, but the causes list every occurrence.
  */
 export function validateMetadataUpdate(
   object: KubeObject,

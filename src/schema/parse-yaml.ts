@@ -26,8 +26,8 @@ async function yamlModule(): Promise<YamlModule> {
 }
 
 /**
- * Whether to keep the library's handling of a YAML 1.1 tag. A tag is dropped if upstream does not support it. It is
- * also dropped if upstream parses it differently, and `OWN_TAGS` then supplies the replacement.
+ * Whether to use the `yaml` library's own parser for a YAML 1.1 tag. False for tags that Kubernetes does not support,
+ * and for tags that Kubernetes parses differently, which `OWN_TAGS` reimplements.
  */
 function supportedTag({ tag }: { readonly tag: string }): boolean {
   return !/:(int|float|timestamp|binary|set|omap|pairs)$/.test(tag);

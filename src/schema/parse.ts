@@ -117,8 +117,8 @@ function membersOf(value: unknown): number {
 }
 
 /**
- * Parses a JSON body with JSON.parse, then scans the bytes once for duplicate keys and non-integer number forms. The text is parsed again
- * to locate them only if the scan finds any.
+ * Parses a JSON body. JSON.parse hides duplicate keys and the difference between `1.0` and `1`, so a quick scan of the
+ * bytes looks for both. If the scan finds either, the text is parsed a second time to get the affected paths.
  * @throws ParseError with Go's message
  */
 export function parseJsonBody(bytes: Uint8Array, options: ParseOptions = {}): ParsedBody {
@@ -165,8 +165,8 @@ export async function parseYamlBody(bytes: Uint8Array): Promise<ParsedBody> {
 }
 
 /**
- * Parses a YAML body with JSON.parse, which is faster than the YAML parser. Returns null if the body is not JSON or has
- * duplicate keys.
+ * A fast path for a YAML body that is also valid JSON, which JSON.parse reads faster than the YAML parser does. Returns
+ * null if the body is not JSON or has duplicate keys.
  */
 function plainJson(bytes: Uint8Array, text: string): ParsedBody | null {
   let value: unknown;
@@ -209,8 +209,8 @@ function structFor(apiVersion: string, kind: string, options: ParseOptions): Str
 }
 
 /**
- * Parses a request body to plain JSON, with its type and strict decoding errors. Returns a promise for YAML, whose library is loaded on
- * first use; other formats are parsed synchronously.
+ * Parses a request body to plain JSON. The result includes the body's apiVersion and kind, and any strict decoding
+ * errors. Returns a promise for YAML, whose library is loaded on first use; other formats are parsed synchronously.
  * @throws ParseError
  */
 export function parseBody(

@@ -27,8 +27,9 @@ function writeTime(out: ProtobufWriter, number: number, value: unknown): void {
 }
 
 /**
- * Writes a CRD schema value that is either a schema or an alternative. In JSONSchemaPropsOrBool, protobuf field 1 is
- * the boolean and field 2 is the schema. In the other union types, field 1 is the schema and field 2 is the list.
+ * Writes a union type of CRD schemas, whose value can be a schema or one alternative (a boolean or a list). In
+ * JSONSchemaPropsOrBool, protobuf field 1 is the boolean and field 2 is the schema. In the other union types, field 1
+ * is the schema and field 2 is the list.
  */
 function writeUnion(out: ProtobufWriter, number: number, value: unknown, go: string): void {
   const schema = (at: number, inner: unknown): void => {

@@ -46,8 +46,9 @@ function timeText(reader: ProtobufReader, micro: boolean): string | null {
 }
 
 /**
- * Reads a CRD schema value that is either a schema or an alternative. In JSONSchemaPropsOrBool, protobuf field 1 is the
- * boolean and field 2 is the schema. In the other union types, field 1 is the schema and field 2 is the list.
+ * Reads a union type of CRD schemas, whose value can be a schema or one alternative (a boolean or a list). In
+ * JSONSchemaPropsOrBool, protobuf field 1 is the boolean and field 2 is the schema. In the other union types, field 1
+ * is the schema and field 2 is the list.
  */
 function union(go: string, fields: Fields, read: MessageReader): unknown {
   const schemas = (number: number): unknown[] =>

@@ -7,7 +7,10 @@ export type { LabelOperator, LabelRequirement } from './label-requirement.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** Matches labels that meet all requirements. With no requirements it matches everything, except for the `NOTHING` matcher. */
+/**
+ * Matches labels that meet all requirements. A matcher without requirements normally matches any labels. The one
+ * exception is the constant `NOTHING`, which never matches.
+ */
 export interface LabelMatcher {
   readonly requirements: readonly LabelRequirement[];
   /** True when every set of labels matches. */

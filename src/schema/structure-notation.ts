@@ -1,19 +1,35 @@
 import type { FieldInfo, Scalar, StructInfo, TypeRef } from './types.ts';
 
 /**
- * Notation of the generated facts (`src/api/generated/facts.ts`): one line per struct, with tab-separated columns. A string
- * costs only its bytes and one initial scan; objects for the fields of 600 types would take several megabytes, mostly unused.
- * A line is: definition name, Go name, `a` if atomic, kinds (`group/version/Kind`, space-separated), then fields:
+ * Parses the generated descriptions of API types, called the "facts" (`src/api/generated/facts.ts`). As objects, the
+ * fields of 600 types would take several megabytes, mostly unused. The facts are therefore one string, which costs only
+ * its bytes and one initial scan.
  *
- *     json type flags+number [g=GoName] [e=2] [E=VolumeSource] [s=merge+retainKeys] [k=name] [l=containerPort+protocol] [d="TCP"]
+ * Each line describes one struct in tab-separated columns: the definition name, the Go name, `a` if the struct is
+ * atomic, and its kinds (`group/version/Kind`, space-separated). One column per field follows, in this form:
  *
- * - type: `s`tring `b`ytes `t` bool `i`nt32 `l` int64 `d`ouble `q`uantity `x` int-or-string `T`ime `M`icrotime `D`uration `a`ny,
- *   with `<go.Name>` when the Go type is a named one; `#definition`; `[]element` (`[]*` pointers, `[]!` a separate message in
- *   protobuf); `{}value`.
- * - flags: `o` left out when zero, `p` Go pointer, `r` required in OpenAPI, `a` atomic map, `g` granular although its struct is
- *   atomic. Go's `omitempty` does nothing for a plain struct, so such a field has no `o` and is always written.
- * - `e`: protobuf numbers of embedded messages that JSON inlines, `E`: their Go names. `s`: patch strategy, `k`: patch merge key.
- *   `l`: list keys, or `set`. `d`: schema default.
+ *     json type flags+number [g=GoName] [e=2] [E=VolumeSource] [s=merge+retainKeys] [k=name]
+ *                            [l=containerPort+protocol] [d="TCP"]
+ *
+ * `json` is the field's JSON name, and `number` is its protobuf field number. `type` is one of:
+ * - a letter from `SCALARS` below, followed by `<go.Name>` if the Go type is a named type
+ * - `#definition`: a struct
+ * - `[]element`: a list. `[]*` is a list of pointers, and `[]!` is a list that protobuf wraps in a separate message.
+ * - `{}value`: a map
+ *
+ * The flags are:
+ * - `o`: omitted when zero. A field that holds a plain struct lacks this flag, because Go ignores `omitempty` there.
+ * - `p`: a Go pointer
+ * - `r`: required in OpenAPI
+ * - `a`: an atomic map
+ * - `g`: granular, although the field's struct type is atomic
+ *
+ * The options in brackets are:
+ * - `g`: the field's Go name
+ * - `e`, `E`: the protobuf numbers and the Go names of the embedded structs around the field, which JSON inlines
+ * - `s`, `k`: the patch strategy and the patch merge key
+ * - `l`: the list's keys, or `set`
+ * - `d`: the schema's default
  */
 
 /** Resolves referenced structs by definition name. */

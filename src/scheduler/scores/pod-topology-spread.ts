@@ -6,7 +6,10 @@ import { spanned } from './normalize.ts';
 const HOSTNAME = 'kubernetes.io/hostname';
 const ZONE = 'topology.kubernetes.io/zone';
 
-/** The default constraints for pods owned by a controller (pkg/scheduler/framework/plugins): prefer to spread over hosts and zones. */
+/**
+ * Returns the default spread constraints (pkg/scheduler/framework/plugins), which prefer to spread pods over hosts and
+ * zones. They apply only to the pods of a StatefulSet, ReplicaSet or ReplicationController.
+ */
 function defaultConstraints(pod: PodInfo): readonly SpreadConstraint[] {
   const owner = pod.pod.metadata.ownerReferences?.find((reference) => reference.controller);
   if (owner === undefined || !['StatefulSet', 'ReplicaSet', 'ReplicationController'].includes(owner.kind)) return [];

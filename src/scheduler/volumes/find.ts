@@ -11,7 +11,7 @@ export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 const BIND_COMPLETED = 'pv.kubernetes.io/bind-completed';
 const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
-/** The claims of a pod: those bound, and those that wait for a node (WaitForFirstConsumer). */
+/** A pod's claims, split into bound claims and claims that wait for a node to be chosen (WaitForFirstConsumer). */
 export interface PodClaims {
   readonly bound: readonly KubeObject[];
   readonly waiting: readonly KubeObject[];

@@ -98,8 +98,8 @@ function traversal(parts: readonly Part[]): Estimate {
 }
 
 /**
- * For the cost estimate of `replace`, returns how many replacements are made and how many characters stay unchanged. It
- * is called once for the longest possible result and once for the shortest.
+ * Helps to estimate the length of the string that CEL's `replace` returns. Returns the number of replacements and the
+ * number of unchanged characters. The caller computes these once for the longest result and once for the shortest.
  */
 function replaced(
   text: number,
@@ -363,9 +363,9 @@ class Estimator {
   }
 
   /**
-   * Returns the declaration of a field or element, given its parent's declaration `from` and its own declaration `to`.
-   * If the parent is not read from a variable (`from` is undefined), returns the root declaration instead. Upstream
-   * does the same, and its cost estimates depend on that behaviour.
+   * Returns the declaration to use for a field or element. That is normally `to`, the field's or element's own
+   * declaration. `from` is the parent's declaration, and is undefined if the parent is not read from a variable. In
+   * that case the result is the root declaration, so that the cost estimates match upstream's.
    */
   #below(from: Declaration | null | undefined, to: Declaration | undefined): Declaration | null {
     return from === undefined ? this.#root : (to ?? null);

@@ -45,7 +45,10 @@ function checkFormat({ at, target, args: [values] }: Call, issues: Issue[]): voi
   if (problem !== null) issues.push({ at: values.items[problem[0]]?.at ?? at, message: problem[1] });
 }
 
-/** Checks that all items of a literal have the same type. The type checker alone would accept mixed types. */
+/**
+ * Checks that the items of a list literal, or the keys or values of a map literal, all have the same type. The type
+ * checker alone would accept mixed types.
+ */
 function checkItems(items: readonly Node[], optional: readonly boolean[], issues: Issue[], once = false): void {
   let first: CelType | null = null;
   for (const [i, { at, type: whole }] of items.entries()) {

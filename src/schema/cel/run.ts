@@ -226,7 +226,10 @@ class Compiler {
     };
   }
 
-  /** Optimizes `map` and `filter` by appending to the accumulator in place, which is safe because it is not shared. */
+  /**
+   * Compiles the loop step of `map` or `filter` so that it appends to the accumulator instead of copying the list. This
+   * is safe because the accumulator is not shared. Returns null if the loop does not build a list.
+   */
   #accumulate({ step: whole }: Comprehension, scope: Scope, slot: number): Step | null {
     const filtered = whole.kind === 'call' && whole.name === '_?_:_';
     const add = filtered ? whole.args[1]! : whole;

@@ -18,8 +18,9 @@ import {
 } from './types.ts';
 
 /**
- * A CEL run-time value implemented as a class. Other types use JavaScript values directly: int is a bigint, double is a number, list is an
- * array, and string, bool and null are native.
+ * The interface of the classes that represent CEL values at run time. Some CEL types need no class and use plain
+ * JavaScript values: an int is a bigint, a double is a number, and a list is an array. Strings, bools and null are the
+ * same in both languages.
  */
 export interface Value {
   readonly celType: CelType;

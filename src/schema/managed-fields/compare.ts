@@ -157,8 +157,8 @@ function hasWrongShape(type: TypeRef, value: unknown): boolean {
 }
 
 /**
- * Compares two objects of one kind (KEP-555). Identical subtrees are skipped. apiVersion, kind and the identity and system fields of
- * metadata are excluded because no manager owns them, as are the top-level fields in `ignored`.
+ * Compares two objects of one kind (KEP-555), skipping identical subtrees. The result excludes the top-level fields in
+ * `ignored`. It also excludes the fields that no manager can own: apiVersion, kind and the metadata in `NEVER_OWNED`.
  */
 export function compareObjects(
   struct: StructInfo,

@@ -29,8 +29,9 @@ interface KeyField {
   readonly prefix: string;
   readonly default: unknown;
   /**
-   * Caches the path element for each value of this key, if it is the list's only key. The same few values, such as
-   * condition types and container names, occur again and again.
+   * Maps values of this key field to their path elements, such as `app` to `k:{"name":"app"}`. The cache pays off
+   * because the same few condition types and container names occur again and again. Lists with several key fields do
+   * not use it.
    */
   readonly known: Map<string, string>;
 }

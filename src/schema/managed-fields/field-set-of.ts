@@ -67,8 +67,8 @@ function ofValue(type: TypeRef, value: unknown, member: boolean): FieldSet | nul
 }
 
 /**
- * The paths that an applied configuration owns: leaves, list items, map keys, empty maps and nulls, but not the intermediate structs and
- * lists.
+ * Returns the paths that a manager comes to own by applying `object`: leaves, list items, map keys, empty maps and
+ * nulls. The enclosing structs and lists are not included, so applying `spec.replicas` does not claim `spec` itself.
  */
 export function fieldSetOf(struct: StructInfo, object: Readonly<Record<string, unknown>>): FieldSet {
   return ofMap({ kind: 'struct', struct }, object, false) ?? EMPTY;

@@ -50,8 +50,8 @@ const BEFORE_FIRST_APPLY = 'before-first-apply';
 const KUBECTL = 'kubectl';
 
 /**
- * Whether the value is a well-formed managedFields list. Upstream treats a malformed list as absent at this stage, and
- * rejects it later.
+ * Whether the value is a well-formed managedFields list, which an apply patch must not contain. Upstream's check for
+ * such a list treats a malformed one as absent, and leaves it for a later step to reject.
  */
 function isEntryList(value: unknown): boolean {
   const struct = structOf('io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry');
@@ -120,11 +120,16 @@ function judgeConflicts(
 }
 
 /**
- * Server-side apply (KEP-555): merges the configuration into the live object, removes the fields that the manager no longer applies,
- * rejects changes to other managers' fields unless forced, and updates managedFields. The caller must decode and default the result.
+ * Performs a server-side apply (KEP-555). The caller must decode and default the result. The steps are:
+ * 1. Merge the configuration into the live object.
+ * 2. Remove the fields that the manager no longer applies.
+ * 3. Reject changes to other managers' fields, unless the apply is forced.
+ * 4. Update managedFields.
  *
- * @throws StatusError 400 for a wrong type or managedFields in the patch, 500 if the patch does not match the schema, 409 with causes for
- * conflicts
+ * @throws StatusError with one of these codes:
+ * - 400 if the patch has the wrong apiVersion or kind, or contains managedFields
+ * - 409 for conflicts, which are listed in the causes
+ * - 500 if the patch does not match the schema
  */
 export function serverSideApply(request: ApplyRequest): ApplyResult {
   checkPatch(request);

@@ -1,7 +1,8 @@
 import type { FieldSet } from './field-set.ts';
 
 /**
- * The cache is cleared when it holds this many NodeState objects. States that are still needed are rebuilt on demand.
+ * This module caches FieldSet nodes, so that equal nodes share one object. The cache is cleared when it has this many
+ * entries (`NodeState` objects). Entries that are still needed are rebuilt on demand.
  */
 const MOST = 8_192;
 

@@ -42,7 +42,7 @@ interface UpdateTracking {
   readonly reset: ResetPaths;
   /**
    * The managedFields of the request before decoding. A client clears managedFields by sending an empty list. Decoding
-   * drops empty lists, so `after` cannot show that.
+   * drops empty lists, so such a request cannot be recognized from `after`.
    */
   readonly requested?: unknown;
 }
@@ -138,10 +138,13 @@ export function booked(
 }
 
 /**
- * Computes managedFields after a create, update or patch (KEP-555). The manager's Update entry gains the added and
- * changed paths, other entries lose them, and all entries lose the removed paths. An existing object that has no
- * managedFields does not get any. Unaffected entries are returned as the same objects.
- * Subtrees that `before` and `after` share by reference are skipped without a deep comparison.
+ * Computes managedFields after a create, update or patch (KEP-555):
+ * - Added and changed paths go to the writing manager's Update entry, and are removed from all other entries.
+ * - Paths that were removed from the object are removed from every entry.
+ * - An existing object that has no managedFields does not get any.
+ *
+ * Unaffected entries are returned as the same objects. Subtrees that `before` and `after` share by reference are
+ * skipped without a deep comparison.
  */
 export function trackUpdate(tracking: UpdateTracking): Entries {
   const requested = startingEntries(tracking);

@@ -76,8 +76,8 @@ export class Definitions {
     this.add(OBJECT_META, structOf(OBJECT_META));
     const head = this.headOf(name, OBJECT_META);
     const properties = { ...(schema.properties as JsonRecord | undefined), ...head };
-    // Omit the properties of a schema that preserves unknown fields. If an OpenAPI 2 schema lists any properties,
-    // kubectl rejects all undeclared fields.
+    // If an OpenAPI 2 schema lists any properties, kubectl rejects all other fields. A schema that preserves unknown
+    // fields is therefore published without its properties.
     const isOpen = this.version === 2 && schema['x-kubernetes-preserve-unknown-fields'] === true;
     const shown = isOpen ? {} : { ...schema, properties };
     this.schemas.set(name, { ...shown, type: 'object', 'x-kubernetes-group-version-kind': gvk('') });

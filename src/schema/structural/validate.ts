@@ -21,7 +21,10 @@ const nowhere = (errors: FieldErrors, message: string): void => errors.invalid('
 
 /**
  * Validates a string. Of the length and pattern checks, only the first failure is reported. The format is always
- * checked. Returns the number of checks performed, which `closest` uses to rank `anyOf` and `oneOf` alternatives.
+ * checked.
+ *
+ * Returns the number of checks that ran. When a value fails every alternative of an `anyOf` or `oneOf`, that number
+ * decides which alternative's errors are reported (see `closest`).
  */
 function checkString(value: string, schema: Schema, path: string, errors: FieldErrors): number {
   const length = schema.maxLength === undefined && schema.minLength === undefined ? 0 : [...value].length;
@@ -231,8 +234,8 @@ function checkCombinations(value: unknown, schema: Schema, path: string, errors:
 }
 
 /**
- * The name of a value's actual type in upstream's type error, for a schema that has a `format`. Upstream names only
- * numbers there, and prints an empty string for anything else.
+ * Returns the `X` in upstream's error `must be of type FORMAT: "X"`, given the value's actual type. Upstream prints the
+ * Go type of a number, and an empty string for any other value.
  */
 const formOf = (type: string): string => (type === 'integer' ? 'int64' : type === 'number' ? 'float64' : '');
 
@@ -267,8 +270,10 @@ function checkEnum(value: unknown, schema: Schema, path: string, errors: FieldEr
 /**
  * Validates a pruned and defaulted value against its schema, with upstream's messages. Values unchanged from `old`
  * always pass (ratcheting, KEP-4008).
- * Returns the number of checks that ran. If all alternatives of an `anyOf` or `oneOf` fail, the errors of the one with
- * the most checks are reported, as upstream does (k8s.io/kube-openapi pkg/validation/validate).
+ *
+ * Returns the number of checks that ran, which serves to rank the alternatives of an `anyOf` or `oneOf`. If they all
+ * fail, the errors of the alternative with the most checks are reported, as in upstream (k8s.io/kube-openapi
+ * pkg/validation/validate).
  */
 export function validateSchema(
   value: unknown,

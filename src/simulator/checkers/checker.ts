@@ -44,8 +44,14 @@ export interface Checker {
 /** One invariant and its checker. src/simulator/README.md lists the invariants. */
 export interface CheckerDefinition {
   /**
-   * `S1` … `S17` and `L1` … `L6` are the safety and liveness invariants of StatefulSets. Other prefixes: `V` for
-   * components around the set, `W` for other workloads, `J` for Jobs, `R1`, `Y` for `why`, `O` for opt-ins.
+   * The invariant's ID. Its first letter gives the area, for example:
+   * - `S`, `L`: safety (`S1` … `S17`) and liveness (`L1` … `L6`) of StatefulSets
+   * - `O`: StatefulSet opt-ins
+   * - `V`: the components around a StatefulSet
+   * - `J`: Jobs
+   * - `W`: other workloads
+   * - `R`: retries
+   * - `Y`: the `perdure why` command
    */
   readonly id: string;
   /** The invariant in one sentence. */

@@ -7,10 +7,12 @@ import { nodeKey } from './facts.ts';
 const OUT_OF_SERVICE = 'node.kubernetes.io/out-of-service';
 
 /**
- * Tracks pods that were deleted without confirmation that their processes had ended. Such a pod is exempt from the rule
- * of one running pod per name, but only in the cases that upstream documents. These are a force delete by a user, a
- * grace period of 0 in the pod's spec, a deleted Node, and a node declared out of service. A pod is never exempt once
- * its kubelet has confirmed termination.
+ * Normally only one pod of each name may run at a time. This class tracks the pods that are excused from that rule,
+ * because they were deleted without their kubelet confirming that their processes had ended. A pod is excused only in
+ * these cases, which are documented upstream:
+ * - A user force-deleted the pod.
+ * - The pod's spec has a grace period of 0.
+ * - The pod's Node was deleted, or declared out of service.
  */
 export class Excuses {
   readonly #history: ObjectHistory;
@@ -67,9 +69,10 @@ export class Excuses {
   }
 
   /**
-   * Returns a reason if the pod may be deleted without waiting for its node. That is allowed if the node was missing or
-   * out of service at any point in the pod's life, even if the node is back by now. This includes the moment of the
-   * pod's creation, because a scheduler with a stale cache can bind a pod to a node that is already gone.
+   * Returns the reason why the pod may be deleted without waiting for its node, or undefined if it may not. Such a
+   * delete is allowed if the node was missing or out of service at any point in the pod's life, even if the node is
+   * back by now. A node that was already gone when the pod was created counts too, because a scheduler with a stale
+   * cache can still bind the pod to it.
    */
   nodeGivenUp(pod: KubeObject): string | undefined {
     const node: string | undefined = pod.spec.nodeName;

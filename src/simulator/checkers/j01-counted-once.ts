@@ -53,8 +53,10 @@ class CountedOnce implements Checker {
   }
 
   /**
-   * Checks that each pod is added to `uncountedTerminatedPods`, loses its finalizer, and is counted, each exactly once.
-   * Pods that the controller deletes after the Job's outcome is decided count as failed.
+   * Checks the Job's count of succeeded or failed pods. The Job controller counts a pod in three steps: it lists the
+   * pod in `uncountedTerminatedPods`, removes the pod's finalizer, and moves the pod from that list to the counter. No
+   * pod may be lost or counted twice along the way. Pods that the controller deletes after the Job's outcome is decided
+   * count as failed.
    */
   #judgePods(job: KubeObject, end: (typeof ENDS)[number]): void {
     const { violated } = this.#context;

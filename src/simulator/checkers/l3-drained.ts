@@ -32,8 +32,8 @@ class Drained implements Checker {
   }
 
   /**
-   * Returns the disruptionsAllowed of the pod's budget. Returns 0 unless the pod has exactly one budget and its status
-   * is current.
+   * Returns the disruptionsAllowed of the pod's PodDisruptionBudget. Returns 0 if the pod has no budget or several, or
+   * if the budget's status is out of date.
    */
   #allowedFor({ target, name }: Call): number {
     const pod = this.#context.history.now(podKey(target.namespace ?? '', name));
@@ -70,7 +70,7 @@ class Drained implements Checker {
     const { node } = JSON.parse(detail) as { readonly node: string };
     evaluated();
     for (const pod of history.all('core/pods').values()) {
-      // The simulated drain evicts only the StatefulSet pods, which are in this namespace. Other pods, such as those of
+      // The simulated drain evicts only the StatefulSet pods, which are in `NAMESPACE`. Other pods, such as those of
       // DaemonSets, stay on the node.
       if (pod.metadata.namespace !== NAMESPACE) continue;
       if (pod.spec.nodeName !== node || isTerminating(pod) || this.#refused.has(pod.metadata.name ?? '')) continue;

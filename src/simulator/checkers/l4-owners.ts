@@ -22,8 +22,9 @@ class Owners implements Checker {
   /** Maps an owner's UID to the revision at which its deletion with the `Orphan` policy began. */
   readonly #orphaning = new Map<string, number>();
   /**
-   * UIDs of owners whose latest delete request did not use the `Orphan` policy. An earlier `Orphan` delete may commit
-   * only after that request has arrived. This set keeps the late commit from adding the owner to `#orphaning`.
+   * UIDs of owners whose latest delete request did not use the `Orphan` policy. If an owner is deleted first with
+   * `Orphan` and then with another policy, the second policy wins. However, the first delete may commit after the
+   * second request has arrived. This set keeps that late commit from adding the owner to `#orphaning`.
    */
   readonly #otherPolicy = new Set<string>();
 

@@ -3,8 +3,8 @@ import type { CheckerDefinition } from './checker.ts';
 
 const WINDOW_MS = 1_000;
 /**
- * The limit on attempts within one time window. A backoff that starts at 5 ms and doubles makes eight attempts in a
- * second. The limit is higher, because watch events for the object may trigger extra attempts.
+ * The limit on attempts at the same request within `WINDOW_MS`. A backoff that starts at 5 ms and doubles makes eight
+ * attempts in a second. The limit is well above eight, because watch events may trigger extra attempts.
  */
 const MOST_IN_A_WINDOW = 60;
 

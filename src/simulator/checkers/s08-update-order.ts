@@ -46,7 +46,7 @@ class UpdateOrder implements Checker {
       violated(`${name}, below the partition ${partitionOf(set)} of ${set.metadata.name}, was deleted for an update`);
       return;
     }
-    // These opt-ins may replace an unavailable pod out of order.
+    // With either of these opt-ins, the controller may replace an unavailable pod out of order.
     const outOfTurn = [OPT_IN_STUCK, OPT_IN_COUNTING].some((name) => annotationOf(set, name) !== undefined);
     const above = ordinalsOf(set).slice(index + 1);
     const why = new Set<string>();

@@ -94,8 +94,8 @@ class UpdateBudget implements Checker {
         const one = pods.get(`${set.metadata.name}-${ordinal}`);
         if (one === undefined || !mayBeMember(set, one)) return true;
         if (!isUnavailable(set, one, nowMs)) return false;
-        // `free` is true if the set uses one of the opt-ins. A pod that was already unavailable before the rollout
-        // reached it then does not count against maxUnavailable.
+        // With the max-unavailable-counting or stuck-rollout opt-in (`free`), an unavailable pod counts against
+        // maxUnavailable only if the rollout has reached it, that is, if the pod is terminating or already updated.
         const underway =
           one.metadata.deletionTimestamp !== undefined || update.has(one.metadata.labels?.[REVISION_LABEL] ?? '');
         return !free || underway;

@@ -79,8 +79,8 @@ function unscaled(
     const name = `${set.metadata.name}-${ordinal}`;
     const pod = pods.get(name);
     if (pod !== undefined && mayBeMember(set, pod)) continue;
-    // With `whenScaled: Delete`, the controller may be unable to create a missing pod until the PVC of an earlier pod
-    // of the same name has been deleted. Only a Parallel set may update other pods meanwhile.
+    // With `whenScaled: Delete`, a missing pod may have to wait until the PVC of an earlier pod of the same name is
+    // deleted. A Parallel set may update other pods during that wait, but an OrderedReady set may not.
     const heldBack = !isOrdered(set) && set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled === 'Delete';
     if (!created.has(name) && !heldBack) return `${name} is missing`;
   }

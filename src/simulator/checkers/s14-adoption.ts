@@ -58,8 +58,9 @@ class Adoption implements Checker {
   }
 
   /**
-   * Whether the set existed and was not terminating at some point since `sinceRevision`, when the reconcile pass began.
-   * Every adoption must meet this condition, because the controller first rereads the set from the API server.
+   * Whether the set existed and was not terminating at some point since the reconcile pass began (`sinceRevision`). The
+   * controller rereads the set from the API server before it adopts anything, so a stale cache is no excuse for
+   * adopting on behalf of a set that was already deleted.
    */
   #wasAlive(set: KubeObject, sinceRevision: number): boolean {
     const { history } = this.#context;

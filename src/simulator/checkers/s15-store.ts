@@ -137,8 +137,8 @@ class StoreHolds implements Checker {
 }
 
 /**
- * Describes how the cache differs from the store's history, or returns null if it does not. `slack` is the number of revisions by
- * which its content may lag behind its reported revision.
+ * Describes how the cache differs from the store's history, or returns null if they agree. The cached objects may be up
+ * to `slack` revisions behind the revision that the cache reports.
  */
 export function cacheIsWrong(cache: Cache, history: ObjectHistory, slack: number): string | null {
   const { resource, revision, name } = cache;

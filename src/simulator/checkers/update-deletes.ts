@@ -13,9 +13,10 @@ export interface UpdateDelete {
 }
 
 /**
- * Recognizes a pod deletion that is part of a rolling update. Returns null for any other entry, including two other
- * kinds of pod deletion. A pod outside the ordinal range is deleted for a scale-down. A pod that the controller might
- * have seen as Failed or Succeeded is replaced regardless of its revision.
+ * Recognizes a pod deletion that is part of a rolling update. Returns null for any other journal entry. In particular,
+ * these deletions are not part of an update:
+ * - The pod is outside the set's ordinal range, so this is a scale-down.
+ * - The controller may have seen the pod as Failed or Succeeded. Such a pod is replaced regardless of its revision.
  */
 export function updateDelete(decisions: Decisions, entry: JournalEntry): UpdateDelete | null {
   if (entry.kind !== 'call' || entry.call.verb !== 'delete' || entry.call.target.resource !== 'pods') return null;

@@ -96,8 +96,8 @@ class Attachments implements Checker {
   }
 
   /**
-   * Whether a force-detach is allowed. It is allowed at once if the node is out of service or self-fenced. If the node
-   * is only unreachable, the force-detach timeout must have passed.
+   * Whether a force-detach is allowed. It is allowed at once if the node has the out-of-service or self-fenced taint.
+   * For an unreachable node without either taint, the force-detach timeout must have passed.
    */
   #mayTake(podUid: string, { node, pod }: Mount, atMs: number): boolean {
     const recent = this.#recent(node, atMs);

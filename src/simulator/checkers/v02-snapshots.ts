@@ -145,8 +145,9 @@ class Snapshots implements Checker {
 }
 
 /**
- * Whether the content `base` was copied directly from this volume. Simulated content lists the sources it was copied
- * through as `name:writes>name:writes>`, oldest first. Only the last source counts, so a copy of a copy does not match.
+ * Whether the content `base` was copied directly from `volume`. The simulator represents content by its copy history,
+ * oldest source first, as `name:writes>name:writes>`. The last source must be `volume`, so a copy of a copy does not
+ * match.
  */
 function isCopyOf(base: string, volume: string): boolean {
   const last = base.split('>').at(-2) ?? '';

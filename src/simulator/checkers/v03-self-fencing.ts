@@ -50,8 +50,8 @@ class SelfFencing implements Checker {
   }
 
   /**
-   * Whether self-fencing must stop this container. The answer depends on the pod's current state in the API, because a
-   * pod without PVCs may keep running once its StatefulSet has released it.
+   * Whether self-fencing must stop this container. This uses the pod's current state in the API, because the answer can
+   * change while the pod runs: a pod without PVCs may keep running once its StatefulSet no longer owns it.
    */
   #isFenced({ namespace, pod, podUid }: ContainerFact): boolean {
     const now = this.#context.history.now(podKey(namespace, pod));

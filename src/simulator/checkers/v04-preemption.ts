@@ -48,15 +48,15 @@ class Preemption implements Checker {
   readonly #waiting = new Map<string, { priority: number; atMs: number }>();
   readonly #victims = new Map<string, Victim[]>();
   /**
-   * By pod key, the revisions of the scheduler's caches when it patched the pod to mark it as a victim. The scheduler
-   * chose the victim before that patch, so its choice cannot rest on anything newer.
+   * By pod key, the revisions of the scheduler's caches at the moment when the scheduler marked the pod as a victim.
+   * The victim was chosen before it was marked, so the choice cannot be based on any later revision.
    */
   readonly #marked = new Map<string, Seen>();
   /** Per node, the revision at which a pod other than a victim was last removed. */
   readonly #left = new Map<string, number>();
   /**
-   * When one of the scheduler's binding requests was last lost. The scheduler keeps room reserved for that pod until it
-   * abandons the request, so a node may look fuller to it in the meantime.
+   * The last time that a request by the scheduler to bind a pod was lost. Until the scheduler abandons such a request,
+   * it keeps room reserved for the pod, and so may consider the node fuller than the API shows.
    */
   #bindingLostMs = Number.NEGATIVE_INFINITY;
   /** The time of each pod write, in revision order. */
@@ -199,8 +199,8 @@ class Preemption implements Checker {
     const first = Math.min(...victims.map((victim) => victim.atMs));
     if (victims.length === 0 || history.now(nodeKey(node)) === null) return;
     evaluated();
-    // Check the number of victims only if no other candidate was pending. Otherwise the victims might have been chosen
-    // for that other pod.
+    // Check that the victims were as few as possible, unless another pod that can preempt was pending too. The victims
+    // might then have been chosen for that other pod.
     const alone = [...this.#waiting].every(([key, one]) => key === own || one.atMs < first);
     if (alone) this.#fewest(pod, node, victims);
     const spared = victims.find((victim) => victim.spared);

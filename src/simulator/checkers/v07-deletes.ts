@@ -17,8 +17,8 @@ const COME_AGAIN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns an owner of the object that exists and is not terminating, if there is one. The garbage collector is expected
- * to find such an owner, and so must not delete the object.
+ * Returns an owner of the object that exists and is not terminating, if there is one. The garbage collector must not
+ * delete an object that has such an owner.
  */
 function livingOwner({ history }: CheckerContext, object: KubeObject): KubeObject | undefined {
   for (const ref of object.metadata.ownerReferences ?? []) {

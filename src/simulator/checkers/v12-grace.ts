@@ -39,8 +39,8 @@ export const V12: CheckerDefinition = {
           .filter(({ object }) => object?.metadata.deletionTimestamp === pod.metadata.deletionTimestamp);
         if ((changed[0]?.atMs ?? 0) < healthyFromMs) return;
         evaluated();
-        // If the kubelet restarted, count the grace period from the restart. A restarted kubelet does not know when
-        // termination began, so it grants the full grace period again, as upstream's does.
+        // A restarted kubelet does not know when termination began, so it grants the full grace period again, as in
+        // upstream. After a restart, the grace period is therefore counted from that restart.
         const restartedGraceEndMs =
           (agents.get(node)?.sinceMs ?? 0) + (pod.metadata.deletionGracePeriodSeconds ?? 0) * 1_000;
         const lateMs = clock.now() - Math.max(parseTime(pod.metadata.deletionTimestamp ?? ''), restartedGraceEndMs);

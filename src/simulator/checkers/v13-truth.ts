@@ -22,9 +22,9 @@ class Truth implements Checker {
   /** The storage that was kept after its API object was deleted, because the policy was Retain. */
   readonly #left = new Set<string>();
   /**
-   * The names of the volumes and snapshots that have had an API object at some time. Only these can be reported as
-   * leaked. If a PVC is deleted during provisioning, its storage may never get an API object, which also happens
-   * upstream.
+   * The names of the volumes and snapshots that have had an API object at some time. If a PVC is deleted during
+   * provisioning, its storage may be left behind without ever getting an API object. Upstream has the same leak, so the
+   * leak check ignores storage that is not in this set.
    */
   readonly #known = new Set<string>();
 

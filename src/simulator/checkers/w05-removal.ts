@@ -22,7 +22,7 @@ function selects({ spec }: KubeObject, { metadata }: KubeObject): boolean {
   return labelSelectorMatcher(selector).matches(metadata.labels);
 }
 
-/** Checks each pod deletion against what the controller knew when it decided. */
+/** Checks each pod deletion for a ReplicaSet or ReplicationController against what the controller knew at the time. */
 class Removals implements Checker {
   readonly #context: CheckerContext;
   readonly #passes = new Map<string, Pass>();

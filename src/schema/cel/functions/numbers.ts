@@ -68,8 +68,7 @@ const order = (a: bigint | number | string, b: bigint | number | string): bigint
 
 /**
  * Compares two pre-release identifiers, such as the `rc` or the `1` of `1.0.0-rc.1`. Numeric identifiers sort before
- * all others (semver.org, item 11). That item also sorts a release after its pre-releases, which `compareVersions`
- * handles.
+ * all others. See semver.org, item 11; `compareVersions` implements the rest of that ordering.
  */
 function comparePart(a: string, b: string): bigint {
   const [left, right] = [/^\d+$/.test(a), /^\d+$/.test(b)];
@@ -105,8 +104,8 @@ function parseVersion(text: string): Version | null {
 }
 
 /**
- * Normalizes a version, for example `v01.2` to `1.2.0`. A version such as `1.2-rc`, which has fewer than three numbers
- * but has pre-release or build metadata, is invalid. The result is then an empty string.
+ * Normalizes a version, for example `v01.2` to `1.2.0`. Returns an empty string, which is not a valid version, if a
+ * pre-release or build suffix follows fewer than three numbers, as in `1.2-rc`.
  */
 function normalized(text: string): string {
   const [major = '', minor, ...rest] = text.replace(/^v/, '').split('.');

@@ -47,8 +47,8 @@ export const D7: CheckerDefinition = {
         // its member stays Ready although it does not respond.
         const pod = context.history.now(podKey('default', call.name));
         if (pod !== null && isReady(pod)) return;
-        // After a rollback, the template's version may be unable to read the data. Refusing to replace the pod is then
-        // correct (invariant D6), so skip the check.
+        // Skip the check if the image in the pod template is too old to read the data, as can happen after a rollback.
+        // Refusing to replace the pod is then correct (invariant D6).
         const version = Number(context.history.now(SET_KEY)?.spec.template.spec.containers[0].image.split(':')[1]);
         if (database.dialect.reportsFormat && version < database.facts(database.leader ?? call.name).format) return;
         const isRefused = answer.code === 403 || answer.code === 429;

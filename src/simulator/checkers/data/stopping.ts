@@ -32,8 +32,8 @@ export const D1 = whenStopped(
   ({ clock }) =>
     ({ name, leaves, forgotten }, { database, policy }) => {
       const since = forgotten ? undefined : database.neededSinceMs(name);
-      // A voting member may be stopped even though the majority depends on it, but only in two cases. Either the member
-      // is leaving for good, so that its vote no longer counts, or the policy sets `allowDowntime`.
+      // A voting member that is needed for the majority normally must not be stopped. There are two exceptions: the
+      // member is leaving for good, so that its vote no longer counts, or the policy sets `allowDowntime`.
       const isAllowed = leaves || policy?.spec?.rollout?.allowDowntime === true;
       if (since === undefined || (isAllowed && database.dialect.votes)) return null;
       const forMs = clock.monotonic() - since;
@@ -68,8 +68,8 @@ export const D3 = whenStopped(
   ({ clock }) =>
     ({ name, leaves }, { database }) => {
       if (!leaves) return null;
-      // Exempt a member that has just rejoined the database's membership. The probe on which its stop was approved may
-      // have run before it rejoined.
+      // Exempt a member that has just rejoined the database's membership. The stop may have been approved on the basis
+      // of a probe that ran before the member rejoined.
       if (clock.monotonic() - (database.rejoinedMs(name) ?? Number.NEGATIVE_INFINITY) <= JUDGED_WITHIN_MS) return null;
       if (database.dialect.votes)
         return database.voters.has(database.idOf(name)) ? 'it is still a voting member' : null;

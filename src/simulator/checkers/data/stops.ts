@@ -13,9 +13,9 @@ import { isReady, isTerminating, ordinalOf, replicasOf, setKey } from '../facts.
  */
 export const JUDGED_WITHIN_MS = 20_000;
 /**
- * The maximum duration of a pod delete request. Before the DataPolicy's admission guard allows a delete, it probes the
- * members and writes a permit to the policy's status. If that write conflicts, the guard starts over. The limit is long
- * because each attempt may have to wait for an unresponsive member.
+ * How long a request to delete a pod can take. The request waits for the DataPolicy's admission guard, which probes the
+ * members and then writes a permit to the policy's status. An unresponsive member makes the probing slow, and the guard
+ * probes again each time its status write conflicts.
  */
 const REQUEST_MS = 60_000;
 const PODS = 'core/pods/default/';

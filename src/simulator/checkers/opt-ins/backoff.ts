@@ -26,8 +26,9 @@ function endOf(pod: KubeObject): number {
 }
 
 /**
- * Checks the `perdure.dev/ordinal-backoff` opt-in: the controller must not delete a repeatedly failing pod, in order to
- * recreate it, before its backoff expires.
+ * Checks the `perdure.dev/ordinal-backoff` opt-in. The StatefulSet controller replaces a failed pod by deleting and
+ * recreating it. If the pod has failed repeatedly, the controller must wait for the backoff to expire before the
+ * delete.
  */
 export const BACKOFF: CheckerDefinition = {
   id: 'O3',
@@ -47,8 +48,11 @@ export const BACKOFF: CheckerDefinition = {
         const before = Number(annotationOf(pod, FAILURES) ?? 0);
         const end = endOf(pod);
         const lived = end - parseTime(pod.metadata.creationTimestamp);
-        // Skip a pod below the partition, a pod that is not at the update revision, or a first failure. Also skip a pod
-        // whose timestamps are unusable, or that ran for twice the maximum delay, which resets its failure count.
+        // Skip the check if any of these is true:
+        // - The pod is below the partition, or is not at the update revision.
+        // - This is the pod's first failure.
+        // - The pod ran for at least twice the maximum delay, which resets its failure count.
+        // - The pod's timestamps are unusable.
         if (index < partitionOf(set) || !isWanted || before < 1 || !(lived < 2 * range[1])) return;
         const delay = Math.min(range[1], range[0] * 2 ** (before - 1));
         const early = end + delay - nowMs;

@@ -12,7 +12,10 @@ import {
 } from '../facts.ts';
 import { updateDelete } from '../update-deletes.ts';
 
-/** Opt-in stuck-rollout: a blocked OrderedReady set replaces only pods that were never Ready, one at a time. */
+/**
+ * Checks the `perdure.dev/stuck-rollout` opt-in. When an unhealthy pod blocks the rollout of an OrderedReady set, the
+ * controller may replace pods out of order, but only pods that were never Ready, and only one at a time.
+ */
 export const NEVER_READY: CheckerDefinition = {
   id: 'O1',
   title: 'a blocked OrderedReady StatefulSet replaces only pods that were never Ready, one at a time',
