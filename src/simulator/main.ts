@@ -11,7 +11,7 @@ import { setTripwire } from './time/tripwire.ts';
 
 const out = (text: string): void => void process.stdout.write(`${text}\n`);
 
-/** Prints the smallest set of steps found that violates the same invariant, with its timeline. */
+/** Removes the steps that are not needed to reproduce a run's failure, and prints the shorter run's timeline. */
 async function printShrunk(failed: Outcome, json: boolean): Promise<void> {
   const { seed, steps, finding } = failed;
   if (finding === null) return;

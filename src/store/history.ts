@@ -10,8 +10,8 @@ export interface HistoryLimits {
 export const DEFAULT_HISTORY: HistoryLimits = { maxEvents: 100_000, maxBytes: 32 * 1024 * 1024 };
 
 /**
- * The number of recent events that keep their parsed values and encoded watch frames. Watches rarely start further
- * back. Older events keep only their serialized bytes. Only those bytes count towards `maxBytes`.
+ * The number of recent events that keep their parsed values and encoded watch frames, because most watches start among
+ * them. Older events keep only their serialized bytes. For any event, `maxBytes` counts only the serialized bytes.
  */
 const RECENT = 512;
 

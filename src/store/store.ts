@@ -112,8 +112,9 @@ export interface Store {
    */
   delete<T>(key: string, expect: Expectation, encode: Encode<T>): Promise<Entry<T>>;
   /**
-   * Delivers every committed event under `prefix` with revision > `after`, in order, in batches, synchronously at
-   * commit. Throws Compacted if `after` is older than the history.
+   * Calls `onEvents` with every committed event under `prefix` whose revision is greater than `after`. Events arrive in
+   * ordered batches, and new ones are delivered synchronously at commit. Throws Compacted if `after` is older than the
+   * history.
    */
   watch<T>(prefix: string, after: number, onEvents: (events: readonly StoreEvent<T>[]) => void): Watch;
   /** Resolves once everything up to `revision` is committed. */
@@ -159,8 +160,8 @@ export interface BackendState {
 }
 
 /**
- * Persistent storage for the store. `commit` is atomic for the whole batch and resolves once it is durable. Only one
- * batch is committed at a time. `commit` rejects with NotStored if the next batch may succeed.
+ * Persistent storage for the store. The store commits one batch at a time. `commit` is atomic, and resolves once the
+ * batch is durable. It rejects with NotStored for a temporary failure. Any other rejection counts as permanent.
  */
 export interface Backend {
   /** Everything stored, with the highest revision ever committed. */

@@ -1,6 +1,6 @@
 /**
- * Wraps an async function so that its errors show the caller's stack. The stack is captured at the call, because it is
- * no longer available when the promise rejects.
+ * Wraps an async function so that its errors show the caller's stack. That stack is gone by the time the promise
+ * rejects, so the wrapper captures it at the call.
  */
 export function calledFrom<A extends readonly unknown[], T>(
   call: (...args: A) => Promise<T>,

@@ -128,8 +128,8 @@ export class Pace implements TimeFlow {
   }
 
   /**
-   * Wraps a client so that its calls and watch events count as external traffic, which slows the clock to real time.
-   * The test might pass the client to an operator, which needs real time to react.
+   * Wraps a client so that its calls and watch events slow the clock to real time, as an external client's do. This is
+   * needed because the test might pass the client to an operator, which takes real time to react.
    */
   client(inner: Client): Client {
     const traffic = this.#traffic;

@@ -119,9 +119,12 @@ export interface TestCluster {
   /** An in-memory backup store. `files` holds its content, by `NAME/FILE`. */
   readonly store: BackupStore & { readonly files: Map<string, Buffer> };
   /**
-   * A message for every violation of the StatefulSet at-most-one guarantee since the start. Either a container started
-   * while another pod of the same name was running, or a ReadWriteOnce PVC was in use on two nodes. The list reflects
-   * what actually ran on the nodes, and includes violations that the test caused, for example by force-deleting a pod.
+   * A message for every violation of the StatefulSet at-most-one guarantee since the start. There are two kinds:
+   * - A container started while another pod of the same name was running.
+   * - A ReadWriteOnce PVC was in use on two nodes.
+   *
+   * The list reflects what actually ran on the nodes. It includes violations that the test caused, for example by
+   * force-deleting a pod.
    */
   readonly doubles: readonly string[];
   /** Advances cluster time by `ms`. */

@@ -56,8 +56,8 @@ export class Traffic {
       };
       return out;
     };
-    // Also mark the request as finished when it is closed. If the API server dies, the request's handler never
-    // finishes.
+    // The API server normally calls the returned `end` when the request's handler finishes. If the server dies, the
+    // handler never finishes, so end the request when it is closed as well.
     exchange.onClose(end);
     return end;
   };

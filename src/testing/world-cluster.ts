@@ -48,7 +48,7 @@ function still(): Time {
 
 /**
  * Creates a clock that advances automatically, because external clients cannot advance it. The clock starts one minute
- * in the past, which leaves the cluster that much virtual time to boot. It then catches up with real time.
+ * in the past, so that the cluster can boot in virtual time. After the boot, the clock catches up with real time.
  */
 async function passing(speed: number, listen: boolean): Promise<Time> {
   if (!(speed >= 1 && speed <= Number.MAX_SAFE_INTEGER))

@@ -14,9 +14,11 @@ const REPEAT_MS = 600_000;
 type Explain = typeof explain;
 
 /**
- * Lists how a StatefulSet differs from its spec, without using the code of `perdure why`, which is under test here. If
- * the set has a DataPolicy, outdated pods count even below the partition, because the policy uses the partition only to
- * delay their update.
+ * Lists how a StatefulSet differs from its spec. A set with no differences is "settled". The list is computed without
+ * the code of `perdure why`, which is under test here.
+ *
+ * An outdated pod below the partition does not normally count. It does count under a DataPolicy, because the policy
+ * uses the partition only to delay the pod's update.
  */
 function differences(context: CheckerContext, set: KubeObject): readonly string[] {
   const { namespace = '', name = '' } = set.metadata;

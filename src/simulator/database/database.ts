@@ -12,7 +12,7 @@ interface Copy {
   /** Version of the software that is running, or ran last. */
   version: number;
   format: number;
-  /** The end position of the member's log, or null while the member receives every entry as soon as it is written. */
+  /** The end position of the member's log. Null means that the member is in sync: it gets each entry immediately. */
   end: number | null;
   endedMs: number;
   /** The newest election term that the member knows. `ledTerm` is the newest term in which the member was leader. */
@@ -57,9 +57,9 @@ export interface Surroundings {
 }
 
 /**
- * The ground truth of the replicated database that a StatefulSet runs: copies of one log under a steady write load, with terms,
- * votes and data formats. It elects its own leaders. A write is acknowledged once every in-sync member has it, provided that
- * there are enough of them.
+ * Simulates the replicated database that a StatefulSet runs. Each member holds a copy of one log, which grows under a
+ * steady write load. The members elect their own leader. A write is acknowledged once every in-sync member has it,
+ * provided that enough members are in sync.
  */
 export class Database {
   readonly set: string;
@@ -200,8 +200,8 @@ export class Database {
   }
 
   /**
-   * Forces a promotion even if the member is behind, as an administrator can. In a database whose members vote, the
-   * member must have all acknowledged writes.
+   * Promotes a member by force, as an administrator can, and returns whether that succeeded. A database with voting
+   * accepts only a member that has all acknowledged writes. A database without voting accepts a lagging member too.
    */
   promote(member: string): boolean {
     const copy = this.#copyOf(member);
@@ -310,8 +310,7 @@ export class Database {
 
   started(member: string, podUid: string): void {
     const copy = this.#copyOf(member);
-    // If another process already has the member's data open, ignore the start of a pod that no longer exists in the
-    // API.
+    // A force-deleted pod may still start. Ignore it if another process already has the member's data open.
     if (copy.podUid !== null && !this.#env.isKnown(copy.name, podUid)) return;
     copy.podUid = podUid;
     copy.version = this.#env.versionOf(copy.name, podUid);

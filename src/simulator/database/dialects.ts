@@ -14,7 +14,7 @@ export interface Dialect {
   readonly votes: boolean;
   /** Whether the database supports a requested switchover. */
   readonly handsOver: boolean;
-  /** Whether the database reports its data format. The format is needed to know which versions can read the data. */
+  /** Whether the database reports its data format, which determines the software versions that can read the data. */
   readonly reportsFormat: boolean;
   /** Responds to a request. Throws for an unknown path. */
   answer(database: Database, member: string, path: string, post: unknown): unknown;

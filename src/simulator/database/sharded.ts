@@ -93,7 +93,10 @@ export class ShardedDatabase {
     this.#update();
   }
 
-  /** Simulates an administrator's repair: ends all lag and recreates the replicas of permanently removed members elsewhere. */
+  /**
+   * Simulates an administrator's repair: ends all lag, and drops the members that were scaled away, so that their
+   * replicas are recreated on other members.
+   */
   heal(): void {
     for (const [name, node] of this.#nodes) {
       node.lagsUntilMs = 0;

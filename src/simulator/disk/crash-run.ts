@@ -20,8 +20,8 @@ export interface CrashReport {
   readonly counters: DiskCounters;
   readonly acknowledged: number;
   /**
-   * `lost` counts the writes that were accepted but not acknowledged, and were then lost. `unacknowledgedSurvivors`
-   * counts the unacknowledged writes that survived.
+   * Of the writes that the store accepted but had not acknowledged when it crashed, `lost` counts those that were gone
+   * afterwards, and `unacknowledgedSurvivors` counts the rest.
    */
   readonly lost: number;
   readonly unacknowledgedSurvivors: number;

@@ -31,9 +31,9 @@ export class DiskBackend implements Backend {
   /**
    * Recovers the state from the log. Rejects with DiskError or LogDamaged.
    *
-   * Clients can read whatever is recovered, even a batch that was never acknowledged, so all of it has to survive the
-   * next crash. This method therefore first syncs whatever a killed process left in the page cache. It then bypasses
-   * the cache and reads what is physically on the disk.
+   * A killed process may have left an unacknowledged batch in the page cache. Once that batch is recovered, clients can
+   * read it, so it has to survive the next crash. This method therefore syncs the cache first, and then reads only what
+   * is physically on the disk.
    */
   async load(): Promise<BackendState> {
     await this.sync(this.#disk);

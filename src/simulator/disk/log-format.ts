@@ -102,14 +102,15 @@ function recordsOf(image: Buffer, from: number, end: number): LogRecord[] {
 
 export interface RecoveredLog {
   readonly frames: readonly Frame[];
-  /** Offset of the next frame. A torn tail, if any, is overwritten. */
+  /** The offset at which to write the next frame. That frame overwrites any half-written frame that a crash left. */
   readonly endBytes: number;
 }
 
 /**
- * Reads frames from the disk content (`image`), up to the first incomplete frame. Batches are written one at a time, so
- * a crash can tear only the last frame, which is not acknowledged yet. If a complete frame with a newer revision
- * follows the broken frame, the broken frame had been acknowledged, and LogDamaged is thrown.
+ * Reads frames from the disk content (`image`), up to the first broken frame.
+ *
+ * Batches are written one at a time, so a crash can break only the last frame, which is not acknowledged yet and can be
+ * dropped. If an intact, newer frame follows the broken one, acknowledged data is corrupt, and LogDamaged is thrown.
  *
  * To avoid decoding a frame again, `known` may return a cached frame whose bytes on disk are unchanged.
  */

@@ -10,9 +10,13 @@ export const below = (random: Random, bound: number): number => Math.floor(rando
 export type SectorFate = 'kept' | 'lost' | 'torn' | 'flipped';
 
 /**
- * Picks what a power loss does to `count` adjacent unsynced sectors. There are four patterns: all are lost; all are
- * kept; the first few are kept and the next is torn; or each has an independent outcome, because a drive may reorder
- * writes. In any pattern, a kept sector may have a flipped bit.
+ * Picks what a power loss does to `count` adjacent unsynced sectors. There are four patterns:
+ * - All are lost.
+ * - All are kept.
+ * - The first few are kept, the next is torn (partly written), and the rest are lost.
+ * - Each has an independent outcome, because a drive may reorder writes.
+ *
+ * In any pattern, a kept sector may have a flipped bit.
  */
 export function sectorFates(random: Random, count: number, bitFlipChance: number): SectorFate[] {
   const pattern = below(random, 4);

@@ -75,9 +75,10 @@ interface Flush {
 const never = (): Promise<never> => new Promise(() => {});
 
 /**
- * A block device with a page cache. **Invariant:** only data covered by a successful sync is guaranteed to survive `crash`. Every
- * other sector independently survives, is lost, is torn, or has a flipped bit. All randomness comes from `random` and all time
- * from `clock`, so the same seed and calls produce the same bytes.
+ * A block device with a page cache. **Invariant:** only data covered by a successful sync is guaranteed to survive
+ * `crash`. An unsynced sector may survive, be lost, be torn, or have a flipped bit.
+ *
+ * All randomness comes from `random` and all time from `clock`, so the same seed and calls produce the same bytes.
  */
 export class SimulatedDisk {
   readonly faults: DiskFaults;
@@ -213,8 +214,8 @@ export class SimulatedDisk {
   }
 
   /**
-   * Randomly picks the post-crash content of sectors, given their old content. A sector's new content comes from
-   * `newer`, or from the page cache if `newer` returns undefined.
+   * Randomly picks what each unsynced sector holds after a crash: its old content, its new content, or a damaged
+   * version. `sectors` has the old content. The new content comes from `newer`, or else from the page cache.
    */
   #settle(sectors: ReadonlyMap<number, Buffer>, newer: (sector: number) => Buffer | undefined): [number, Buffer][] {
     const fates = sectorFates(this.#random, sectors.size, this.faults.bitFlipChance);

@@ -27,8 +27,8 @@ export interface FaultDefinition {
    */
   draw(random: SeededRandom, world: World): Readonly<Record<string, unknown>> | null;
   /**
-   * Injects the fault and, if it is temporary, schedules its recovery on `world.clock`. Does nothing if the node or
-   * component that `parameters` names does not exist.
+   * Injects the fault and, if it is temporary, schedules its recovery on `world.clock`. Does nothing if the targeted
+   * node or component does not exist.
    */
   inject(world: World, parameters: Readonly<Record<string, unknown>>): void;
 }

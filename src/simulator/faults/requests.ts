@@ -3,8 +3,8 @@ import type { SeededRandom } from '../time/seeded-random.ts';
 import type { World } from '../world/world.ts';
 import type { FaultDefinition } from './fault.ts';
 
-// The faults in this file each hit a single request or watch event, unlike link faults, which hit many. Each fault
-// names its exact target, so that shrinking a failed run can isolate the request that causes the failure.
+// Each fault in this file hits a single request or watch event, and records its exact target. When a failed run is
+// replayed with fewer and fewer faults (shrinking), the remaining faults then show which request causes the failure.
 
 type Weighted = readonly (readonly [string, number])[];
 

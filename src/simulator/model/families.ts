@@ -32,8 +32,8 @@ const CHOICES = ['Retain', 'Delete'] as const;
 const policy = POLICIES;
 
 /**
- * Pairs of [start, replicas] for a world with three ordinals. They cover these cases: all ordinals are in range; the
- * highest, the lowest or both are out of range; no ordinal is in range.
+ * Pairs of [spec.ordinals.start, spec.replicas] for a world with ordinals 0 to 2. They cover every contiguous range of
+ * those ordinals, including the empty range.
  */
 const RANGES = [
   [0, 3],
@@ -180,8 +180,8 @@ export const FAMILIES: readonly Family[] = [
 export function eachWorld(family: Family, setting: Setting, stride: number, visit: (world: World) => boolean): boolean {
   const { alphabet, ordinals } = family;
   const total = alphabet.length ** ordinals;
-  // Vary status.currentReplicas only if the set has no rollingUpdate block. Otherwise the controller does not read that
-  // field.
+  // The controller reads status.currentReplicas only if the set has no rollingUpdate block (`partition` is null), so
+  // the field is varied only in that case.
   const written = setting.partition === null ? Array.from({ length: setting.replicas + 1 }, (_, count) => count) : [0];
   let at = 0;
   for (const current of family.current) {

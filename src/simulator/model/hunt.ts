@@ -5,9 +5,9 @@ import { MUTANTS } from './mutants/index.ts';
 import type { Mutant } from './mutants/mutant.ts';
 
 /**
- * The search checks only every 101st world (state of a StatefulSet and its pods), which is enough to expose the
- * mutations. The number is prime because the enumeration repeatedly cycles through a list of pod states. A stride that
- * is a multiple of the list's length would always give the first pod the same state.
+ * `hunt` checks only every 101st world (state of a StatefulSet and its pods), which is enough to expose the deliberate
+ * bugs. From one world to the next, the first pod cycles through a list of states. If the stride were a multiple of
+ * that list's length, the pod would always be sampled in the same state. A prime avoids that.
  */
 const SAMPLE = 101;
 

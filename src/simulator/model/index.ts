@@ -25,7 +25,7 @@ interface ModelOptions {
   readonly starts?: readonly Start[];
   /** Stop at the first violation for which this returns true. */
   readonly until?: (violation: Violation) => boolean;
-  /** Number of violations to keep per predicate, with their worlds. Default: 3. */
+  /** Number of violations to keep per invariant, with their worlds. Default: 3. */
   readonly keep?: number;
 }
 

@@ -139,8 +139,8 @@ function makePod(state: PodState, ordinal: number, mounts: boolean): Pod {
     },
     status: {
       phase: state.phase,
-      // Only a pod that lost readiness gets a startTime before its Ready transition. The controller uses that gap to
-      // tell it from a pod that was never Ready.
+      // The controller tells a pod that lost readiness from one that was never Ready by whether its Ready condition
+      // changed after its startTime. A `lost` pod therefore needs an earlier startTime.
       startTime: state.ready === 'lost' ? '2026-01-01T11:00:00Z' : transition,
       conditions: [
         {

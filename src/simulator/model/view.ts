@@ -152,7 +152,7 @@ export function isStuck(setting: Setting, { pod, index }: Member): boolean {
 export const isFree = (setting: Setting, member: Member): boolean =>
   (setting.correctedCounting && member.pod !== null && isUnavailable(setting, member.pod)) || isStuck(setting, member);
 
-/** Whether the pod is unavailable and will be at the update revision once it is available. */
+/** Whether the member's update is in progress: it is unavailable now, and will come back at the update revision. */
 export function isUnderway({ setting, pass }: View, { pod, ordinal }: Member): boolean {
   if (!isUnavailable(setting, pod) || isOld(pod)) return false;
   const created = pass.steps.find((step) => step.kind === 'create' && step.ordinal === ordinal);

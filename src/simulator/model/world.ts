@@ -2,8 +2,11 @@
 
 export type Phase = 'Pending' | 'Running' | 'Failed' | 'Succeeded' | 'Unknown';
 /**
- * `no`: never Ready. `lost`: was Ready, but is not now. `recent`: Ready for less than minReadySeconds. `yes`: Ready for exactly
- * minReadySeconds, and therefore available.
+ * A pod's readiness:
+ * - `no`: was never Ready.
+ * - `lost`: was Ready, but is not now.
+ * - `recent`: has been Ready for less than minReadySeconds.
+ * - `yes`: has been Ready for exactly minReadySeconds, and is therefore available.
  */
 export type Readiness = 'no' | 'lost' | 'recent' | 'yes';
 /** `A` is the revision before the update, `B` the update revision, `X` one that is neither. */
@@ -26,9 +29,12 @@ export interface PodState {
 }
 
 /**
- * One owner reference of a PVC. `set` and `pod` refer to this set and this pod; the `…-loose` variants lack `controller: true`.
- * The `old-…` variants have the same name but another UID. `foreign` is another controller, and `foreign-loose` is another owner
- * that is not a controller.
+ * One owner reference of a PVC:
+ * - `set`, `pod`: the current StatefulSet, or the current pod at the PVC's ordinal.
+ * - `old-set`, `old-pod`: an earlier object with the same name but another UID.
+ * - `foreign`: an unrelated owner.
+ *
+ * A reference has `controller: true` unless its name ends in `-loose`.
  */
 export type ClaimRef = 'set' | 'set-loose' | 'pod' | 'pod-loose' | 'old-set' | 'old-pod' | 'foreign' | 'foreign-loose';
 

@@ -90,8 +90,8 @@ const reset = (): Error => new Error('read ECONNRESET: connection reset by peer'
 
 const isWrite = ({ verb }: Call): boolean => verb !== 'get' && verb !== 'list';
 /**
- * Returns the resource name under which to look up faults armed with `Link.injectOnce`. A read gets '', which matches
- * no fault, so that the fault stays armed for the next write.
+ * Returns the key under which to look up one-off faults for this call. `Link.injectOnce` arms such a fault for the next
+ * write to a resource. A read must not use the fault up, so its key is '', which matches no fault.
  */
 const faultTargetOf = (call: Call): string => (isWrite(call) ? call.target.resource : '');
 

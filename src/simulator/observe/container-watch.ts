@@ -11,8 +11,8 @@ export class ContainerWatch {
   readonly #node: string;
   readonly #journal: Journal;
   /**
-   * The number of container starts in progress. If the runtime reports a container's exit before the start call has
-   * returned, the exit is kept in `#early`.
+   * The number of `startContainer` calls in progress. A container can exit before its call has returned. Such an exit
+   * waits in `#early` until the start has been recorded.
    */
   #starting = 0;
   readonly #early = new Map<string, { readonly exitCode: number; readonly why: string }>();
@@ -57,8 +57,8 @@ export class ContainerWatch {
         if ([...this.#running.values()].some((fact) => fact.podUid === uid)) await sleep(clock, REMOVAL_MS);
         await runtime.removeSandbox(uid);
         for (const fact of [...this.#running.values()]) if (fact.podUid === uid) this.#exited(fact.id, 137, 'removed');
-        // Record the unmount here too. A restarted kubelet removes a deleted pod's sandbox without tearing down the
-        // pod's volumes.
+        // An unmount is normally recorded when the pod's volumes are torn down. A restarted kubelet removes a deleted
+        // pod's sandbox without that teardown, so record the unmount here too.
         this.unmounted(uid);
         this.#pods.delete(uid);
       },

@@ -49,7 +49,7 @@ export interface Themes {
 }
 
 const THEMES = 4;
-/** One in this many seeds has the `workloads` theme. Only seeds without another theme are chosen. */
+/** One in this many seeds has the `workloads` theme, and no other theme. */
 const WORKLOADS_EVERY = 8;
 
 /** One in this many seeds has a database, and no other theme. */

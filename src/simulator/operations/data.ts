@@ -200,9 +200,12 @@ const MAX_ROUNDS = 40;
 const WITHOUT_POLICY_EVERY = 4;
 
 /**
- * Simulates the user's repairs after faults end, so that the cluster can converge. Members catch up, and the policy is
- * unpaused. The set gets the newest image, which reads all data formats. If the policy cannot request a switchover from
- * this database, the user makes ordinal 0 the leader. Some runs delete the policy, even in the middle of an operation.
+ * Simulates the user's repairs after faults end, so that the cluster can converge:
+ * - Lagging members catch up, and the DataPolicy is unpaused.
+ * - The set gets the newest image, which reads all data formats.
+ * - If the policy cannot request a switchover from this database, the user makes ordinal 0 the leader.
+ *
+ * Some runs first delete the policy, even if it is in the middle of an operation.
  */
 export async function repairDatabase(world: World): Promise<void> {
   const { database, client, clock } = world;

@@ -32,10 +32,12 @@ const DRAIN_ROUNDS = 5;
 export const DRAIN_OVER = 'drain-over';
 
 /**
- * Simulates the user's repairs after faults end, so that the cluster can converge. The user fixes bad templates and
- * uncordons nodes. The user deletes unrecoverable PVCs, and foreign pods that occupy a member's name. Pods that block a
- * rollout are deleted too, as upstream requires (Kubernetes issue 67250). Meanwhile one node is drained, and refused
- * evictions are retried.
+ * Simulates the user's repairs after faults end, so that the cluster can converge. Over several rounds, the user:
+ * - fixes bad templates and uncordons nodes;
+ * - deletes unrecoverable PVCs, and foreign pods that occupy a member's name;
+ * - deletes pods that block a rollout, as is also necessary upstream (Kubernetes issue 67250).
+ *
+ * During the first rounds, the user also drains one node, retrying any refused evictions.
  */
 export async function repair(world: World): Promise<void> {
   const names = [...world.machines.keys()];
@@ -71,8 +73,7 @@ export async function repair(world: World): Promise<void> {
       else if (hasUnboundClaim(world, pod)) {
         const uid = pod.metadata.uid ?? '';
         waiting.set(uid, (waiting.get(uid) ?? 0) + 1);
-        // In the last repair rounds, delete the pod without waiting the full UNBOUND_CLAIM_ROUNDS, because no later
-        // round could delete it.
+        // Delete the pod once it has waited for UNBOUND_CLAIM_ROUNDS, or sooner if the rounds are running out.
         if ((waiting.get(uid) ?? 0) >= Math.min(UNBOUND_CLAIM_ROUNDS, MAX_ROUNDS - round))
           await attempt(world.client.delete(PODS_HERE, pod.metadata.name ?? ''));
       }
@@ -119,8 +120,9 @@ function hasUnboundClaim(world: World, pod: KubeObject): boolean {
 }
 
 /**
- * Whether a set with `whenScaled: Delete` is missing a pod. The controller may have put off creating the pod until its
- * predecessor's PVC was deleted. The controller does not watch PVCs, so `repair` has to trigger another reconcile.
+ * Whether a set with `whenScaled: Delete` is missing a pod. The controller does not create a pod while the PVC of that
+ * ordinal's previous pod awaits deletion. The controller does not watch PVCs, so it misses the deletion, and `repair`
+ * has to trigger another reconcile.
  */
 function lacksMember(world: World, set: KubeObject): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;
@@ -164,8 +166,7 @@ async function release(world: World, { metadata }: KubeObject): Promise<void> {
 async function clear(world: World, pod: KubeObject): Promise<void> {
   const set = owner(world, pod);
   if (set !== undefined) {
-    // Make the update apply to all ordinals first. A pod below the partition would be recreated at the same bad
-    // revision.
+    // A pod below the partition would be recreated at the same bad revision, so set the partition to 0 first.
     await attempt(world.client.patch(SETS, set.metadata.name ?? '', 'merge', { spec: TO_ALL }));
     if (recoversAlone(world, set, pod)) return;
   }
@@ -180,9 +181,11 @@ function owner(world: World, pod: KubeObject): KubeObject | undefined {
 }
 
 /**
- * Whether the stuck-rollout opt-in will replace this never-Ready pod without the user's help. The opt-in never replaces
- * a surplus pod. Nor does it help a Parallel set while one of the pod's PVCs is being deleted, because such a set
- * starts updating only when every pod has its PVCs.
+ * Whether the controller will replace this pod without the user's help. It does so if the set has the STUCK_ROLLOUT
+ * annotation, and the pod came from a bad template and was never Ready. There are two exceptions:
+ * - The pod is outside the set's ordinal range.
+ * - The set is Parallel, and one of the pod's PVCs is being deleted. Such a set starts updating only when every pod has
+ *   its PVCs.
  */
 function recoversAlone(world: World, set: KubeObject, pod: KubeObject): boolean {
   const { namespace, name, uid } = pod.metadata;

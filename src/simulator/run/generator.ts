@@ -7,8 +7,11 @@ import type { Step } from './outcome.ts';
 type Sorts = readonly (readonly ['single fault' | 'great fault' | 'operation', number])[];
 
 /**
- * The percentage of steps of each kind. A single fault hits one request, watch or container, whereas a great fault
- * lasts for some time or has a wide impact. Single faults dominate, because they cover more cases at a lower cost.
+ * The percentage of steps of each kind:
+ * - A "single fault" hits one request, watch or container. These dominate, because they cover more cases at a lower
+ *   cost.
+ * - A "great fault" lasts for some time or has a wide impact.
+ * - An "operation" is something that a user does.
  */
 const SORTS: Sorts = [
   ['single fault', 84],

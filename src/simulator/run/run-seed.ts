@@ -42,7 +42,7 @@ const DATABASE_COUNT = 120;
 const SHARDED_COUNT = 70;
 /** After faults stop, the cluster must reach a steady state within this time. The longest upstream backoff is 1000 s. */
 const SETTLE_MS = 60 * MINUTE_MS;
-/** The cluster is in a steady state once there has been no significant write for this long. */
+/** The cluster is in a steady state once there has been no significant write (see `isMaterial`) for this long. */
 const REST_MS = 5.5 * MINUTE_MS;
 /**
  * Once the cluster is steady, the controllers are restarted. They must then make no significant write for this long.

@@ -18,8 +18,11 @@ interface ShrinkOptions {
 }
 
 /**
- * Minimizes a failing list of steps. Drops the steps after the failure, then ever smaller chunks (delta debugging, Zeller and
- * Hildebrandt 2002), as long as the same invariant is violated. Returns null if replaying the steps does not violate it.
+ * Finds a shorter list of steps (faults and user operations) that still violates the same invariant. Returns null if a
+ * replay of the full list does not violate the invariant.
+ *
+ * The search drops the steps after the failure, and then tries to drop ever smaller chunks (delta debugging, Zeller and
+ * Hildebrandt 2002).
  */
 export async function shrink(options: ShrinkOptions): Promise<Shrunk | null> {
   const { seed, invariant, maxRuns = 300, run = runSeed } = options;

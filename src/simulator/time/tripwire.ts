@@ -22,8 +22,9 @@ function replaced(target: Anything, names: readonly string[], of: (name: string)
 }
 
 /**
- * Makes any use of real time, timers or randomness throw, in any code, with a stack trace that shows the caller. Returns a
- * function that restores them. Only the simulation may run while the tripwire is set.
+ * Replaces the global time, timer and randomness functions with ones that throw, so that a stack trace shows any code
+ * that uses them. This affects the whole process, so nothing but the simulation may run meanwhile. Returns a function
+ * that restores the originals.
  */
 export function setTripwire(): () => void {
   const RealDate = Date;

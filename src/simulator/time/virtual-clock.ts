@@ -107,9 +107,9 @@ export class VirtualClock implements Clock {
         this.#running = false;
         settle();
       };
-      // Run the next event only after all promise callbacks of this event have run. A nextTick queued from a microtask
-      // does that, because it waits until the microtask queue is empty. It also takes no event loop turn, so no real
-      // I/O or timer can run between two events.
+      // All promise callbacks of one event must run before the next event. The next event is therefore scheduled with a
+      // nextTick from inside a microtask: Node.js runs such a tick only once the microtask queue is empty. The event
+      // loop does not advance meanwhile, so no real I/O or timer can run between two events.
       const tick = (): void => nextTick(step);
       const settled = Promise.resolve();
       const afterMicrotasks = (): void => {

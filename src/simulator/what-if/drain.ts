@@ -36,7 +36,10 @@ function podsOn(world: World, node: string): readonly KubeObject[] {
   );
 }
 
-/** Cordons a node and evicts its pods, retrying every 5 s until the node is empty, the timeout expires or `stopped` returns true. */
+/**
+ * Cordons a node and evicts its pods. Refused evictions are retried every 5 s. Returns when the node is empty, when the
+ * timeout expires, or when `stopped` returns true.
+ */
 export async function drain(
   world: World,
   node: string,

@@ -30,7 +30,10 @@ interface Misconduct {
 export class PodBehavior implements PodOverrides {
   readonly #options: PodBehaviorOptions;
   readonly #misconduct: Misconduct[] = [];
-  /** Tracks the ordinal and readiness of the first pod of each StatefulSet that was passed to `needsLeader`. */
+  /**
+   * Has an entry for each StatefulSet whose other pods crash while its first pod is not ready (see `needsLeader`). The
+   * entry holds the first pod's ordinal and readiness.
+   */
   readonly #led = new Map<string, { readonly first: number; ready: boolean }>();
   #listeners: (() => void)[] = [];
 
@@ -61,8 +64,8 @@ export class PodBehavior implements PodOverrides {
   }
 
   /**
-   * Must be called when a pod changes, with null if it was deleted. If the pod is the first pod of a set that was
-   * passed to `needsLeader`, records whether it is ready.
+   * Tracks the readiness of the first pod of each set that was passed to `needsLeader`. Call this whenever any pod
+   * changes, with null for a deleted pod.
    */
   seen(namespace: string, name: string, pod: KubeObject | null): void {
     const [set, ordinal] = memberOf(namespace, name);

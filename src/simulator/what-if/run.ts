@@ -103,8 +103,8 @@ class WhatIf {
     const { scenario, seed, stage } = this.#o;
     const world = this.#world;
     await this.#begin();
-    // Run any leading `followers-need-leader` steps early. They define how pods behave, so they must apply before any
-    // pod starts.
+    // `followers-need-leader` defines how pods behave. If the scenario begins with such steps, run them as part of the
+    // start step, so that they apply before any pod starts.
     const steps = [...scenario.steps];
     const early: ScenarioStep[] = [];
     while (stage.bringUp !== null && steps[0]?.do === 'followers-need-leader') early.push(steps.shift()!);
@@ -143,8 +143,8 @@ class WhatIf {
         this.#crashes.set(pod, (this.#crashes.get(pod) ?? 0) + 1);
       }
       if (entry.kind !== 'write') return;
-      // A write to a DataPolicy does not count as a change. Otherwise the cluster might never settle, because a policy
-      // in phase Held keeps recording a growing lag. `onEvent` below covers the policy's significant changes.
+      // A DataPolicy in phase Held keeps writing a growing lag to its status. If those writes counted as changes, the
+      // cluster might never settle, so policy writes are ignored. Significant ones are noticed through `onEvent` below.
       if (isMaterial(entry.event) && !entry.event.key.startsWith(POLICIES)) this.#changedMs = entry.atMs;
       const { key, type, entry: stored } = entry.event;
       const { namespace = '', name = '' } = stored.value.metadata;
@@ -158,7 +158,7 @@ class WhatIf {
       }) && history.now('core/serviceaccounts/default/default') !== null;
     await clock.run(clock.now() + BOOT_MS, usable);
     // An imported cluster is normally left to settle before the report starts. Skip that if databases are simulated: a
-    // DataPolicy resumes its operation immediately, and the report would miss it.
+    // DataPolicy immediately resumes any operation in progress, and the report would miss those events.
     if (this.#o.stage.bringUp === null && this.#data === undefined)
       await this.#untilSettled(SETTLED_MS, MOST_SETTLED_MS);
     this.#originMs = clock.monotonic();
@@ -269,8 +269,9 @@ class WhatIf {
   }
 
   /**
-   * Advances time until the cluster settles or `limitMs` has passed. A crash-looping pod causes so few API writes that
-   * the cluster can look idle, so such a pod explicitly prevents settling.
+   * Advances time until the cluster settles or `limitMs` has passed. The cluster has settled when API writes have
+   * stopped and no pod is crash-looping. A crash loop needs its own check, because it causes so few writes that the
+   * cluster can look idle.
    */
   async #untilSettled(leastMs: number, limitMs: number): Promise<'at rest' | 'limit'> {
     const { clock, history } = this.#world;

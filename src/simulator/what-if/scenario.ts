@@ -50,7 +50,7 @@ export type ScenarioStep =
   /** The node keeps running but is unreachable. */
   | { readonly do: 'partition'; readonly node: string }
   | { readonly do: 'annotate'; readonly set?: string; readonly annotations: Readonly<Record<string, string>> }
-  /** All pods except the first crash while the first is not ready, like followers that cannot find their leader. */
+  /** While the set's first pod is not ready, its other pods crash, like followers that cannot find their leader. */
   | { readonly do: 'followers-need-leader'; readonly set?: string }
   | { readonly do: 'wait'; readonly forMs: number };
 

@@ -75,7 +75,10 @@ export interface Stuck {
   readonly chain: Chain;
 }
 
-/** Explains all sets that are not in their desired state, all pods that outlive their set, and the subjects in `more`. */
+/**
+ * Explains, as `perdure why` does, each set that is not in its desired state, each remaining pod of a deleted set, and
+ * each object in `more`.
+ */
 export function stuckIn(world: World, more: readonly Subject[] = []): readonly Stuck[] {
   const sets = setsOf(world);
   const wrong = sets.filter((set) => !isAsWanted(world, set)).map((set) => subjectFor('StatefulSet', set));

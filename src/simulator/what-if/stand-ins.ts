@@ -51,7 +51,10 @@ interface Claim {
   readonly spec?: { readonly storageClassName?: string };
 }
 
-/** Builds placeholders for objects that the StatefulSets and pods reference but that are missing, with notes for the report. */
+/**
+ * StatefulSets and pods may refer to objects that are not in `objects`, such as a Secret or StorageClass. This function
+ * builds a placeholder for each missing object, and notes for the report.
+ */
 export function standInsFor(objects: readonly KubeObject[]): {
   readonly objects: readonly KubeObject[];
   readonly notes: readonly string[];

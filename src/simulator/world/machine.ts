@@ -70,7 +70,7 @@ export class Machine {
     return this.#hardware.alive;
   }
 
-  /** The container runtime. A kubelet that starts finds the existing containers in it. */
+  /** The container runtime. It outlives the kubelet, so a restarted kubelet finds the existing containers. */
   get runtime(): Runtime {
     return this.#runtime;
   }

@@ -173,8 +173,8 @@ export class SimulatedServer implements ServerAddress {
       nodes,
       ...outside?.serverOptions(program.clock),
     });
-    // Record every write in the journal. The watch resumes from the last recorded revision, so it also covers writes
-    // that reached the disk but had not been sent to watchers when the previous server process died.
+    // Record every write in the journal. The previous server process may have died after a write reached the disk but
+    // before watchers saw it. Resuming from the last recorded revision picks up such writes.
     store.watch<KubeObject>('', this.#journaled, (events) => {
       if (!program.alive) return;
       for (const event of events) {

@@ -7,8 +7,8 @@ export interface SignsOfLife {
 }
 
 /**
- * The default timings. The timeouts match upstream's, but Leases are renewed less often than upstream's 10 s for nodes
- * and 2 s for leaders. Otherwise Lease renewals would make up most of an idle cluster's writes.
+ * The default timings. The timeouts match upstream's. At upstream's renewal intervals (10 s for nodes, 2 s for
+ * leaders), Leases would account for most of an idle cluster's writes, so they are renewed less often here.
  */
 export const SIGNS_OF_LIFE: SignsOfLife = {
   heartbeatMs: 18_000,

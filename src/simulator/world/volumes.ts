@@ -45,8 +45,8 @@ export class SimulatedVolumes {
   /** Mounted volumes, by pod UID. */
   readonly #mounted = new Map<string, readonly string[]>();
   /**
-   * The names of deleted volumes, which are exempt from the assumption that an unknown volume exists. Null if that
-   * assumption is off (see `declared` in the constructor).
+   * With the constructor option `declared`, an unknown volume is assumed to exist. This set remembers the deleted
+   * volumes, so that they are not brought back that way. Null without that option.
    */
   readonly #deleted: Set<string> | null;
 

@@ -79,8 +79,8 @@ interface WorldOptions {
   /** If true, a sharded database runs in one or two StatefulSets under a DataPolicy. */
   readonly sharded?: boolean;
   /**
-   * Finds a pod's simulated database. Use it for databases that the `database` and `sharded` options do not create. The
-   * DataPolicy controller manages them too.
+   * For a caller that simulates its own databases instead of setting `database` or `sharded`: returns the database that
+   * a pod belongs to. Setting this option also starts the DataPolicy controller.
    */
   readonly members?: DatabaseOfPod;
 }

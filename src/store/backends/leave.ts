@@ -1,6 +1,6 @@
 /**
- * Settles when the latest transaction on LMDB's writer thread has ended. Exiting before then would deadlock: the writer
- * thread waits for the main thread during a transaction, and `process.exit` waits for the writer thread.
+ * `process.exit` would deadlock during a transaction on LMDB's writer thread: the writer waits for the main thread,
+ * while the exit waits for the writer. This promise settles when the latest transaction has ended.
  */
 let writing: Promise<unknown> = Promise.resolve();
 let leaving = false;

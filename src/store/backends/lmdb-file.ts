@@ -23,9 +23,10 @@ function metaAt(file: number, offset: number): Meta | null {
 }
 
 /**
- * Throws if the file is not an LMDB database or is truncated. The check must run before LMDB opens the file. LMDB uses
- * a memory map, so reading a damaged file would kill the process with a signal instead of throwing. A missing or empty
- * file counts as a new database.
+ * Throws if the file is not an LMDB database or is truncated. A missing or empty file passes, as a new database.
+ *
+ * LMDB reads through a memory map, so a damaged file would kill the process with a signal instead of causing an
+ * exception. Call this function before LMDB opens the file.
  */
 export function checkDatabaseFile(path: string): void {
   let file: number;

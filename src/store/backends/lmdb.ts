@@ -29,9 +29,8 @@ interface Kept {
 }
 
 /**
- * The initial size of LMDB's memory map; a database can still grow beyond it. It is large so that the file rarely has
- * to be remapped: each remapping leaks the old mapping, along with every page read through it. Reserving address space
- * up front costs nothing.
+ * The initial size of LMDB's memory map. When the database outgrows the map, the file is remapped, which leaks the old
+ * mapping and every page read through it. A large map makes that rare, and unused address space costs nothing.
  */
 const ADDRESS_SPACE = 2 ** 34;
 /** Batches up to this size may be committed synchronously on the main thread. */
@@ -64,12 +63,14 @@ function isOpenElsewhere(root: RootDatabase<Buffer, number>): boolean {
 }
 
 /**
- * Stores a log of writes in LMDB. Every write is one record, keyed by its revision. The most recent writes form the
- * history, from which watches can resume. When a write drops out of the history, the record that it replaced is
- * deleted. Each batch is one transaction, fsynced before `commit` resolves.
+ * Stores a log of writes in LMDB. Every write is one record, keyed by its revision. Each batch is one transaction,
+ * fsynced before `commit` resolves.
  *
- * **Invariant:** only one process writes. A second process fails to open the database. In case both open it at the same
- * moment, each transaction also checks that the stored writer token belongs to this process.
+ * The most recent writes form the history, from which watches can resume. When a write drops out of the history, the
+ * previous record of the same key is no longer needed, and is deleted.
+ *
+ * **Invariant:** only one process writes. A second process normally fails to open the database, but two that start at
+ * the same moment may both succeed. Each transaction therefore checks that the stored WRITER token is its own.
  */
 export class LmdbBackend implements Backend {
   readonly #path: string;
@@ -119,8 +120,8 @@ export class LmdbBackend implements Backend {
       noSubdir: false,
       mapSize: ADDRESS_SPACE,
     });
-    // Check for another process before the first read. The read would block if a process with the same PID in another
-    // container had the database open.
+    // The first read would block if a process in another container had the database open and had the same PID as ours.
+    // So check for other processes before reading.
     if (isOpenElsewhere(root)) {
       await root.close();
       throw new StoreInUse(options.path);
@@ -179,9 +180,10 @@ export class LmdbBackend implements Backend {
   }
 
   /**
-   * Commits a batch. If the disk is fast, the commit runs on the main thread. The writer thread would take several
-   * event loop turns, because each of its steps waits for the main thread. If the disk is slow or the batch is large,
-   * the commit runs on the writer thread to keep the event loop free.
+   * Commits a batch on one of two threads:
+   * - The main thread, if the disk is fast and the batch is small. This has the lowest latency.
+   * - Otherwise LMDB's writer thread, which keeps the event loop free. Such a commit takes several event loop turns,
+   *   because each of its steps waits for the main thread.
    */
   async commit(batch: readonly BackendWrite[], revision: number): Promise<void> {
     const before = { head: this.#head, length: this.#kept.length, bytes: this.#keptBytes, oldest: this.#oldest };

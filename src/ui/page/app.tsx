@@ -178,8 +178,8 @@ export function App() {
   const path = usePath();
   const route = routeOf(path, currentParameters());
   const stream = useStream(href('/api/view', route?.query ?? { view: 'frame' }), location.pathname);
-  // Drop the previous data only if the URL's path has changed. If only a filter has changed, that data stays on screen
-  // until the server sends new data.
+  // When the user goes to another path, drop the previous page's data. When the user changes a filter on the same page,
+  // keep showing the old data until the server sends new data.
   const frame = stream.page === location.pathname ? stream.frame : undefined;
   const context = stream.frame?.cluster.context;
   useEffect(() => {

@@ -4,7 +4,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 export const LOOPBACK = '127.0.0.1';
 
 /**
- * The Content Security Policy forbids framing, other hosts, inline code, and parsing strings as HTML (Trusted Types).
+ * The Content Security Policy. The page may not be framed, contact other hosts, run inline code, or parse strings as
+ * HTML (Trusted Types).
  */
 const CONTENT_POLICY = [
   "default-src 'none'",
@@ -29,9 +30,9 @@ export const SAFETY_HEADERS = {
 } as const;
 
 /**
- * Whether the Host header names this server, and the Origin header is either absent or this server's origin. A web site
- * can make a browser send requests to loopback, even under the site's own name (DNS rebinding), but cannot forge these
- * headers.
+ * Guards against other web sites, which can make a browser send requests to loopback, even under the site's own name
+ * (DNS rebinding). A site cannot forge the Host and Origin headers. Returns true if Host is this server, and Origin is
+ * this server or absent.
  */
 export function isOwnRequest({ host, origin }: IncomingHttpHeaders, port: number): boolean {
   const isOwnHost = host === `${LOOPBACK}:${port}` || host === `localhost:${port}`;

@@ -31,11 +31,11 @@ export const isConfined = (client: UiOptions['client']): Promise<boolean> =>
     (error) => isStatus(error, 'Forbidden'),
   );
 
-/** Starts `perdure ui`. It needs the built page and worker, which lie beside this code in dist/. */
+/** Starts `perdure ui`. Works only from a build, because it loads the bundled page and worker from dist/. */
 export async function startUi(options: UiOptions): Promise<UiServer> {
   const { client, port, cluster, namespace, queryMembers, history } = options;
-  // Limit heap growth. The heap holds mostly caches, and by default V8 lets the heap grow to four times their size
-  // between garbage collections.
+  // By default, V8 lets the heap grow to four times the live data (here mostly caches) between garbage collections.
+  // Limit that growth to save memory.
   setFlagsFromString('--heap-growing-percent=15');
   const folder = new URL('ui/', import.meta.url);
   const assets = new Map(readdirSync(folder).map((name) => [name, readFileSync(new URL(name, folder))]));

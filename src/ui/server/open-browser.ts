@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { OPENER } from '../../host/programs.ts';
 
 /**
- * Opens a link with `$BROWSER` or the default browser. The link contains a sign-in code, and other users can read a
- * command's arguments. The browser is therefore given a private file that redirects to the link. Returns a function
- * that removes the file.
+ * Opens a link with `$BROWSER` or the default browser. The link contains a secret sign-in code, which other users could
+ * read if the link were a command-line argument. The browser is therefore given a private file that redirects to the
+ * link. Returns a function that removes the file.
  */
 export function openBrowser(link: string, warn: (message: string) => void): () => void {
   const directory = mkdtempSync(join(tmpdir(), 'perdure-ui-'));

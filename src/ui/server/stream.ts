@@ -6,8 +6,8 @@ import { type Frame, HEARTBEAT_MS, patchBetween } from '../protocol.ts';
 const MIN_INTERVAL_MS = 250;
 const BYTES_PER_MS = 50;
 /**
- * After computing a view, wait this many times as long as the computation took. A slow view then uses at most a fifth
- * of the process's time.
+ * The pause after computing a view, as a multiple of the time that the computation took. With 4, a slow view uses at
+ * most a fifth of the process's time.
  */
 const REST_PER_WORK = 4;
 const LOADING_INTERVAL_MS = 50;

@@ -32,7 +32,7 @@ export const heldBack: Invariant = {
   },
 };
 
-/** S3: a Pending pod's missing PVCs are created before any other action on it. */
+/** S3: the controller creates a Pending pod's missing PVCs before it does anything else to that pod. */
 export const claimsFirst: Invariant = {
   id: 'S3',
   name: 'claims-first',
@@ -82,7 +82,10 @@ export const retentionTable: Invariant = {
   },
 };
 
-/** S5: a PVC with a stale owner is left unchanged, and every PVC keeps its other owners. */
+/**
+ * S5: the controller never changes a PVC that is owned by an earlier set or pod of the same name. On any other PVC, it
+ * changes only the owner references to the current set and pod.
+ */
 export const foreignOwners: Invariant = {
   id: 'S5',
   name: 'foreign-owners',

@@ -34,9 +34,9 @@ const REASONS: Readonly<Record<string, (view: View) => boolean>> = {
   'a condemned member is terminating': ({ condemned }) => condemned.some(({ pod }) => pod!.terminating),
   'two condemned members of an ordered set are unhealthy': ({ ordered, condemned, setting }) =>
     ordered && condemned.filter(({ pod }) => !isHealthy(setting, pod)).length > 1,
-  // An ordered set deletes an unhealthy condemned (out-of-range) pod only if it is the lowest unavailable pod. A pod
-  // that is Ready but not Running never qualifies: it is unhealthy, but it counts as available, because availability
-  // ignores the phase.
+  // An ordered set deletes an unhealthy condemned (out-of-range) pod only if it is the lowest unavailable pod. Health
+  // depends on the pod's phase, but availability does not. A pod that is Ready but not Running is therefore unhealthy
+  // yet available, and is not deleted.
   'a condemned member is Ready without running': ({ ordered, condemned, setting }) =>
     ordered && condemned.some(({ pod }) => !isHealthy(setting, pod) && !isUnavailable(setting, pod)),
   'a member is unavailable, and the update waits for it': ({ members, setting }) =>

@@ -86,8 +86,8 @@ export const pendingGetsClaims: Invariant = {
 };
 
 /**
- * L1: a pod's identity and PVC owners are repaired. An OrderedReady set repairs only healthy pods, because it stops at
- * an unhealthy pod before the repair.
+ * L1: the pass repairs a pod whose identity or PVC owners are wrong. In an OrderedReady set, this applies only to
+ * healthy pods: at an unhealthy pod, the pass ends before it gets to the repair.
  */
 export const driftIsRepaired: Invariant = {
   id: 'L1',

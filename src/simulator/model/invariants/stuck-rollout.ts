@@ -2,8 +2,8 @@ import { firstUnhealthy, isStuck, type View } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
 /**
- * L2: only the stuck pod with the highest ordinal is replaced, and only while a stuck pod blocks an OrderedReady set. A
- * pod counts as stuck if it is outdated, it was never Ready, and its set has opted in to replacing such pods.
+ * L2: a set can opt in to replacing "stuck" pods, which are outdated and were never Ready. Such a replacement happens
+ * only while a stuck pod blocks an OrderedReady set, and only to the stuck pod with the highest ordinal.
  */
 export const stuckOnly: Invariant = {
   id: 'L2',

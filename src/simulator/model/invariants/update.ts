@@ -74,9 +74,10 @@ export const recreatedRevision: Invariant = {
 };
 
 /**
- * S9: an update deletes no more pods than maxUnavailable allows. If the feature gate is off, the limit is one pod.
- * Perdure's opt-in annotations let a set replace a pod that is already unavailable even when the limit is reached. Even
- * then, at most maxUnavailable pods are being updated at once.
+ * S9: an update deletes no more pods than maxUnavailable allows, or one pod if maxUnavailable is not enabled.
+ *
+ * Perdure's opt-in annotations make an exception: a pod that is already unavailable may be replaced although the limit
+ * is reached. The number of replacements in progress must still not exceed maxUnavailable.
  */
 export const maxUnavailable: Invariant = {
   id: 'S9',

@@ -27,12 +27,12 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   for (const profile of own) await apply(world, DATA_PROFILES, profile);
   const all = await profilesIn(client);
   const profiles = all.filter((profile) => all.find(({ name }) => name === profile.name) === profile);
-  // Give each image to only one profile. Stored profiles are tried in name order, so a built-in profile could otherwise
-  // win over a user's profile for the same image.
+  // Stored profiles are matched against an image in name order, so a built-in profile could win over a user's profile
+  // for the same image. To prevent that, an image is given to only one profile: the first to list it in the loop below.
   const taken = new Set<string>();
-  // Install profile variants last, so that a main profile keeps any image that its variant also lists. Outside the
-  // simulation, the variant's `matches` function decides between the two, but a function cannot be stored in a
-  // DataProfile.
+  // A profile and a variant of it may list the same image. Normally the variant's `matches` function decides between
+  // the two, but a function cannot be stored in a DataProfile. Install variants last, so that the main profile gets the
+  // image.
   for (const profile of profiles.toSorted((a, b) => Number('matches' in a) - Number('matches' in b))) {
     const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };
     for (const image of profile.images) taken.add(image);
@@ -59,8 +59,8 @@ export async function installPolicy(
   await ensureNamespace(world, namespace);
   // Simulated members need neither credentials nor TLS.
   const { connection: { container } = {}, ...rest } = object.spec ?? {};
-  // `idleSeconds: 0` stops the policy from probing its members while it is idle. Such probes only update the status,
-  // and those writes would keep the cluster from settling after a scenario step.
+  // An idle policy normally keeps probing its members, just to refresh its status. Those status writes would keep the
+  // cluster from settling after a scenario step, so `idleSeconds: 0` turns the probes off.
   const spec = { ...rest, idleSeconds: 0, ...(container !== undefined && { connection: { container } }) };
   await apply(world, target, { source, object: { ...fresh(object), spec } });
   const { status: { observedGeneration: _, ...status } = {} } = object as DataPolicy;

@@ -5,10 +5,12 @@ interface Writer {
 }
 
 /**
- * Detects when a real database could have two leaders. In the model, a partitioned leader stops immediately. A real
- * leader that does not wait for its followers keeps acknowledging writes, which are lost when another member takes
- * over. The model cannot count those writes, because it does not know which clients still reach the old leader or when
- * that leader fences itself.
+ * Detects when a real database could have had two leaders, and so could have lost writes.
+ *
+ * A real leader with asynchronous replication keeps acknowledging writes while it is partitioned. Those writes are lost
+ * when another member takes over. The simulation cannot count them, because it does not know which clients still reach
+ * the old leader or when that leader fences itself. A simulated leader simply stops when it is partitioned, and this
+ * class flags the risk.
  */
 export class IsolatedLeader {
   #isolated: (Writer & { isRunning: boolean }) | null = null;

@@ -34,9 +34,10 @@ interface Process extends ContainerFact {
 }
 
 /**
- * Connects a simulated database to the pods of a user's StatefulSet. A member joins when its pod becomes Ready. It
- * drops out when its container exits or its node is partitioned. Its data is lost when its PVC is deleted. A member
- * without a PVC loses its data when its pod is deleted.
+ * Connects a simulated database to the pods of a user's StatefulSet. A database member:
+ * - joins when its pod becomes Ready;
+ * - drops out when its container exits or its node is partitioned;
+ * - loses its data when its PVC is deleted or, if it has no PVC, when its pod is deleted.
  */
 export class SimulatedSet {
   readonly database: Database;

@@ -48,7 +48,10 @@ const LEADER_CHANGES: readonly (string | undefined)[] = ['Failover', 'Switchover
 const reasonKey = ({ reason, subject, params }: StoredReason): string =>
   JSON.stringify([reason, subject, params], (_, value) => (typeof value === 'number' ? 0 : value));
 
-/** Simulates a database for each StatefulSet that has a policy or is named in a data step, and collects its events. */
+/**
+ * Simulates the databases of a scenario and collects their events. A StatefulSet gets a database if it has a
+ * DataPolicy, or if the scenario has a database step for it, such as `lag` or `leader`.
+ */
 export class DataSimulation {
   readonly sets = new Map<string, SimulatedSet>();
   /** Called for each event. An event means that the cluster has not settled yet. */
@@ -98,9 +101,9 @@ export class DataSimulation {
   }
 
   /**
-   * If `withoutPolicies` is set, deletes the DataPolicies and resets the partitions of their StatefulSets. Even in this
-   * mode, a new set is first brought up with its policy, so that its pods land on the same nodes as in a run with
-   * policies.
+   * If `withoutPolicies` is set, deletes the DataPolicies and resets the partitions of their StatefulSets. The policies
+   * are installed and then deleted, rather than left out, so that a new set's pods land on the same nodes as in a run
+   * with policies.
    */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;
@@ -209,7 +212,7 @@ export class DataSimulation {
     );
   }
 
-  /** Warnings about policies that had no effect or whose database is not simulated. */
+  /** Returns a warning for each set whose DataPolicy had no effect, or ran without a simulated database. */
   notes(): readonly string[] {
     return [...this.#withPolicy]
       .filter((key) => !this.sets.has(key) || this.#unsimulated.has(key))

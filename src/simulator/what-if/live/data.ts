@@ -56,8 +56,8 @@ function leaderAmong(members: readonly MemberStatus[]): PolicyStatus['leader'] {
 }
 
 /**
- * Adds the leader and replication lag to the snapshot for each set whose database is simulated. Queries the members, and falls
- * back to the DataPolicy's status. Members of other sets are not queried.
+ * Adds the current leader and replication lag to the snapshot, only for the sets whose database will be simulated. The
+ * values come from querying the members or, if no member reports being the leader, from the DataPolicy's status.
  */
 export async function withMembers(
   snapshot: Snapshot,

@@ -70,7 +70,7 @@ export function inferVolumes(claims: readonly KubeObject[], pods: readonly KubeO
   });
 }
 
-/** The StorageClasses that claims and claim templates name. The first one becomes the default. */
+/** Builds a StorageClass for each class name used in a PVC or claim template. The first becomes the default. */
 export function inferClasses(claims: readonly KubeObject[], sets: readonly KubeObject[]): KubeObject[] {
   const templates: readonly KubeObject[] = sets.flatMap(({ spec }) => spec.volumeClaimTemplates ?? []);
   const names = new Set<string>([...claims, ...templates].flatMap(({ spec }) => spec?.storageClassName || []));
@@ -83,7 +83,7 @@ export function inferClasses(claims: readonly KubeObject[], sets: readonly KubeO
   }));
 }
 
-/** The PriorityClasses that pods and pod templates name, with values taken from the pods' priorities. */
+/** Builds a PriorityClass for each class name used in a pod or pod template. Its value is the pods' priority. */
 export function inferPriorityClasses(pods: readonly KubeObject[], sets: readonly KubeObject[]): KubeObject[] {
   const specs = [...sets.map(({ spec }) => spec.template.spec), ...pods.map(({ spec }) => spec)];
   const values = new Map<string, number>(

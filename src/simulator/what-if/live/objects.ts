@@ -12,7 +12,10 @@ const APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Maps the UIDs of objects in the source cluster to the UIDs of their copies in the simulated cluster. */
 export type Uids = Map<string, string>;
 
-/** Strips an object to what a client may send on create. Owner references get their new UIDs; owners not simulated are dropped. */
+/**
+ * Strips an object to what a client may send on create. Each owner reference is pointed at the owner's copy in the
+ * simulated cluster, or dropped if the owner has no copy.
+ */
 export function fresh(object: KubeObject, uids: Uids = new Map()): KubeObject {
   const {
     name,

@@ -49,7 +49,10 @@ export function learn(podBehavior: PodBehavior, pod: KubeObject, nowMs: number):
  */
 export const runs = (pod: KubeObject): boolean => pod.status?.phase === 'Running' && !isCrashing(pod);
 
-/** Starts the containers of an imported running pod. Resolves after their readiness delay. */
+/**
+ * Starts the simulated containers of a pod that is running in the source cluster. Resolves once they have had time to
+ * become ready.
+ */
 export async function start(world: World, podBehavior: PodBehavior, pod: KubeObject): Promise<void> {
   const machine = world.machines.get(pod.spec?.nodeName ?? '');
   const { uid = '', name = '', namespace = '' } = pod.metadata;

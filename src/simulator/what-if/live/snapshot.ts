@@ -155,8 +155,8 @@ export async function readSnapshot(client: Client, namespace: string | null, tak
     classes,
     priorityClasses: priorityClasses.filter(({ metadata }) => !metadata.name?.startsWith('system-')),
     nodes,
-    // Listing DataPolicies must succeed if any set's partition is managed by a policy. Without its policy, that set's
-    // simulated rollout would make no progress.
+    // If a DataPolicy manages a set's partition, a simulated rollout makes no progress without that policy. In that
+    // case, a failure to list the policies is an error, not just a note.
     policies: await list({ ...DATA_POLICIES, ...place }, sets.some(isPartitionManaged)),
     profiles: await list(DATA_PROFILES),
     found: new Map(),

@@ -135,8 +135,8 @@ class Restoration {
 
   async #set(set: KubeObject): Promise<void> {
     const created = await this.#create(fresh(set), set.metadata.uid);
-    // The simulated cluster gives the set a new generation, so observedGeneration cannot be copied as is. Make it match
-    // the new generation only if the two fields matched in the source cluster.
+    // The copy of the set has a new generation, so observedGeneration cannot be copied as is. Preserve only whether the
+    // controller had seen the latest spec.
     const seen = set.status?.observedGeneration === set.metadata.generation;
     const status = { ...set.status, observedGeneration: seen ? created.metadata.generation : 0 };
     await this.#world.client.update(this.#target(created), { ...created, status } as KubeObject, 'status');
@@ -146,9 +146,9 @@ class Restoration {
   }
 
   /**
-   * Copies a ControllerRevision. The simulated API server may apply different defaults to a set's template than the
-   * source cluster's Kubernetes version did. The update revision would then no longer match the template, so it is
-   * rebuilt from the template that the simulated server stored.
+   * Copies a ControllerRevision. A set's update revision has to match the set's template, but the simulated API server
+   * may have applied other defaults to the template than the source cluster did. The update revision is therefore
+   * rebuilt from the template as the simulated server stored it.
    */
   #revision(revision: KubeObject): KubeObject {
     const { namespace, name } = revision.metadata;
