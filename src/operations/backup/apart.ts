@@ -167,8 +167,8 @@ function unpublished(service: KubeObject): KubeObject {
 }
 
 /**
- * Whether this object holds the set's leader state. If it were restored, the new members would wait for or follow the
- * old leader.
+ * Whether the set's members record their leader in this object. Restoring such an object would make the new members
+ * wait for or follow the old leader.
  */
 export function isStateOf(set: StatefulSet, profile: DataProfile, { metadata }: KubeObject): boolean {
   const { labels = {}, annotations = {} } = metadata;

@@ -32,8 +32,8 @@ import {
 import { type Destination, streamSource, writeBackup } from './write.ts';
 
 /**
- * The log is archived in pieces, one per call of `backupLog`. Each call checks at most this many of them for damage and
- * gaps. Checking every piece would take longer and longer as the log grows.
+ * Each call of `backupLog` archives one piece of the database's log, then checks at most this many of the latest pieces
+ * for damage and gaps. Checking every piece would take longer and longer as the archive grows.
  */
 const CHECKED_PIECES = 30;
 
@@ -128,8 +128,8 @@ async function saveByDriver(context: Context, archive: Archive, driver: LogDrive
   const described =
     last &&
     (await describedIn(destination.store, last.name).catch((error: unknown) => {
-      // The last archived piece cannot be read. Ignore that if the piece ends before the newest backup, because the log
-      // can continue from that backup. Otherwise one damaged piece would block archiving permanently.
+      // The last archived piece cannot be read, but one damaged piece must not block archiving permanently. If the
+      // piece ends before the newest backup, ignore the error, because the log can continue from that backup.
       if (last.to >= span.from) throw error;
     }));
   const previous = described?.status.log;
@@ -166,8 +166,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const [backup] = backups;
   const span = backup?.status.log;
   if (backup === undefined || span === undefined) {
-    // There is no backup that the log can start from. Before advising the user to take one, call `logEndOf`, which
-    // throws if the server keeps no usable log. A new backup would not help in that case.
+    // There is no backup that the log can start from, so the errors below advise the user to take one. That would not
+    // help if the server keeps no usable log, so first call `logEndOf`, which throws in that case.
     if (isLogDriver(log)) await logEndOf(source, log, []);
     if (isLogDriver(log) && backup?.status.consistency === 'live')
       throw new OperationError(

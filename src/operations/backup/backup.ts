@@ -80,8 +80,10 @@ export interface Subject {
 }
 
 /**
- * Returns the newest usable backup. A usable backup has passed its checks and has all its files. It is not dated in the
- * future. It contains at least one of the subject's current workloads.
+ * Returns the subject's newest backup that:
+ * - has passed its checks and has all its files,
+ * - is not dated in the future, and
+ * - contains at least one of the subject's current workloads.
  */
 export async function newestOf(
   { clock }: Context,

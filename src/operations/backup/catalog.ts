@@ -35,8 +35,9 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
 }
 
 /**
- * Resolves the name that the user gave. If no backup has that name, it is taken as a StatefulSet's name, and the set's
- * newest backup is used. `moment` is a time in RFC 3339, UTC. If it is set, backups with later writes are excluded.
+ * Returns the name of the backup that the user means. `given` is a backup's name or, failing that, a StatefulSet's
+ * name, which stands for that set's newest backup. If `moment` (RFC 3339, UTC) is set, backups that contain writes from
+ * after that time are excluded.
  */
 export async function nameOf(store: BackupStore, given: string, moment?: string): Promise<string> {
   if ((await store.list(given)).has(given)) {

@@ -10,7 +10,7 @@ type Choice =
 
 /**
  * A database's driver reports these reason codes when a follower might have transactions that the leader lacks. A
- * single stray write to the follower is enough for that, so the backup goes ahead with a warning.
+ * single stray write to a follower can trigger them, so they cause only a warning and do not block the backup.
  */
 const HAS_MORE = ['MysqlErrantTransactions', 'MysqlAheadOfSource', 'GaleraLeftOut'];
 

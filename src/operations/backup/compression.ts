@@ -60,9 +60,9 @@ async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
 }
 
 /**
- * Wraps data in a zstd frame without compressing it (RFC 8878), for Node.js versions that have no zstd compressor. A
- * backup has one compression method. So if its data was compressed with zstd inside the pods, the small files that this
- * process adds must be valid zstd too.
+ * Wraps data in a zstd frame without compressing it (RFC 8878). A backup has only one compression method. If the pods
+ * compressed their data with zstd, the small files that Perdure adds must be valid zstd too, even on Node.js versions
+ * that have no zstd compressor.
  */
 export async function* rawZstdFrame(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   // The magic number, no optional fields, and a window of 128 KiB.

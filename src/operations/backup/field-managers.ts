@@ -1,8 +1,8 @@
 import type { KubeObject, ManagedFieldsEntry } from '../../schema/object.ts';
 
 /**
- * This annotation exists only in a backup's manifests, and holds the object's `managedFields` as JSON. The field itself
- * is left out, because server-side apply refuses a manifest that has it.
+ * Server-side apply refuses a manifest that has `managedFields`, so a backup's manifests keep that field as JSON in
+ * this annotation instead. Live objects never have the annotation.
  */
 const ANNOTATION = 'perdure.dev/managed-fields';
 

@@ -43,8 +43,8 @@ export interface Backup {
 }
 
 /**
- * The inherited `bytes` and `sha256` describe the `data` file. A volume or application backup has no such file. There,
- * they are the total length and a combined checksum of its volumes or parts.
+ * The inherited `bytes` and `sha256` describe the `data` file. In a volume or application backup, which has no such
+ * file, they are the total length and a combined checksum of the volumes or parts.
  */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by this time. */
@@ -227,7 +227,10 @@ export interface Counted {
   readonly name: string;
   /** The number of rows or keys just after the copy. Null if the object exists but its count is unknown. */
   readonly count: number | null;
-  /** The minimum count that the backup must hold, given the writes during the copy. Null if the backup may lack the object. */
+  /**
+   * The minimum count that the backup must hold, given the writes during the copy. Null if the backup may lack the
+   * object altogether.
+   */
   readonly atLeast: number | null;
   /** Nothing was written during the copy, so the backup holds exactly `count`. */
   readonly exact?: true;
@@ -242,8 +245,8 @@ export interface Reading extends Measured {
 }
 
 /**
- * Removes the names and counts of tables from a backup's description. The result is used where they should not be
- * revealed: in the unencrypted `backup.yaml` of an encrypted backup, and in Backup objects in the cluster.
+ * Removes the names and counts of tables from a backup's description. They should not be revealed in the unencrypted
+ * `backup.yaml` of an encrypted backup, or in Backup objects in the cluster.
  */
 export function withoutObjects(backup: Backup): Backup {
   if (backup.status.contents === undefined) return backup;

@@ -51,8 +51,8 @@ interface Restorable {
 }
 
 /**
- * Splits a joint backup into one backup for each StatefulSet to restore. The volumes are divided among them. The files
- * that the backup driver saved are not, so each StatefulSet of the database can read all of them.
+ * Splits a joint backup into one backup for each StatefulSet to restore. Each StatefulSet of the database gets only its
+ * own volumes, but all of the files that the backup driver saved.
  */
 export function splitSets<T extends Restorable>(whole: T): readonly T[] {
   const { backup, manifests } = whole;
@@ -103,8 +103,9 @@ function splitPartners<T extends Restorable>(whole: T): readonly T[] {
 }
 
 /**
- * Whether `splitSets` made this description for a partner, which is a StatefulSet other than the one that the backup is
- * named after. Only the restore of that named StatefulSet runs the backup driver.
+ * Whether `splitSets` made this description for a partner. A joint backup is named after one of the database's
+ * StatefulSets, and the others are its partners. The backup driver runs in the restore of the named StatefulSet, and
+ * not in the restore of a partner.
  */
 export const isPartner = ({ spec, status }: Backup): boolean =>
   status.partners?.some(({ name }) => name === spec.statefulSet) === true;

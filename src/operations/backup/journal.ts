@@ -60,9 +60,9 @@ export async function findJournal<State>({ client }: Context, key: JournalKey): 
 }
 
 /**
- * Returns the journal that an earlier run left behind, or null if there is none. If that run did not release the
- * journal, this first watches it for `SILENCE_MS`, to make sure that the run is dead.
- * @throws OperationError if that run is still running
+ * Returns the journal that an earlier run left behind, or null if there is none. A journal that was not released is
+ * first watched for `SILENCE_MS`, to make sure that the earlier run is dead.
+ * @throws OperationError if the earlier run is still alive
  */
 export async function abandonedJournal<State extends JournalState>(
   context: Context,

@@ -6,9 +6,11 @@ import { byAge, hasPassed } from './retention.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
 
 /**
- * `Verified`: a restore test confirmed the backup's contents. `Stored`: its checksums were confirmed, but not yet its
- * contents. `Unproven`: neither was confirmed, as in backup format 1. `TestFailed`: its latest restore test failed.
- * `Damaged`: a file is missing, or no longer has the size that was written.
+ * - `Verified`: a restore test confirmed the backup's contents.
+ * - `Stored`: the checksums were confirmed, but not yet the contents.
+ * - `Unproven`: neither was confirmed, as in backup format 1.
+ * - `TestFailed`: the latest restore test failed.
+ * - `Damaged`: a file is missing, or no longer has the size that was written.
  */
 export type BackupState = 'Verified' | 'Stored' | 'Unproven' | 'TestFailed' | 'Damaged';
 

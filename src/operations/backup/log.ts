@@ -119,10 +119,10 @@ export interface CursorPlace {
 }
 
 /**
- * Builds the span for a log that is archived by a database-specific driver. Such a driver identifies points in the log
- * by opaque cursors, and uses them to prove that a new piece continues the log. Spans also need numeric positions to be
- * ordered and linked, so times in milliseconds serve as positions. The span always ends later than the position
- * `after`, even if a new leader's clock is behind.
+ * Builds the span for a log that is archived by a database-specific driver. Spans are ordered and linked by numeric
+ * positions, but such a driver has only opaque cursors, which it uses to prove that a new piece continues the log.
+ * Times in milliseconds therefore serve as positions. The span always ends later than the position `after`, even if a
+ * new leader's clock is behind.
  */
 export function cursorSpan(
   from: CursorPlace,
@@ -136,10 +136,11 @@ export function cursorSpan(
 
 /**
  * Returns the places where the next archived piece may begin, for a log that uses cursors: preferably the end of the
- * `last` piece, or else the start of the newest backup. `backups` has the newest backup, followed by all others that
- * ended after `last`. `diverged` lists the cursors that are not in the leader's history, for example after a failover.
- * A backup that ends at such a cursor holds writes that the leader no longer has. A restore must not replay the new
- * piece onto that backup, so the piece has to begin after that backup's end.
+ * `last` piece, or else the start of the newest backup.
+ * After a failover, a backup may hold writes that the leader no longer has. A restore must not replay the new piece
+ * onto such a backup, so the piece has to begin after that backup's end.
+ * @param backups the newest backup, followed by all others that ended after `last`
+ * @param diverged the cursors that are not in the leader's history. A backup that ends at one holds such lost writes.
  */
 export function cursorStarts(
   backups: readonly [LogSpan, ...LogSpan[]],

@@ -96,8 +96,8 @@ interface Wanted {
 
 /**
  * Reads the manifests of a workload and of everything it needs to run elsewhere. Secrets are included only on request.
- * A restore can do without some kinds. If the user is not allowed to read such a kind, it is skipped and listed in
- * `unread`. An incomplete backup is better than no backup.
+ * If the user is not allowed to read a kind that a restore can do without, such as NetworkPolicy, that kind is skipped
+ * and listed in `unread`, because an incomplete backup is better than none.
  */
 export async function manifestsFor(client: Client, { set, pods, profile, withSecrets }: Wanted): Promise<Manifests> {
   const { namespace = '', name = '' } = set.metadata;
@@ -200,9 +200,9 @@ interface Reference {
 }
 
 /**
- * Returns a copy of a RoleBinding with this ServiceAccount as its only subject. The subject has no namespace, so it
- * refers to the account in whichever namespace the binding is restored to. Otherwise the restored binding would grant
- * its permissions to the account in the source namespace.
+ * Returns a copy of a RoleBinding with this ServiceAccount as its only subject. If the subject kept its namespace, the
+ * restored binding would grant permissions to the account in the source namespace. The namespace is therefore omitted,
+ * which makes the subject refer to the account in whichever namespace the binding is restored to.
  */
 function bindingFor(account: string, binding: KubeObject): readonly KubeObject[] {
   const own = binding.metadata.namespace;
@@ -244,9 +244,10 @@ function withoutPolicyPartition(set: KubeObject, hasPolicy: boolean): KubeObject
 }
 
 /**
- * Strips the metadata that makes sense only at the source. The namespace is chosen at restore time. Owner references
- * would point to missing objects, so the garbage collector would delete the restored object. Finalizers would have no
- * controller to remove them.
+ * Strips the metadata that makes sense only at the source:
+ * - The namespace is chosen at restore time.
+ * - Owner references would point to missing objects, so the garbage collector would delete the restored object.
+ * - Finalizers would have no controller to remove them.
  */
 function portable(object: KubeObject): KubeObject {
   const { namespace: _, ownerReferences: __, finalizers: ___, annotations, ...metadata } = object.metadata;

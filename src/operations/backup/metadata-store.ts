@@ -26,9 +26,9 @@ interface Surroundings {
 }
 
 /**
- * Whether a restore into another namespace can rewrite a host name such as `zookeeper.shop`. A restore edits only the
- * saved manifests. They must therefore contain both the host name and the setting that names the metadata store; a
- * value that is built into the image cannot be changed. A variable may stand in place of the namespace.
+ * Whether a restore into another namespace can rewrite a host name such as `zookeeper.shop`. A restore can edit the
+ * saved manifests, but not a value that is built into the image. The manifests must therefore contain both the host
+ * name and the setting that names the metadata store. A host name such as `zookeeper.$(NAMESPACE)` counts too.
  */
 function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
   const lines = settingsOf(manifests).map(({ line }) => line);

@@ -1,5 +1,5 @@
-// Helm, kubectl and GitOps controllers recognise the objects that they may change and prune by certain labels and
-// annotations. This file removes or adapts these ownership marks on restored copies.
+// Helm, kubectl and GitOps controllers use labels and annotations to recognise the objects that they may change and
+// prune. This file removes or adapts these ownership marks on restored copies.
 import type { KubeObject } from '../../schema/object.ts';
 import type { Labels } from '../../schema/selectors.ts';
 

@@ -69,9 +69,9 @@ export async function findApplication(context: Context, options: ApplicationOpti
 const partnersIn = ({ status }: Backup): readonly string[] => (status.partners ?? []).map(({ name }) => `sts/${name}`);
 
 /**
- * Saves each workload, databases first. A database row can refer to a file in another workload, such as an upload.
- * Because the files are copied later, the backup has the files that its rows refer to. A restore follows the same
- * order, so it also starts the databases first.
+ * Saves each workload. A database row can refer to a file in another workload, such as an upload. Databases are
+ * therefore saved first, so that the files that the saved rows refer to already exist when the other workloads are
+ * copied. A restore starts the workloads in the same order.
  */
 async function saveParts(
   context: Context,
@@ -126,8 +126,8 @@ async function saveParts(
 }
 
 /**
- * A workload can keep its files on a claim that a database also uses. This function saves such claims separately.
- * Restoring the application does not load these copies, because it fills the claims from the database's backup.
+ * Saves a separate copy of each claim that a workload shares with a database, to preserve the workload's own files on
+ * that claim. A restore of the application does not load these copies: it fills the claims from the database's backup.
  */
 async function saveSharedClaims(context: Context, parts: readonly SavedPart[], order: SaveOrder) {
   const copies: SavedPart[] = [];

@@ -11,8 +11,8 @@ export const isRejection = (error: unknown): error is StatusError =>
   error instanceof StatusError && [400, 403, 422].includes(error.code);
 
 /**
- * Yields the pods to try: first the variants unchanged, then with labels derived from the workload's pod template, then
- * with the template's annotations as well.
+ * Yields the helper pods to submit to admission, in order: the given `variants` unchanged, then with labels derived
+ * from the workload's pod template, then with the template's annotations as well.
  */
 async function* candidates({ client }: Context, workload: StatefulSet, variants: readonly KubeObject[]) {
   yield* variants;

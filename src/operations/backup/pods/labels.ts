@@ -39,8 +39,8 @@ function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
 
 /**
  * Returns label sets for a helper pod, the safest first. Each is derived from the workload's pod labels, changed so
- * that no selector matches. `live` has the namespace's selectors. If it is null, they are unknown, so the value of
- * every label is changed.
+ * that no selector matches. `live` has the namespace's selectors, or is null if they are unknown. Any label might then
+ * be selected, so every value is changed.
  */
 export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
   const member = workload.spec.template.metadata?.labels ?? {};

@@ -1,4 +1,5 @@
-// A local or zonal volume stays where the first pod that mounts it was scheduled. In a restore, that pod is a helper.
+// A local or zonal volume stays where the first pod that mounts it was scheduled. In a restore, that pod is a helper
+// pod, so the helpers must be spread across nodes and zones as the workload's members would be.
 import { type LabelSelector, type Labels, labelSelectorMatcher } from '../../../schema/selectors.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 

@@ -18,8 +18,8 @@ const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 const SOON_MS = 5 * 60_000;
 const LOG_LINES = 5;
 /**
- * Events up to this much older than a pod are still used to explain its state. The pod's claims are created first, so
- * their events can be slightly older than the pod.
+ * A pod's claims are created before the pod, so their events can be slightly older than the pod. Events up to this much
+ * older are still used to explain the pod's state.
  */
 const CLAIMS_FIRST_MS = 5000;
 

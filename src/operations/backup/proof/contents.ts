@@ -85,14 +85,14 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
 }
 
 /**
- * Compares the checksums of the source and the restored database, once their counts have matched. If clients could
- * write to the restored database, they may have caused a difference, so the result is `unknown` instead of `failed`.
+ * Compares the checksums of the source and the restored database, once their counts have matched. A difference fails
+ * the check. With `hasClients`, the result is `unknown` instead, because clients may have changed the restored data.
  */
 function compareValues(recorded: Contents, restored: readonly Counted[], counts: string, hasClients: boolean): Outcome {
   const { objects = [], objectCount = objects.length } = recorded;
   const found = new Map(restored.map((each) => [each.name, each]));
   // The source's checksum covers `atLeast` rows. A restored object may have more rows, which were written during the
-  // backup. Its checksum would then differ even though nothing is wrong, so it is not compared.
+  // backup. Skip such an object, because its checksum would differ even though nothing is wrong.
   const comparable = objects.filter(({ name, checksum, atLeast }) => {
     const copy = found.get(name);
     return checksum !== undefined && copy?.checksum !== undefined && copy.count === atLeast;

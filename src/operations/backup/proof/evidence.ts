@@ -12,9 +12,11 @@ export interface Check extends Outcome {
 const WEAKEST_FIRST = ['none', 'counted', 'query', 'bytes', 'values'] as const;
 
 /**
- * The kind of evidence that the restored data equals the source's data. `values`: checksums of all values match.
- * `bytes`: the backup is a verbatim copy, its checksums match, and the workload accepts it. `query`: a query that the
- * user supplied has passed. `counted`: only counts or sizes were compared.
+ * The kind of evidence that the restored data equals the source's data:
+ * - `values`: checksums of all values match.
+ * - `bytes`: the backup is a verbatim copy, its checksums match, and the workload accepts it.
+ * - `query`: a query that the user supplied has passed.
+ * - `counted`: only counts or sizes were compared.
  */
 export type Evidence = (typeof WEAKEST_FIRST)[number];
 

@@ -72,7 +72,7 @@ function missingOf({ pod, container, survey, copied }: Source, { name }: Volume)
 
 /**
  * Whether the database-native backup includes data from this volume. Without a survey, the database's paths are
- * unknown, so this is assumed for every volume that its container mounts.
+ * unknown, so every volume that the database's container mounts is assumed to hold such data.
  */
 export const holdsDatabase = (container: Container, survey: Survey | null, { name }: Volume): boolean =>
   survey === null

@@ -3,9 +3,11 @@ import type { Pod, StatefulSet } from '../../base/observed.ts';
 export type Volume = NonNullable<Pod['spec']['volumes']>[number];
 
 /**
- * `template`: a claim from a volumeClaimTemplate. `claim`: a claim that the pod template names. `scratch`: a volume
- * that lives as long as the pod. `api`: a volume filled from API objects. `external`: any other, such as hostPath or
- * NFS.
+ * - `template`: a claim from a volumeClaimTemplate.
+ * - `claim`: a claim that the pod template refers to by name.
+ * - `scratch`: a volume that lives as long as the pod.
+ * - `api`: a volume filled from API objects.
+ * - `external`: any other, such as hostPath or NFS.
  */
 type VolumeKind = 'template' | 'claim' | 'scratch' | 'api' | 'external';
 

@@ -30,8 +30,8 @@ export async function joinStatefulSet({ context, target }: DatabaseRun): Promise
 }
 
 /**
- * Creates a ReplicaSet that adopts the loaded pod. The Deployment is created afterwards, and adopts that ReplicaSet. If
- * the Deployment created its own ReplicaSet, that would start a second, empty pod.
+ * Creates a ReplicaSet that adopts the loaded pod. A ReplicaSet created by the Deployment would start a second, empty
+ * pod, so the Deployment is created only afterwards, and adopts this ReplicaSet.
  */
 export async function joinReplicaSet(run: DatabaseRun): Promise<void> {
   const { context, target } = run;

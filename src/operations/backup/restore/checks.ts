@@ -54,7 +54,7 @@ function throwIfFailed({ found }: DatabaseRun): void {
 }
 
 /**
- * Runs the verifiers of one stage, which are the integrity checks in the profile's `checks`. Returns the row or key
+ * Runs the verifiers (the integrity checks in the profile's `checks`) that belong to `stage`. Returns the row or key
  * counts that they predict for the restored database.
  */
 async function runVerifiers(

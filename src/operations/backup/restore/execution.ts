@@ -78,8 +78,8 @@ export class Execution {
     if (!this.#hasBegun) await this.#begin();
     while (this.#steps.length > 0 && this.#steps[0]!.name !== before) {
       const step = this.#steps.shift()!;
-      // Skip the steps that start the workload if it has to stay stopped. They are in the plan because a restore test
-      // learns only while it runs whether its copy is isolated well enough from the source.
+      // A restore test may find, after its plan was made, that its copy of the workload is not isolated well enough
+      // from the source. The copy must then stay stopped, so skip the planned steps that would start it.
       if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
       this.#begun.add(step.name);
@@ -114,8 +114,8 @@ export class Execution {
     // An in-place restore deletes only the pods that it created. The next attempt needs the Services and configuration.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
-    // Keep the journal if it records a safety copy, the backup of the replaced data, so that the next run finds that
-    // copy.
+    // If the replaced data was backed up (the safety copy), keep the journal, so that the next run can find that
+    // backup.
     await journal.release(this.safetyCopy !== undefined);
     if (ownsNamespace)
       await context.client
@@ -132,8 +132,10 @@ export class Execution {
 
   async #abortSwap(): Promise<Run['undoes']> {
     const { context, journal } = this.#run;
-    // A failed restore normally swaps the old volumes back in. Do not do that if an earlier run put the restored data
-    // into service, perhaps long ago, or once the last step has begun, because the data has then passed its checks.
+    // A failed restore normally swaps the old volumes back in. The restored volumes stay if:
+    // - an earlier run put them into service, perhaps long ago,
+    // - the last step has begun, so their data has passed its checks, or
+    // - the restore was cancelled after the workload had started.
     const stays =
       this.#plan.state.rtoSeconds !== undefined ||
       this.#begun.has('finish') ||

@@ -21,8 +21,8 @@ export async function inputFor(
 ): Promise<Streams> {
   const { source, bytes } = file;
   const method = compressionOf(stored.backup);
-  // Decompressing in the container sends less data, but the container's gzip is slower than this process's zlib. For
-  // gzip, it therefore pays off only if it at least halves the transfer.
+  // Decompressing in the container sends less data, but the container's gzip is slower than the local zlib. A gzipped
+  // file is therefore sent compressed only if that at least halves the transfer.
   const isFaster = source !== undefined && (method === 'zstd' || bytes < source.bytes / 2);
   return method !== undefined && isFaster && (await supports(member, method))
     ? { input: withProgress(context, stored.decrypted(file), bytes), source, filter: DECOMPRESS[method] }

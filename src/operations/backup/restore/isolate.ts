@@ -28,9 +28,10 @@ async function reportedEnforcement({ client }: Context): Promise<Enforcement | u
 }
 
 /**
- * Finds out whether the test's NetworkPolicy blocks traffic. Policies are additive, so another one can allow that
- * traffic again, whether it comes from the user or from a controller that adds one to each namespace. If there is such
- * a policy, the nodes' report is not enough, and a real connection is tried.
+ * Finds out whether the test's NetworkPolicy blocks traffic, from the nodes' report or else by trying a connection.
+ * Policies are additive, so another egress policy can allow the blocked traffic. The user may have created one, and
+ * some controllers add one to each namespace. If there is such a policy, a connection is tried whatever the nodes
+ * report.
  */
 async function enforcementFor(run: Run): Promise<Enforcement> {
   const { context, target } = run;
@@ -96,9 +97,10 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
 }
 
 /**
- * Unless the test's NetworkPolicy is known to be enforced, the copy might reach its source, so the test is restricted.
- * With a database-native backup, the database starts with the addresses of other hosts removed. With a volume backup,
- * the workload is not started, and only its files are checked.
+ * Keeps the copy from reaching its source. If the test's NetworkPolicy is known to be enforced, nothing more is needed.
+ * Otherwise the test is restricted:
+ * - With a database-native backup, the database starts with the addresses of other hosts removed.
+ * - With a volume backup, the workload is not started, and only its files are checked.
  */
 export async function isolate(run: Run): Promise<void> {
   const { context, target } = run;

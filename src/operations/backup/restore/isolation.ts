@@ -26,8 +26,8 @@ export const needsApi = (profile: DataProfile | undefined): boolean => profile?.
 
 /**
  * The NetworkPolicies of a restore test. The test's pods can reach each other and DNS, and the API server if the
- * database needs it. Mover pods, the helpers that fill volumes, are not restricted, and the test's pods cannot reach
- * them. probe.ts relies on that to find out whether the policies are enforced.
+ * database needs it. Mover pods, the helpers that fill volumes, may connect anywhere, but the test's pods may not
+ * connect to a mover. probe.ts tries such a forbidden connection to find out whether the policies are enforced.
  */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };
@@ -135,8 +135,8 @@ const writtenBy = (set: StatefulSet, { volumeMounts = [] }: Container): readonly
   );
 
 /**
- * Whether an init container can write to a volume. An init container that cannot is assumed only to wait for or notify
- * another service.
+ * Whether an init container can write to a volume. If not, it is assumed to do no more than wait for or notify another
+ * service.
  */
 const prepares = (set: StatefulSet, init: Container): boolean =>
   writtenBy(set, init).length > 0 || init.volumeDevices !== undefined;

@@ -16,7 +16,7 @@ import { loaderPodName } from './loader.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { firstMember, memberClaims } from './storage.ts';
 
-/** Creates a claim, unless this restore has already created it, or is an in-place restore that reuses the claim. */
+/** Creates a claim, unless this restore has already created it. An in-place restore reuses an existing claim. */
 export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
   const { context, target, journal } = run;
   const { namespace, inPlace } = target;
@@ -87,8 +87,9 @@ async function volumesToLoad({ context, target }: Run): Promise<readonly PlacedV
 }
 
 /**
- * Creates the claims that were saved, and fills them through one helper pod (a mover) per member. Each mover keeps
- * running until all have finished, so that the scheduler spreads them, and with them the volumes, like the members.
+ * Creates the claims that were saved, and fills them through one helper pod (a mover) per member. A volume is
+ * provisioned where its mover runs, so the movers must be spread across nodes like the members. Each mover keeps
+ * running until all have finished, so that the scheduler takes it into account when placing the others.
  */
 export async function loadVolumes(run: Run): Promise<void> {
   const { context, target, verify, found } = run;
@@ -117,8 +118,8 @@ export async function loadVolumes(run: Run): Promise<void> {
           return [...claims, ...shared].some(({ metadata }) => metadata.name === claim) ? { volume, claim } : [];
         },
       );
-      // Skip the members' placement rules for an ordinal that a scale-down has removed, leaving only its claims. The
-      // rules could require a spare node for it that does not exist.
+      // The backup may have claims that a scale-down left behind. No member will run on those claims, so their mover
+      // skips the members' placement rules, which could require more nodes than the cluster has.
       const placesMember = replicas === 0 || (ordinal >= start && ordinal < start + replicas);
       const mover = await movers.start({
         mounts,

@@ -71,9 +71,10 @@ export async function provideOtherClaims(run: Run): Promise<void> {
 }
 
 /**
- * Whether the loader pods must be spread across nodes like the members, because each volume is provisioned where its
- * loader runs. That is unnecessary for a single member. It is also unnecessary if an in-place restore reuses the
- * volumes, or puts each new volume beside its running member.
+ * Whether the loader pods must be spread across nodes like the members. They normally must, because each volume is
+ * provisioned where its loader runs. The exceptions are:
+ * - a restore that loads only one member,
+ * - an in-place restore that reuses the volumes, or puts each new volume beside its running member.
  */
 function placesMembers(run: DatabaseRun): boolean {
   const { target, staging } = run;

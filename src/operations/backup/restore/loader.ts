@@ -39,8 +39,8 @@ export const memberLabels = (set: StatefulSet): Readonly<Record<string, string>>
 });
 
 /**
- * Sets the container's downward API variables to the first member's name and labels. The loader pod cannot have those
- * labels itself, because the StatefulSet's Services would then select it.
+ * Sets the container's downward API variables to the first member's name and labels, as literal values. The loader pod
+ * cannot have those labels itself, because the StatefulSet's Services would then select it.
  */
 export function asMember(set: StatefulSet, container: Container): Container {
   const labels = memberLabels(set);
@@ -82,10 +82,11 @@ function loaderContainer({ set, profile, storage }: Loading): object {
 }
 
 /**
- * Builds the pod in which a backup is loaded. It has the first member's volumes, user, variables and init containers,
- * but starts no database. With `loadsInMember`, it is the member's own pod: an extra init container keeps it waiting,
- * and the workload's controller adopts it later. Loader pods with the same `group` are spread across the nodes like the
- * members.
+ * Builds the pod in which a backup is loaded. It has the first member's volumes, user, variables and init containers.
+ * - Normally it is a helper pod that starts no database. Helpers with the same `group` are spread across the nodes like
+ *   the members.
+ * - With `storage.loadsInMember`, it is the member's own pod, which the workload's controller adopts later. An extra
+ *   init container keeps the database from starting while the backup is loaded.
  */
 export function loaderPod(target: Loading, group?: string): KubeObject {
   const { set, storage } = target;

@@ -22,9 +22,9 @@ import type { Target } from './target.ts';
 const STOP_MS = 30 * 60_000;
 
 /**
- * Returns what a new restore takes over from an interrupted one in order to roll back: the record of the replaced
- * workload, and the backup of its data (the safety copy). Nothing is taken over if the workload was recreated and the
- * interruption was long ago. Clients may have written to the claims since, so the safety copy would be out of date.
+ * Returns the state that a new restore takes over from an interrupted one, so that a rollback stays possible: the
+ * record of the replaced workload, and the backup of its data (the safety copy). If the workload was recreated and the
+ * interruption was long ago, clients may have written data that the safety copy lacks, so nothing is taken over.
  */
 export async function inheritedFrom(
   context: Context,
@@ -40,8 +40,8 @@ export async function inheritedFrom(
 }
 
 /**
- * Records the workload in the journal before it is stopped. An interrupted run may already have recorded and stopped
- * the workload. That earlier record is kept, unless the same workload has been scaled up again.
+ * Records the workload's UID and replica count in the journal before the workload is stopped. If an interrupted run has
+ * already recorded and stopped the workload, that record is kept, unless the same workload has been scaled up again.
  */
 async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const { context, journal, undoes } = run;

@@ -23,8 +23,8 @@ const belongsToSource = (object: KubeObject): boolean =>
 function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
   const seen = new Set<string>();
   const isNew = (object: KubeObject): boolean => !seen.has(keyOf(object)) && seen.add(keyOf(object)) !== null;
-  // Objects of these kinds describe a part's storage or commands, so every part that contains such an object keeps it.
-  // The duplicates are harmless, because a restore never overwrites these kinds.
+  // The kinds below are an exception: they describe a part's storage or commands, so every part that contains such an
+  // object keeps it. The duplicates are harmless, because a restore never overwrites these kinds.
   const isForEach = ({ kind = '' }: KubeObject): boolean =>
     ['DataProfile', 'DataPolicy', 'StorageClass', 'PersistentVolumeClaim'].includes(kind);
   const own = parts.map((objects) => objects.filter((object) => isNew(object) || isForEach(object)));

@@ -136,16 +136,16 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
   await changedObjects(context, target);
   const workload = set as unknown as KubeObject;
   await client.create({ ...resourceOf(set), namespace }, workload, { dryRun: true }).catch((error: Error) => {
-    // The old workload still exists, so the dry run may conflict with its name or exceed a quota. Ignore both errors.
-    // The API server checks for them last, so they mean that the manifest passed validation.
+    // The old workload still exists, so the dry run may conflict with its name or exceed a quota. The API server checks
+    // names and quotas last, so either error means that the manifest passed validation, and can be ignored.
     if (!isStatus(error, 'AlreadyExists') && !String(error).includes('exceeded quota'))
       rejected(context, workload)(error);
   });
 }
 
 /**
- * Creates the namespace, the restore's journal, and all objects that the pods need. The scope `missing` is for use
- * while the old workload is still running. It creates only the missing objects that loading the data may need.
+ * Creates the namespace, the restore's journal, and all objects that the pods need. While the old workload is still
+ * running, pass the scope `missing`, which creates only the missing objects that loading the data may need.
  */
 export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;

@@ -49,7 +49,7 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   readonly overwrite?: boolean | undefined;
   /**
    * An in-place restore keeps the old volumes, and also backs them up to the store. Set this to false to skip that
-   * backup. Volumes that have to be overwritten are always backed up.
+   * backup. If the old volumes cannot be kept and have to be overwritten, they are backed up regardless.
    */
   readonly safetyCopy?: boolean | undefined;
 }
@@ -162,8 +162,8 @@ async function startOf(
       (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
   const { safetyCopy, replaced } =
     target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
-  // If an earlier run has begun to overwrite the claims, overwrite them again. Swapping in new volumes is meant to
-  // preserve the old ones, and those are already half overwritten.
+  // An in-place restore normally swaps in new volumes, to preserve the old ones. That is pointless if an earlier run
+  // has begun to overwrite the old volumes, so overwrite them again in that case.
   const overwrites =
     options.overwrite ||
     (replaced ?? safetyCopy) !== undefined ||

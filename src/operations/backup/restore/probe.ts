@@ -50,8 +50,8 @@ export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: 
 }
 
 /**
- * Tests the NetworkPolicy with two mover pods, the helpers that normally fill volumes. The policy exempts pods with the
- * mover label, and forbids all other pods to connect to them. Removing that label from the connecting pod should
+ * Tests the NetworkPolicy with two mover pods, the helpers that normally fill volumes. Under the policy, a pod may
+ * connect to a mover only if it has the mover label itself. Removing that label from the connecting pod should
  * therefore block the connection.
  */
 export async function probeEnforcement(run: Run): Promise<Enforcement> {

@@ -63,8 +63,8 @@ function addressEditor(services: ReadonlyMap<string, string>, from: string, to: 
 }
 
 /**
- * The labels that select the workload's pods or name its application. Changing their values keeps the copy and the
- * source from selecting each other's pods.
+ * Returns the labels that select the workload's pods or name its application. The copy gets new values for these
+ * labels, so that the copy and the source do not select each other's pods.
  */
 function selectingLabels(
   objects: readonly KubeObject[],

@@ -65,8 +65,9 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
 /**
  * Restores a workload or an application from a backup, and checks its data. Existing data is replaced only with
  * `inPlace`.
- * If the restore fails or is cancelled before the workload starts, the objects that it created are deleted. Once the
- * workload has started, they are kept. Repeat the call to resume such a restore, or a restore that crashed.
+ * If the restore fails or is cancelled before the workload starts, the objects that it created are deleted. If that
+ * happens later, the objects are kept, and repeating the call resumes the restore. A restore that crashed is resumed in
+ * the same way.
  * @example const { verified, checks } = await restore({ backup: 's3://backups/shop/db', test: true }, { client });
  * @throws OperationError; CheckFailed if the restored data is wrong
  */
@@ -135,8 +136,8 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     // Start a metadata store, such as Kafka's ZooKeeper, first. The database's members exit if they cannot reach it.
     for (const [index, { run }] of plans.entries())
       if (isMetadataStore(run.stored.backup)) await executions[index]!.advance('finish');
-    // If a database spans several StatefulSets, the restore of the first one waits for the members of the others (its
-    // partners). So the partners have to start before it.
+    // If a database spans several StatefulSets, the restore of the set that the backup is named after waits for the
+    // members of the other sets (the partners). So start the partners first.
     for (const [index, { run }] of plans.entries())
       if (isPartner(run.stored.backup)) await executions[index]!.advance('check');
     for (const before of ['check', undefined]) for (const each of executions) await each.advance(before);

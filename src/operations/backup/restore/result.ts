@@ -18,13 +18,16 @@ export interface RestoreResult {
   /** `rtoSeconds`, rounded. */
   readonly seconds: number;
   /**
-   * The period whose writes are lost. It runs from `holdsUntil` to `startedAt`. In a point-in-time recovery, it ends at
-   * the target time instead.
+   * The period whose writes are lost: from `holdsUntil` to `startedAt`, or to the target time of a point-in-time
+   * recovery.
    */
   readonly rpoSeconds: number;
   /** Every write that was acknowledged by this time is in the restored data. */
   readonly holdsUntil: string;
-  /** The source of `holdsUntil`: a timestamp in the data, a log position of the source, or the backup's description. */
+  /**
+   * What `holdsUntil` is based on: a timestamp in the data, a log position of the original database, or the backup's
+   * description.
+   */
   readonly rpoFrom: 'time' | 'position' | 'description';
   readonly logPieces: number;
   /** How many bytes a restore test read. */

@@ -13,9 +13,11 @@ export interface Leftovers {
 }
 
 /**
- * What a new restore does about an abandoned one. `resume`: continue where the old restore stopped. `roll-back`: delete
- * the old restore's objects, and start over. `ignore`: start over, and treat those objects like any other data, which
- * is never overwritten. `unfinished`: refuse until the user has finished or deleted the old restore.
+ * What a new restore does about an abandoned one:
+ * - `resume`: continue where the old restore stopped.
+ * - `roll-back`: delete the old restore's objects, and start over.
+ * - `ignore`: start over, and treat the old restore's objects like any other data, which is never overwritten.
+ * - `unfinished`: refuse until the user has finished or deleted the old restore.
  */
 type Decision = 'resume' | 'roll-back' | 'ignore' | 'unfinished';
 

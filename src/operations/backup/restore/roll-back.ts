@@ -83,9 +83,9 @@ export async function rollBack(context: Context, target: Target, { token, create
 }
 
 /**
- * Detects earlier restore tests of this StatefulSet that were killed and left their namespaces behind. It reads each
- * test's journal now, and returns a function that reads the journals again once `SILENCE_MS` has passed. A running test
- * keeps updating its journal, so that function deletes the namespaces whose journal has not changed.
+ * Returns a function that deletes the namespaces left behind by killed restore tests of this StatefulSet. A test that
+ * is still running keeps updating its journal, a ConfigMap in its namespace. The journals are therefore read now, and
+ * again by the returned function once `SILENCE_MS` has passed. A test whose journal has not changed counts as killed.
  */
 export async function watchAbandonedTests(context: Context, target: Target): Promise<() => Promise<void>> {
   const { client, clock } = context;

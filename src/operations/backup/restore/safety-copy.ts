@@ -97,8 +97,8 @@ async function saveRunningCluster(
 }
 
 /**
- * If a backup driver refuses to take a backup, the fallback is to stop the database and copy its claims. This function
- * returns whether that is safe. Every running member must report that its data is on claims.
+ * Whether it is safe to stop the database and copy its claims, as a fallback when its backup driver refuses to take a
+ * backup. That is safe only if every running member reports that its data is on claims.
  */
 export async function canCopyFilesInstead(context: Context, { set, profile }: Workload): Promise<boolean> {
   if (!profile?.clusterBackup) return false;

@@ -35,8 +35,8 @@ export const restoredMember = ({ context, target, found }: DatabaseRun): Member 
   memberOf(context, target.set, target.profile, found.member ?? firstMember(target.set));
 
 /**
- * Returns the name of the pod that runs on the restored data. A Deployment's pod has to be looked up, because its name
- * is generated, unless the restore created that pod itself to load the data.
+ * Returns the name of the pod that runs on the restored data. A Deployment's pod has to be looked up, because it may
+ * have a generated name.
  */
 async function currentMember({ context, target }: DatabaseRun): Promise<string> {
   const { namespace, set } = target;
@@ -146,8 +146,8 @@ export async function startOthers(run: Run): Promise<void> {
       await client.create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
   const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
   const { replicas = 1 } = set.spec;
-  // Scale up only if the replica count is still 1, because a user may have scaled the StatefulSet since an earlier run
-  // of this restore.
+  // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
+  // is still 1.
   if (replicas > 1 && (await client.get<KubeObject>(sets, name)).spec.replicas === 1)
     await client.patch(sets, name, 'merge', { spec: { replicas } });
   await applyPolicy(context, target);

@@ -50,8 +50,8 @@ interface SwapState {
   readonly kept: string;
   readonly isUndoing?: boolean;
   /**
-   * The UID of the database's pod, if it held data outside its claims, such as in memory. If that pod no longer runs
-   * when the swap is undone, the data has to be loaded from the safety copy.
+   * The UID of the replaced database's pod, if it held data outside its claims, such as in memory. If that pod no
+   * longer runs when the swap is undone, the data has to be loaded from `RestoreState.safetyCopy`.
    */
   readonly volatilePod?: string | undefined;
 }

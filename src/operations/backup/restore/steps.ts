@@ -56,8 +56,8 @@ async function checkChecksums({ context, stored, pieces, target, found, swaps }:
   for (const snapshot of snapshots) {
     if (!(await store.repository?.has(snapshot)))
       throw new OperationError(`${address} is incomplete: snapshot ${snapshot} is missing`);
-    // Verify the snapshot up front. restic also checks data while restoring it, but by then the existing data would
-    // have been overwritten.
+    // restic checks a snapshot while restoring it. That is too late for a restore that overwrites the existing data, so
+    // such a restore verifies the snapshot up front.
     if (target.inPlace && !swaps)
       await store.repository?.verify(snapshot).catch(failedTo(context, `${address} is corrupt`));
   }

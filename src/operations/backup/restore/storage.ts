@@ -75,8 +75,9 @@ export const memberClaims = (
 
 /**
  * Returns the names of the members that a restore loads data into. By default, this is only the first member, and the
- * others copy their data from it. All members are loaded if the backup was taken by a backup driver. They are also all
- * loaded if they cannot copy from the first member, except in a restore test.
+ * others copy their data from it. All members are loaded if:
+ * - a backup driver took the backup, or
+ * - the others cannot copy from the first member (`loadsEveryMember`), and the restore is not a test.
  */
 export function loadedMembers(set: StatefulSet, commands: OwnBackup | undefined, test: boolean): readonly string[] {
   const needsAll = isClusterBackup(commands) || (commands?.loadsEveryMember && !test);

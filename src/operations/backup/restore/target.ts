@@ -154,8 +154,8 @@ async function underName(
 async function isAtSource(context: Context, { metadata, status }: Backup, namespace: string): Promise<boolean> {
   if (namespace !== metadata.namespace) return false;
   const uids = Object.values(status.inventory?.claimUids ?? {});
-  // Also look at the claims that volume swaps have recorded. A swap deletes and recreates each claim, and in between
-  // the claim exists only in that record.
+  // A volume swap deletes and recreates each claim, and in between the claim exists only in the swap's record. So
+  // search those records as well as the live claims.
   const recorded = (await setsIn(context, namespace).catch(unlessForbidden)) ?? [];
   const claims = [
     ...(await claimsIn(context, namespace)),
@@ -180,8 +180,8 @@ function confined(
   if (sourceIsGone || database === undefined) return set;
   if (needsApi(database))
     context.warn('the test cannot rule out connections to ports 443, 6443 and 8443, which are open for the API server');
-  // Keep all containers for a part of an application or for a custom profile. The other parts, or the profile's
-  // commands, may reach the database through a sidecar.
+  // Keep all containers if the database belongs to an application or has a custom profile. The application's other
+  // workloads, or the profile's commands, may reach the database through a sidecar.
   else if (peers !== undefined || !PROFILES.some(({ name }) => name === database.name)) return set;
   const needed = needsApi(database) ? databaseOnly(set, database) : withoutBystanders(set, database);
   if (needed.removed.length > 0) context.warn(`the test runs the database without ${listed(needed.removed, 8)}`);
@@ -289,8 +289,8 @@ export async function targetOf(
     context.warn(
       "each member gets its own files back, and the backup does not say which one led. If one that was behind becomes the leader, the others' later writes are lost: check the data before clients connect",
     );
-  // A single NetworkPolicy confines all workloads of a restore test. Only the first workload creates it. That workload
-  // is cleaned up last, so the policy stays until all of them are gone.
+  // A single NetworkPolicy confines all workloads of a restore test, so it must stay until all of them are gone. It is
+  // therefore created only with the first workload, which is cleaned up last.
   const confining = isolationPolicies(set, profile).filter(
     (each) => !(choices.isLaterPart && each.metadata.name === ISOLATION),
   );

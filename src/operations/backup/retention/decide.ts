@@ -1,5 +1,6 @@
 // This is the only place that decides which backups retention deletes. An old backup is deleted only if the new backup
-// is good, and either the new backup replaces it or the user has accepted the difference.
+// is good. The new backup must also replace the old one, which means that it covers the same data, unless the user has
+// accepted the difference.
 import { compareText } from '../../../base/json.ts';
 import { parseTime } from '../../../base/time.ts';
 import { ENTRY, isReadable } from '../description.ts';
@@ -160,8 +161,8 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
   const reasonFor = (older: Candidate, successors: readonly Candidate[]): RetentionReason => {
     if (!successors.includes(taken)) return 'Changed';
     if (successors.length < keep) return 'WithinCount';
-    // Keep `older` until a backup that replaces it is dated no later than the start of the period. A restore to that
-    // time needs such a backup as the base on which to replay the log.
+    // A restore to `since`, the start of the retention period, needs a backup from that time or earlier on which to
+    // replay the log. Keep `older` until one of the backups that replace it can serve that purpose.
     const needsLog = hasLog(older) && hasLog(taken);
     if (!successors.some((each) => timeOf(each) <= since && (hasLog(each) || !needsLog))) return 'WithinPeriod';
     if (isVerified(older) && !successors.some(isVerified)) return 'LastVerified';
@@ -195,8 +196,9 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
 type Reasons = ReadonlyMap<string, RetentionReason>;
 
 /**
- * Backups with these verdicts have been superseded, so retention keeps no archived log for them. A `LastVerified` or
- * `ForeignFiles` backup may stay in the store indefinitely, and the log kept for it would grow without limit.
+ * Retention keeps no archived log for backups with these verdicts, because newer backups replace them. That includes
+ * `LastVerified` and `ForeignFiles` backups, although they are not deleted: they may stay in the store indefinitely, so
+ * their log would grow without limit.
  */
 const WITHOUT_LOG: readonly (RetentionReason | undefined)[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
 
@@ -220,9 +222,9 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
     const owner = name.slice(0, name.length - part.length);
     if (subject !== taken.backup.spec.statefulSet) return false;
     if (listing.get(owner)?.includes(DESCRIPTION)) return part !== '' && reasons.get(owner) === 'Outdated';
-    // The backup has no description, so it looks unfinished. Its abandoned parts are deleted in any store, but its
-    // top-level entry only in a restic store. Other stores clean up their own unfinished backups, so a top-level entry
-    // without a description there may belong to the user.
+    // The backup has no description, so it looks unfinished, and its entries are deleted after `ABANDONED_MS`. The
+    // exception is the top-level entry in a store other than restic. Such a store cleans up unfinished backups by
+    // itself, so a top-level entry that remains may belong to the user.
     return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
   });
   return [...ofBackups, ...markersIn(listing).flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];
