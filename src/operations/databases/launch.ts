@@ -10,8 +10,8 @@ const PREFIX = /^(?:(?:then|else|do|exec|env|-i|\w+=\S*|(?:gosu|su-exec) \S+)\s+
 /** Shell commands whose effect on paths and settings cannot be read from the script. */
 const INDIRECT = /^(source|\.|eval|cd|ln|mount|sed|envsubst)$|\.(sh|py)$/;
 /**
- * Matches a variable that is passed as an argument, and so could expand to any options. A variable that is an option's
- * value does not match.
+ * Matches a variable that could expand to any options, as in `mongod $FLAGS`. A variable that is an option's value, as
+ * in `mongod --port $PORT`, does not match.
  */
 const VARIABLE_ARGUMENTS = /(?<!\s-\S+)\s+"?\$|\[@\]|\$@/;
 

@@ -3,8 +3,8 @@
 import type { Command } from './backup-profile.ts';
 
 /**
- * A place in the log that only the log driver can interpret. It is stored, so every later release must be able to read
- * it.
+ * A position in the log, in a format that is private to the log driver. Cursors are stored, so every later release of
+ * Perdure must be able to read them.
  */
 export type Cursor = string;
 
@@ -27,7 +27,11 @@ export interface LogEnd {
   readonly cursor: Cursor;
   /** Those of the `earlier` cursors passed to `LogDriver.end` that are not part of the leader's history. */
   readonly diverged: readonly Cursor[];
-  /** Yields the log after one of the earlier cursors, and returns the cursor of its end. @throws LogBroken */
+  /**
+   * Yields the log after `from`, which is one of the `earlier` cursors passed to `LogDriver.end`. Returns the cursor at
+   * which the read ended.
+   * @throws LogBroken
+   */
   read(from: Cursor): AsyncGenerator<Buffer, Cursor>;
 }
 
@@ -38,7 +42,7 @@ export interface LogEnd {
 export interface ReplayAccess {
   /** The cursor from just before the backup. The exact start position is recorded in the backup's data. */
   readonly from: Cursor;
-  /** The end of the last piece. */
+  /** The cursor at the end of the last log piece in `pieces`. */
   readonly to: Cursor;
   readonly at: string | undefined;
   /** The log pieces, in order. They may overlap each other and the backup. */

@@ -126,9 +126,10 @@ export interface DataProfile {
   /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */
   readonly detect?: (session: Session) => Promise<string | undefined>;
   /**
-   * True if the members report `healthy`, `mayStop` and `mayLeave`. Roles are then only for display. If false, these
-   * verdicts are computed from roles and positions. A member's own verdict can then block a disruption, but never allow
-   * it.
+   * Selects the source of the verdicts `healthy`, `mayStop` and `mayLeave`:
+   * - True: the members report the verdicts, and roles are only for display.
+   * - False: Perdure computes the verdicts from roles and positions. A verdict that a member reports can still block a
+   *   disruption, but never allow one.
    */
   readonly verdicts?: boolean;
   /** How long a query may take. Default: 5. */
@@ -143,8 +144,8 @@ export interface DataProfile {
   /** Sent to a remaining member to remove another from the membership. `{leaving}` is that pod, and `{id}` its ID. */
   readonly leave?: Request;
   /**
-   * For databases in which each member keeps its own membership list. After `{leaving}` is gone, this is sent to each
-   * remaining member until that member reports fewer `voters`.
+   * The request that makes a member forget the removed pod `{leaving}`, for databases in which each member keeps its
+   * own membership list. It is sent to each remaining member until that member reports fewer `voters`.
    */
   readonly forget?: Request;
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;

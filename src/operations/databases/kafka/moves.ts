@@ -23,7 +23,7 @@ export const reassignment = (moves: readonly Move[]): string =>
     })),
   });
 
-/** The broker that takes over each partition, keyed by `keyOf`. */
+/** Records where a drain moves each replica, for undoing the drain. Maps `keyOf(partition)` to the new broker. */
 export type Ledger = ReadonlyMap<string, number>;
 
 const ID_LENGTH = 6;
@@ -139,8 +139,8 @@ export const movesAway = (from: number, partitions: readonly Partition[]): reado
     .flatMap((partition) => partition.adding.slice(0, 1).map((to) => ({ partition, from, to })));
 
 /**
- * Perdure cancels a move in progress by submitting the opposite move, which this function builds. Kafka's own
- * `--cancel` would leave the original replica last in the leader preference order.
+ * Builds the opposite of a move in progress. Submitting the result cancels the move. Kafka's `--cancel` is not used,
+ * because it would leave the original replica last in the leader preference order.
  */
 export const reversed = ({ partition, from, to }: Move): Move => ({
   partition: { ...partition, replicas: partition.replicas.filter((id) => id !== from) },

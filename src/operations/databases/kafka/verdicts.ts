@@ -92,8 +92,8 @@ function whyNoSpare(id: number, cluster: Cluster): Reason | null {
 }
 
 /**
- * Reports whether the partitions that this broker leads accept writes. Partitions without a leader are attributed to
- * the first member that responded.
+ * Reports whether the partitions that this broker leads accept writes. A partition without a leader would appear in no
+ * broker's report, so it is included in the report of the first member that responded.
  */
 function writesOf(id: number, cluster: Cluster): Writes {
   const [speaker] = cluster.nodes.values();
@@ -118,8 +118,8 @@ function writesOf(id: number, cluster: Cluster): Writes {
  */
 export function whyQuorumNeeds(id: number, cluster: Cluster, voters: number): Reason | null {
   const caughtUp = cluster.quorum.filter((each) => each.votes && each.id !== id && isCaughtUp(cluster, each.id)).length;
-  // Never require more caught-up voters than there are other voters. A quorum of one or two voters loses its majority
-  // in any restart, so waiting for a majority would never end.
+  // A quorum of one or two voters loses its majority in any restart, so waiting for a majority would never end. In such
+  // a quorum, it is enough that all the other voters have caught up.
   const others = cluster.quorum.filter((each) => each.votes).length - 1;
   const needed = Math.floor(voters / 2) + 1;
   return caughtUp >= Math.min(needed, others) ? null : WHY.KafkaQuorumAtRisk({ voters, caughtUp, needed });
@@ -187,8 +187,8 @@ export function reportOf(node: Node, cluster: Cluster): Report {
 }
 
 /**
- * Explains a failed query. Without an active controller, Kafka's tools just time out, so that cause is detected from
- * the age of the nodes' metadata logs.
+ * Explains a failed query. Without an active controller, Kafka's tools time out and name no cause. So the controller is
+ * reported as missing if the metadata log has stopped growing on every node.
  */
 export function whyQueryFailed(nodes: readonly Node[], error: string): Reason {
   const stalls = nodes.flatMap(({ stalledSeconds }) => stalledSeconds ?? []);

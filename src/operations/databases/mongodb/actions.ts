@@ -16,11 +16,12 @@ export interface Plan extends Step {
   readonly commands?: readonly Command[];
 }
 
-/** How long a member that is about to stop stays out of elections. A restart ends the freeze early. */
+/** How long a member that is about to stop stays out of elections, unless it restarts sooner. */
 const STAND_ASIDE_SECONDS = 120;
 /**
- * How long a step-down keeps every secondary except the chosen successor out of elections. The freeze must outlast the
- * step-down, but end soon enough for another member to take over if the successor fails.
+ * Before the primary steps down, every secondary except the chosen successor is frozen (kept out of elections) for this
+ * long. The freeze must outlast the step-down, but end soon enough for another member to take over if the successor
+ * fails.
  */
 const FREEZE_SECONDS = 15;
 /**
@@ -54,7 +55,7 @@ function stepDown(set: ReplicaSet): Plan {
   return { ...waiting(mongo.MongoSteppingDown({ successor: successor.peer?.name ?? successor.host })), commands };
 }
 
-/** The server rejects this reconfiguration if the configuration has changed since Perdure read it. */
+/** Plans to replace the member list. The server refuses if the configuration has changed since Perdure read it. */
 const reconfigure = ({ primary, config }: ReplicaSet, members: readonly MemberConfig[]): Plan => ({
   ...waiting(mongo.MongoReconfiguring({})),
   commands: [
@@ -114,8 +115,8 @@ export function drain(observed: Observed, task: Task): Plan {
 }
 
 /**
- * Adds the saved entry back to the configuration with priority 0. A later step restores its priority. MongoDB requires
- * these two steps in a replica set with an arbiter.
+ * Puts back the configuration entry that `drain` removed. The member is first added with priority 0, and a later call
+ * restores its priority. MongoDB requires these two steps in a replica set with an arbiter.
  */
 export function cancelDrain(observed: Observed, task: Task): Plan {
   if (task.state === undefined) return DONE;

@@ -43,8 +43,8 @@ async function askFrom(session: Session, from: Peer, others: readonly Peer[]): P
 }
 
 /**
- * Starting mongosh is costly, so a single mongosh in one pod queries all members. Any member that cannot be queried
- * from there is then queried in its own pod.
+ * Queries every member. Starting mongosh is costly, so a single mongosh in one pod tries them all first. Any member
+ * that cannot be queried from there is then queried in its own pod.
  */
 export async function askAll(session: Session): Promise<readonly Answer[]> {
   const failed = new Map<string, string>();

@@ -3,8 +3,8 @@ const env = process.env;
 const LOCAL = `127.0.0.1:${env.PERDURE_PORT}`;
 const emit = (text) => print(`perdure:${text}`);
 
-// Logs in to a shard as the cluster's members do, and returns whether that succeeded. A key file holds one key or a YAML
-// list of keys, and the server ignores white space in a key.
+// Logs in to a shard with the key file that the members use among themselves, and returns whether that succeeded. A key
+// file holds one key or a YAML list of keys, and the server ignores white space in a key.
 function logInWithKey(admin, hello) {
   if (!env.PERDURE_KEY_FILE || hello.configsvr || hello.arbiterOnly || hello.msg === 'isdbgrid') return false;
   try {
@@ -27,7 +27,7 @@ function open(address, moreOptions = {}) {
     ...moreOptions,
   };
   if (env.PERDURE_TLS === 'true') {
-    // Members are reached by IP address, which their certificates do not name.
+    // Skip the host name check, because members are reached by IP address, which their certificates do not include.
     options[env.PERDURE_TLS_INSECURE === 'true' ? 'tlsInsecure' : 'tlsAllowInvalidHostnames'] = true;
     options.tls = true;
     if (env.PERDURE_TLS_CA) options.tlsCAFile = env.PERDURE_TLS_CA;

@@ -4,13 +4,14 @@ const NOT_A_MEMBER = [93, 94];
 const NO_REPLICATION = 76;
 const NOT_ON_SHARDS = 51301;
 const USER_WRITES_BLOCKED = 2;
-// The primary may learn a secondary's position only from heartbeats, which are 2 s apart.
+// How long to wait for secondaries to catch up. The primary may not learn a secondary's position until the next
+// heartbeat, and heartbeats are 2 s apart.
 const CATCH_UP_MS = 3000;
 
 const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
 
-// Under write load, a secondary always trails the primary. So a secondary counts as caught up once it reaches the
-// position that the primary had at the first query.
+// Returns each member's state and lag. Under write load, a secondary always trails the primary's current position. So
+// lag is measured against a fixed target: the primary's position in `first`, the first replSetGetStatus reply.
 function progress(admin, first, config) {
   const own = first.members.find((member) => member.self);
   const isBehind = (member) => member.optime !== undefined && isBefore(member.optime.ts, own.optime.ts);

@@ -68,9 +68,11 @@ export function replicaSetOf(answers: readonly Answer[], peers: readonly Peer[],
 }
 
 /**
- * A pod's entry in the replica set configuration. Null if it has no entry, and undefined if that is unknown. If the pod
- * does not report its host name, `id` is used instead. If `id` is missing too, the host name is inferred from the other
- * pods' DNS names.
+ * Finds a pod's entry in the replica set configuration. Returns null if the pod has no entry, and undefined if that is
+ * unknown. The entry is looked up by the first of these that is available:
+ * - the host name that the pod reports
+ * - the host name in `id`
+ * - a host name inferred from the other pods' DNS names
  */
 export function memberFor(
   pod: string,
@@ -126,8 +128,9 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
   const others = writers.filter((each) => each !== member);
   const needed = byCount ?? Math.min(majority, writers.length);
-  // In a replica set with an arbiter, majority writes may need every data-bearing member, so no such member could ever
-  // stop. But MongoDB then defaults to `w: 1`. With that default, it is enough that all the others have caught up.
+  // In a replica set with an arbiter, majority writes may need every data-bearing member, so insisting on a majority
+  // would block all their restarts. MongoDB defaults to `w: 1` in such a replica set. If `w: 1` is the default, it is
+  // therefore enough that the other data-bearing members have caught up.
   const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
   const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
   const current = others.length - unavailable.length;

@@ -122,8 +122,8 @@ export function reportsOf(all: readonly Answer[], peers: readonly Peer[], maxLag
         : own;
     const member = memberFor(pod, set, answers);
     const mayLeave = unless(whyStaying(member, set));
-    // Before its initial sync, a member has no user accounts, so logins fail. The primary still knows that member's
-    // state.
+    // Detect an initial sync from the primary's view of the member. The member itself may reject the login, because it
+    // has not copied the user accounts yet.
     const syncing = member?.state === 'STARTUP2' && {
       value: true,
       why: mongo.MongoMemberState({ state: member.state }),

@@ -11,8 +11,9 @@ export type Flavor = 'mysql' | 'mariadb';
 export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
 
 /**
- * A member's first and latest answers. Members are not queried at the same instant, and writes continue in between. So
- * to find what member A lacks, A's latest answer is compared with member B's first answer.
+ * A member's first answer (`before`) and latest answer (`now`). Writes continue between queries, so a member can seem
+ * to lag just because it was queried earlier than another. To avoid that, one member's `now` is compared with the other
+ * member's `before`.
  */
 export interface Sample {
   readonly peer: Peer;

@@ -45,8 +45,9 @@ export const lagOf = ({ now }: Sample, { online }: Group): number =>
   sizeOf(subtract(union(...online.map(({ before }) => before.applied)), now.applied));
 
 /**
- * Returns a reason if the other members would not form a majority without this member. By default, the member is only
- * down and still counts towards the group's size. If `left` is true, it no longer counts.
+ * Returns a reason if the other members would not form a majority without this member. By default, the check assumes
+ * that the member is down but still counts towards the group's size. If `left` is true, the check assumes that the
+ * member has left, so the group is one smaller.
  */
 export function whyNeeded(sample: Sample, { view }: Group, left = false): Reason | null {
   if (entryOf(sample, view) === undefined) return null;

@@ -6,7 +6,8 @@ secret PERDURE_USERNAME MARIADB_ROOT_USER MYSQL_ROOT_USER MARIADB_MASTER_ROOT_US
 username=${secret:-root}
 secret "${PERDURE_PASSWORD_VARIABLE:-PERDURE_PASSWORD}" PERDURE_PASSWORD MARIADB_ROOT_PASSWORD MYSQL_ROOT_PASSWORD \
   MARIADB_MASTER_ROOT_PASSWORD MYSQL_MASTER_ROOT_PASSWORD MYSQL_PWD
-# A password in an option file would take precedence, so option files are read only if no password was found.
+# If a password was found above, tell the client to ignore option files such as ~/.my.cnf. A password in such a file
+# would override MYSQL_PWD.
 defaults=${secret:+--no-defaults} socket='' tls=''
 export MYSQL_PWD="$secret"
 if [ -z "${PERDURE_PORT:-}${PERDURE_TLS:-}" ] && [ -r /proc/net/unix ]; then

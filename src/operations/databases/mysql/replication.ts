@@ -1,5 +1,6 @@
 // The driver for asynchronous replication in MySQL and MariaDB. It reports the members' positions, and the DataPolicy
-// controller compares them to decide whether a member may be disrupted. The verdicts here can only veto that decision.
+// controller compares them to decide whether a member may be disrupted. The driver's own verdicts can block a
+// disruption, but never allow one.
 
 import { unless } from '../../base/member-facts.ts';
 import type { Reason } from '../../base/reason.ts';
@@ -90,8 +91,8 @@ function whyStopped({ channels }: Server): Reason | null {
 }
 
 /**
- * Builds the members' reports. `isComplete` is true if every member answered. If none of them is the primary in that
- * case, the primary must be in another StatefulSet.
+ * Builds the members' reports. `isComplete` is true if every member answered. If all answered and none is the primary,
+ * the primary is taken to run in another StatefulSet.
  */
 export function replicationReports(samples: readonly Sample[], isComplete: boolean): Record<string, Report> {
   const roleOf = (server: Server) => roleIn(samples, server, isComplete);
@@ -138,7 +139,8 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
 
 /**
  * Whether no replica appears to be ahead of the primary. A replica can look ahead just because it was queried later, so
- * a false result repeats the query. Lag is ignored here, because the policy engine queries lagging replicas again.
+ * `sampleAll` queries again if this function returns false. A replica that is behind needs no such retry, because the
+ * policy engine queries lagging replicas again anyway.
  */
 const isLevel = (samples: readonly Sample[]): boolean =>
   Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);

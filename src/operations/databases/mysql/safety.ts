@@ -54,8 +54,9 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
 export function commitOf(primary: Sample, samples: readonly Sample[], isComplete: boolean): Commit {
   const { needed = 0, clients = 0, fallsBack = false } = primary.now.semiSync ?? {};
   const members = samples.filter((each) => each.now.acknowledges && channelTo(primary, each)?.receiver === 'Yes');
-  // Infer external replicas from the primary's replica count only if every member answered. The primary keeps counting
-  // a stopped replica for a while, so a member that is down could be mistaken for an external replica.
+  // If the primary counts more replicas than the StatefulSet has, the surplus are external replicas. Conclude that only
+  // if every member answered: the primary keeps counting a stopped replica for a while, so a member that is down could
+  // be mistaken for an external replica.
   const others = isComplete ? Array.from({ length: clients - samples.length + 1 }, () => 'another replica') : [];
   return {
     needed,

@@ -75,8 +75,8 @@ const ENTITIES: Row = { lt: '<', gt: '>', amp: '&', quot: '"' };
 const ENCRYPTION_HEADER_BYTES = 512;
 
 /**
- * A write that waits longer than this counts as blocked. The value is the default timeout for a semisynchronous
- * replica.
+ * A write that waits longer than this counts as blocked. The value matches how long a primary waits for a
+ * semisynchronous replica by default.
  */
 const MAX_STALL_MS = 10_000;
 

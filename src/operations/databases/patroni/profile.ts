@@ -51,7 +51,8 @@ export const patroni: DataProfile = {
   // Assumes that members are named after their pods, as in Patroni's Kubernetes manifests.
   handOver: {
     ...switchover({ leader: '{leader}', candidate: '{candidate}' }),
-    // In synchronous mode, Patroni accepts only its synchronous standby as the candidate.
+    // If Patroni rejects the candidate, let Patroni choose. In synchronous mode, it accepts only its synchronous
+    // standby.
     otherwise: switchover({ leader: '{leader}' }),
   },
   backup: {

@@ -78,7 +78,7 @@ export const postgresqlBackup: BackupProfile = {
     load: onFiles([loadWal]),
     keptBy: 'wal_keep_size',
   },
-  // Turn off archive_mode on the restored server's command line, because a value there would override the one in
-  // postgresql.auto.conf. The pattern also matches a value that is a variable reference.
+  // A restore turns off archive_mode in postgresql.auto.conf, but the server's command line would override that file.
+  // So rewrite the setting on the command line too, even if its value is a variable such as $(ARCHIVE_MODE).
   rewrite: [{ match: String.raw`(archive[_-]mode=["']?)(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?\w+)`, to: '$1off' }],
 };

@@ -18,7 +18,7 @@ entry() {
 # Truncate the user and group IDs to the seven octal digits that a tar header allows. load.sh sets the owner anyway.
 uid=$(($(stat -c %u PG_VERSION) % 2097152)) gid=$(($(stat -c %g PG_VERSION) % 2097152)) now=$(date +%s)
 
-# A file that changes or vanishes meanwhile is no error: replaying the WAL repairs it.
+# Runs tar, and tolerates files that change or vanish during the copy. WAL replay repairs such files in a restore.
 archive() {
   if tar --version 2>/dev/null | grep -q GNU; then
     tar -cf - -b1 --warning=no-file-changed --warning=no-file-removed "$@" || [ $? = 1 ]

@@ -19,7 +19,8 @@ cd "$PGDATA" || exit 1
 if tar --version 2>/dev/null | grep -q GNU; then
   tar -xhf - --blocking-factor=128 --read-full-records --warning=no-alone-zero-block
 else
-  # Before version 15, pg_basebackup does not fill the last block of its archive, and BusyBox tar rejects that.
+  # Append zeros to the archive. Before PostgreSQL 15, pg_basebackup leaves the last block incomplete, which BusyBox tar
+  # rejects.
   { cat; head -c 1024 /dev/zero; } | tar -xhf -
 fi
 wal=$(location wal)

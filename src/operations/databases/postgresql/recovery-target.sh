@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # When PostgreSQL recovers to a time, it replays the WAL up to the first commit after that time. But dropping a database
-# or tablespace deletes the files before the commit. So recovery could replay the deletion of a DROP that committed
-# after the target time. Stopping at the last commit before the target avoids this.
-# last_commit_by TIMELINE TIME: prints the WAL position of the last commit up to TIME. If the WAL has no such DROP, it
-# prints nothing.
+# or tablespace deletes the files before the commit. So recovery could delete the files of a database that still existed
+# at the target time. Stopping at the last commit before the target avoids this.
+# last_commit_by TIMELINE TIME: prints the WAL position of the last commit up to TIME. Prints nothing if the WAL drops
+# no database or tablespace.
 last_commit_by() {
   until=$2
   set -- "pg_wal/$(printf %08X "$1")"????????????????

@@ -74,8 +74,8 @@ export interface Server {
 }
 
 /**
- * Pairs each standby with the WAL sender that serves it. This shows which server the standby follows, whereas its
- * primary_conninfo may name only a Service.
+ * Finds the server that each standby follows. The standby's primary_conninfo may just name a Service, so the standby is
+ * instead paired with one of the WAL senders that the servers list.
  *
  * Senders are matched by address and by application name. Neither is fully reliable: a proxy hides the address, and
  * several standbys can have the same name. The most reliable tests therefore come first.

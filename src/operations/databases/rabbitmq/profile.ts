@@ -23,8 +23,8 @@ const CHANGES_PER_STEP = 20;
 const UNREACHABLE_TIMEOUT_MS = 10_000;
 
 /**
- * Whether a pod's node now belongs to a different cluster. This cluster may list the node as unreachable while the pod
- * is Ready and serves clients, so such a node is asked for its own cluster ID.
+ * Whether a pod's node now belongs to a different cluster. That is suspected if the pod is Ready although this cluster
+ * cannot reach the node. The node is then asked for its cluster ID, which is compared with this cluster's ID.
  */
 async function isForeign(session: Session, member: Peer, { version }: Broker, { id }: Cluster): Promise<boolean> {
   if (!member.ready || version !== undefined || id === null) return false;
@@ -117,8 +117,8 @@ const beforeStop = action(async ({ session, peer, broker, state, cluster }) =>
 );
 
 /**
- * A node that restarts leaves maintenance mode by itself. If the restart was cancelled, the node has to be revived
- * explicitly.
+ * Ends the maintenance mode that Perdure began. A node that restarts leaves maintenance mode by itself, so this matters
+ * only if the restart or drain was cancelled.
  */
 const revive = action(async ({ session, peer, broker, state }) => {
   if (state !== OURS || peer === undefined || !broker?.running || !broker.maintenance) return { done: true };
@@ -144,8 +144,8 @@ const drain = action(async ({ session, state, cluster, via, peer, broker: known 
 });
 
 /**
- * Forgets the node only after its pod is gone. Otherwise the node would rejoin through peer discovery as soon as its
- * container restarts.
+ * Removes the node from the cluster's membership, once its pod is gone. If the pod still existed, the node would rejoin
+ * through peer discovery as soon as its container restarted.
  */
 const afterLeave = action(async ({ session, via, broker }) => {
   if (broker === undefined) return { done: true };

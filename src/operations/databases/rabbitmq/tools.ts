@@ -11,7 +11,8 @@ const DIAGNOSIS =
   's/ Please see diagnostics.*//; /^Most common reasons/,/^[^ ]*@.*:$/d; /\\* connected to epmd/d; / uses port /d';
 
 /**
- * The tools authenticate with the Erlang cookie. They use less CPU with a single Erlang scheduler and no busy waiting.
+ * Shell code that runs the RabbitMQ tool given in its arguments. There is no login step, because the tools authenticate
+ * with the Erlang cookie. The Erlang flags save CPU: they select a single scheduler and turn off busy waiting.
  */
 export const TOOL = `export RABBITMQ_CTL_ERL_ARGS="+S 1:1 +SDcpu 1:1 +sbwt none +sbwtdcpu none +sbwtdio none \${RABBITMQ_CTL_ERL_ARGS:-}"
 reply=$("$@" 2>&1) || { printf '%s\\n' "$reply" | sed '${DIAGNOSIS}' | grep . | head -n 3 | cut -c 1-300 >&2; exit 1; }

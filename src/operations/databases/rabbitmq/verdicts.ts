@@ -111,8 +111,9 @@ interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
 }
 
 /**
- * The next changes that take a node's replicas away, or why that is impossible. A queue first gets replicas on
- * remaining nodes up to its declared size, and loses its replica on this node only once the new replicas are in sync.
+ * Plans the next changes that move a node's replicas away, or explains why that is impossible. A queue first gets new
+ * replicas until the remaining nodes hold as many as the queue was declared with. Its replica on the leaving node is
+ * deleted once the new replicas are in sync.
  */
 export function planDrain(
   node: string,

@@ -17,8 +17,8 @@ if [ -r "${PERDURE_CONFIG:-}" ]; then
     esac
   done <"$PERDURE_CONFIG"
 fi
-# image NAME: sets $value to Bitnami's variable REDIS_NAME or VALKEY_NAME. A Sentinel's variables have SENTINEL_ before
-# NAME.
+# image NAME: sets $value to a variable of Bitnami's image. For example, `image PORT` reads REDIS_PORT or VALKEY_PORT.
+# For a Sentinel, it reads REDIS_SENTINEL_PORT or VALKEY_SENTINEL_PORT.
 image() { eval "value=\${REDIS_${kind}$1:-\${VALKEY_${kind}$1:-}}"; }
 tls=${PERDURE_TLS:-}
 image TLS_ENABLED
@@ -45,8 +45,8 @@ cli() {
   "$client" -p "$port" ${login:+--user "$login"} "$@"
 }
 server=$(cli INFO server 2>&1) || :
-# If the default user rejects the password, that user may be disabled. Try again as the ACL user that the container's
-# variables name.
+# If the password is rejected for the default user, that user may be disabled. Try again as the ACL user in
+# REDIS_USERNAME or VALKEY_USERNAME.
 case $login:$server in :*WRONGPASS*)
   secret REDIS_USERNAME VALKEY_USERNAME
   login=$secret

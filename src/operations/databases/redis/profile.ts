@@ -19,10 +19,14 @@ ${WRITES}
 
 /**
  * Switches over to a replica without losing writes. SENTINEL FAILOVER alone loses the writes that the old leader
- * acknowledges before it learns of the new leader. So this script pauses writes, waits until every replica that
- * Sentinel could choose has caught up, and makes the old leader a replica before writes resume. Like Sentinel, it
- * closes the clients' connections, because clients look for the new leader only when they reconnect. The pause expires
- * even if the script is killed. https://redis.io/docs/latest/commands/client-pause/
+ * acknowledges before it learns of the new leader. So this script takes these steps on the old leader:
+ * 1. Pause writes. The pause expires even if the script is killed.
+ * 2. Wait until every replica that Sentinel could choose has caught up, and then request the failover.
+ * 3. Make the old leader a replica of the new leader.
+ * 4. Close the clients' connections, as Sentinel does. Clients look for the new leader only when they reconnect.
+ * 5. End the pause.
+ *
+ * https://redis.io/docs/latest/commands/client-pause/
  */
 const HAND_OVER_REDIS = `sentinel() { cli -p 26379 SENTINEL "$@" 2>/dev/null; }
 fail() { echo "$1" >&2; exit 1; }

@@ -161,8 +161,8 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
 }
 
 /**
- * After a manual failover, the `replicaof` option on the command line may still name the former master. That member
- * would then restart as a master, and the current master would restart as its replica. This function reports that
+ * Blocks a restart that would undo a manual failover. The `replicaof` option on the command line may still name the
+ * former master. That member would then restart as a master, and the current master would restart as its replica, so
  * neither may stop.
  */
 function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {

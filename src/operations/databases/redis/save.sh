@@ -12,8 +12,8 @@ done
 cli --rdb - || {
   status=$?
   # Explain a known cause of failure: Valkey sends valkey-cli an older RDB version, which cannot hold hash fields that
-  # have an expiry. BGSAVE writes the current version, but is not run here because it overwrites the server's own RDB
-  # file.
+  # have an expiry. BGSAVE can save such fields, but it overwrites the server's own RDB file, so this script suggests
+  # BGSAVE instead of running it.
   if cli INFO keyspace | grep -q 'keys_with_volatile_items=[1-9]'; then
     echo 'valkey-cli --rdb cannot copy hash fields that have an expiry. Back up with --volumes only, after a BGSAVE unless appendonly is on' >&2
   fi

@@ -9,7 +9,8 @@ setting() {
   }
 }
 
-# Without an append-only file the latest writes survive only if Redis saves when it gets SIGTERM.
+# Prints whether Redis saves an RDB file when it gets SIGTERM: true, false, or nothing if unknown. Without an
+# append-only file, the latest writes survive a restart only through that save.
 saves_at_shutdown() {
   case $persistence in *rdb_last_bgsave_status:err*) echo false; return ;; esac
   case $(setting shutdown-on-sigterm) in *nosave*) echo false; return ;; esac
@@ -21,8 +22,8 @@ saves_at_shutdown() {
   esac
 }
 
-# Prints the value of the setting $1 in the configuration file. The running server may have a different value, but a
-# change made with CONFIG SET is lost in a restart.
+# Prints the value of the setting $1 in the configuration file. Unlike a value from CONFIG SET, which the running server
+# may be using, the file's value survives a restart.
 configured() {
   for file in "$(printf '%s\n' "$server" | tr -d '\r' | sed -n 's/^config_file://p')" /opt/bitnami/*/etc/redis.conf /opt/bitnami/*/etc/valkey.conf; do
     [ -r "$file" ] || continue

@@ -9,9 +9,11 @@ const setting = (name: string, container: Container): string | undefined =>
   new RegExp(DISCOVER[`PERDURE_${name}`]!).exec(commandLine(container))?.[1];
 
 /**
- * Returns a reason if a change to the container would make Redis start without its data. With appendonly on, Redis
- * loads only the append-only file, and starts empty if the file is missing. That harms only a master that restarts as a
- * master. A master is safe if Sentinel switches it over first, or if its slots have a replica.
+ * Returns a reason if a change to the container would make Redis start without its data. For example, if the change
+ * turns appendonly on, Redis looks for an append-only file that does not exist yet, and starts empty.
+ *
+ * The data is lost only if a master restarts as a master. So there is no objection for a replica, or for a master that
+ * is switched over first, either by Sentinel or to its replica in a Redis Cluster.
  */
 export function whyUnreadable(
   { role, term, appends, soleCopies }: MemberFacts,

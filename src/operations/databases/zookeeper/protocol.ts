@@ -24,8 +24,8 @@ export const CONNECT: string = escaped(
 );
 
 /**
- * The requests that follow CONNECT: sync, read the membership, and close the session. The sync shows that a follower
- * can reach its leader, because it answers only after a round trip to the leader.
+ * The requests that follow CONNECT: sync, read the membership, and close the session. A follower answers a sync only
+ * after a round trip to its leader, so an answer proves that the leader is reachable.
  */
 export const REQUESTS: string = escaped(
   Buffer.concat([

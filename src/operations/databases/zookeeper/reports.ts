@@ -13,9 +13,9 @@ const why = reasons({
 export const isWildcard = (host: string): boolean => /^[[\]0.:]+$/.test(host);
 
 /**
- * Whether two servers belong to different ensembles, because their configurations have no host in common. Ensembles of
- * fewer than three servers are not judged. A server may list itself as 0.0.0.0, so in an ensemble of two, each
- * configuration may name only the other server.
+ * Whether two servers belong to different ensembles, judged by whether their configurations share a host. A server may
+ * list itself as 0.0.0.0, so in an ensemble of two, each configuration may name just the other server. The result is
+ * therefore always false for an ensemble of fewer than three.
  */
 function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
   if (own === undefined || ensemble === undefined || ensemble.length < 3) return false;

@@ -46,9 +46,10 @@ const entriesIn = (config: string): readonly Entry[] =>
 const votersIn = (config: string): number => entriesIn(config).filter(({ votes }) => votes).length;
 
 /**
- * Uses the larger of two voter counts, because either source may be outdated. The configuration file may have changed
- * since the server started. The config znode may date from the last snapshot, if the server has been the leader since
- * it started.
+ * Reads the membership from the configuration file and the /zookeeper/config znode. The larger of their voter counts is
+ * used, because either may be wrong:
+ * - The file may have changed since the server started.
+ * - The znode may date from the last snapshot, if the server has been the leader ever since startup.
  */
 const membershipIn = (file: string, znode = ''): Partial<Server> => ({
   ensemble: entriesIn(file),

@@ -87,8 +87,9 @@ export function whyNoBroker(members: readonly Pick<MemberFacts, 'healthy' | 'sil
 }
 
 /**
- * Returns a reason if the backup would not cover the whole cluster. A member that is down cannot report its ID, so one
- * unidentified broker is tolerated for each such member.
+ * Returns a reason if the backup would not cover the whole cluster. Every broker ID in the cluster's description must
+ * belong to a member. A member that is down cannot report its ID, so one unmatched ID is tolerated for each such
+ * member.
  */
 export function whyNotWhole(description: string, { nodes, replicas }: Membership): string | null {
   const brokers = new Set([...names(description, 'broker'), ...names(description, 'holder')]);
@@ -139,9 +140,9 @@ export const whyUnfit = ({ replicationFactor }: Index, _: StatefulSet, members: 
   replicationFactor > members.length ? `the backup's topics need at least ${replicationFactor} brokers` : null;
 
 /**
- * Returns the record count of each partition. `isCleaned` means that retention and compaction are on, as they are after
- * a real restore. If they have already deleted records from a partition, its end offset is used as the count, because
- * that is the number of records that were written to it.
+ * Returns the record count of each partition. After a real restore, retention and compaction are on (`isCleaned`), and
+ * may already have deleted records. The count is then the partition's end offset, which equals the number of records
+ * that the restore wrote.
  */
 export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [
   ...rows(report, 'partition').map(([name = '', count = '', checksum = '', end = '']) =>

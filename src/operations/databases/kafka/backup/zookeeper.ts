@@ -1,5 +1,5 @@
-// Finds and checks the ZooKeeper ensemble of a Kafka cluster that does not use KRaft. A restore recreates the topics
-// through Kafka, so the restored ZooKeeper has to start empty.
+// Finds and checks the ZooKeeper ensemble of a Kafka cluster that does not use KRaft. ZooKeeper's data is not saved: a
+// restore starts ZooKeeper empty, and recreates the topics through Kafka.
 import { OperationError } from '../../../base/context.ts';
 import type { ClusterBackup } from '../../cluster-backup.ts';
 import { outsiderIn } from '../../zookeeper/backup/plan.ts';

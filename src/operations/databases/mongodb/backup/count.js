@@ -1,6 +1,6 @@
-// Counts the documents after the dump, and works out how many of them the dump must contain. `before` is the oplog
-// position or the counters that survey.js read before the dump. A document that exists now, and was not inserted since
-// then, existed throughout the dump.
+// Counts the documents after the dump, and works out how many of them the dump must contain: the current count, minus
+// the inserts since the dump began. The inserts are measured from `before`, which is the oplog position or the server's
+// counters, as survey.js read them before the dump.
 const before = env.PERDURE_REQUEST ? EJSON.parse(env.PERDURE_REQUEST) : undefined;
 // Sums a hash of each document's BSON, so the order of the documents does not matter. The code is a string because
 // mongosh rewrites ordinary code, which makes it slow.

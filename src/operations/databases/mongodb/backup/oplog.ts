@@ -71,8 +71,8 @@ const command = (database: string, fields: Record<string, Value>): Value =>
 const applyOps = (operations: readonly Value[]): Value =>
   command('admin', { applyOps: array(operations), bypassDocumentValidation: TRUE });
 /**
- * Strips an oplog entry down to its operation. Without the collection's UUID, the server finds the collection by name.
- * That is necessary because a restored collection has a new UUID.
+ * Strips an oplog entry down to its operation. A restored collection has a new UUID, so the UUID in the entry would not
+ * match. With the UUID removed, the server finds the collection by name.
  */
 const byName = (entry: Fields): Value =>
   document([...entry].filter(([name]) => ['op', 'ns', 'o', 'o2'].includes(name)));

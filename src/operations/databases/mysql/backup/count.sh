@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
-# Counts the rows of each table, either on the source after the dump, or on a restored server. On the source, $1 holds
-# the activity counters from before the dump. Their growth is an upper bound on the rows that any table has gained
-# since. On a restored server, $1 is empty.
-# The script also computes checksums, but only if the server is idle and runs no scheduled events. Unlike the checksums
-# inside the dump, which are compared during the load, these detect changes made after the load.
+# Counts the rows of each table. The script runs in two places:
+# - On the source, after the dump. $1 holds the activity counters from before the dump. No table can have gained more
+#   rows than those counters have grown.
+# - On a restored server. $1 is empty.
+# If the server is idle and runs no scheduled events, each table also gets a checksum. The dump contains checksums too,
+# but those are compared during the load, so they cannot detect a change after the load.
 values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
 if [ -n "$1" ]; then
   activity

@@ -37,8 +37,8 @@ export interface LogEvent {
 }
 
 /**
- * Parses a MySQL GTID set or a MariaDB GTID list. A MariaDB GTID is taken to include all earlier GTIDs with the same
- * domain and server. Keeping the servers apart makes a failover visible.
+ * Parses a MySQL GTID set or a MariaDB GTID list. A MariaDB GTID, such as 0-1-5, is read as transactions 1 to 5 of
+ * domain 0 and server 1. Each server gets its own entry in the set, so that a failover to another server is visible.
  */
 export const parseGtids = (text: string): GtidSet =>
   parseGtidSet(text.includes(':') ? text : text.replace(/(\d+-\d+)-(\d+)/g, '$1:1-$2'));

@@ -2,7 +2,7 @@
 # Prints the first line of a backup: a comment with the settings that temporary-server.sh needs.
 case $version in *MariaDB*) gtids="'OFF'" ;; *) gtids=@@gtid_mode ;; esac
 settings=$(sql --raw -e "SELECT CONCAT_WS('|', @@lower_case_table_names, @@innodb_page_size, @@innodb_data_file_path, $gtids, IFNULL(@@log_bin_basename, ''))")
-# Save this credentials file in the header, because the health check of MariaDB's official image needs it to log in.
+# The health check of MariaDB's official image logs in with .my-healthcheck.cnf, so save that file in the header.
 probe=$(sql --raw -e 'SELECT @@datadir').my-healthcheck.cnf
 if [ -r "$probe" ]; then probe=$(base64 <"$probe" | tr -d '\n'); else probe=''; fi
 # On MySQL, read mysql.plugin instead of information_schema.plugins. MySQL counts a read of the latter as inserted rows,

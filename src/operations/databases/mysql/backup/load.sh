@@ -10,9 +10,10 @@ start
 # check-values.sh and the log replay read it.
 { cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
 stop
-# For Galera, write a grastate.dat with a new cluster UUID. The start scripts of Galera charts bootstrap a cluster from
-# existing data only if that file has safe_to_bootstrap: 1. With a seqno of -1, they would run --wsrep-recover, which
-# can exhaust memory if the data files have no Galera position. So the seqno is 0.
+# For Galera, write a grastate.dat with a new cluster UUID. Two values are chosen for the start scripts of Helm charts:
+# - safe_to_bootstrap is 1. Otherwise the scripts would not bootstrap a cluster from existing data.
+# - seqno is 0. With -1, the scripts would run --wsrep-recover, which can exhaust memory if the data files have no
+#   Galera position.
 case $options in *--wsrep_on=*)
   printf 'version: 2.1\nuuid: %s\nseqno: 0\nsafe_to_bootstrap: 1\n' "$(cat /proc/sys/kernel/random/uuid)" >"$datadir/grastate.dat"
   own "$datadir/grastate.dat"

@@ -17,8 +17,8 @@ interface Place extends Coordinates {
   readonly gtids: string;
   readonly server: string;
   /**
-   * A checksum of the bytes before the offset. GTIDs alone are not enough, because a server that has lost the end of
-   * its log reuses those GTIDs for other transactions.
+   * A checksum of the bytes before the offset, used to detect a rewritten log. GTIDs cannot show a rewrite, because a
+   * server that has lost the end of its log reuses the lost GTIDs for new transactions.
    */
   readonly checksum: string;
   /** The position at which reading resumes. Every transaction before this position is in `gtids`. */

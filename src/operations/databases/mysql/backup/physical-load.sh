@@ -19,8 +19,8 @@ case $version in
     reset="${binlog:+RESET MASTER; SET GLOBAL gtid_binlog_state = $first;} SET GLOBAL gtid_slave_pos = $first;" ;;
   *)
     mkdir "$datadir/.perdure"
-    # Unpack into a subdirectory, because tar sets the mode and time of the top directory. On the root of a volume, this
-    # user might lack permission for that.
+    # tar sets the mode and time of the directory that it unpacks into. The current user may not be allowed to do that
+    # to the root of a volume, so unpack into a subdirectory.
     tar -C "$datadir/.perdure" --no-same-owner -xf -
     mv "$datadir/.perdure"/* "$datadir"
     rmdir "$datadir/.perdure"

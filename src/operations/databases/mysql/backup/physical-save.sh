@@ -6,8 +6,8 @@ datadir=${datadir%/}
 # if that is writable and on the same volume. Otherwise use the server's tmpdir.
 parent=${datadir%/*}
 [ -w "$parent" ] && [ "$(stat -c %d "$parent")" = "$(stat -c %d "$datadir")" ] || parent=${temporary%%:*}
-# Each directory is named after the ID and start time of the process that uses it. That distinguishes the leftovers of
-# killed runs from directories that are in use.
+# Remove the scratch directories of killed backups. Each directory's name has the ID and start time of its process, so a
+# directory is a leftover if no such process is running.
 name_of() { echo "$parent/perdure-backup.$1.$(cut -d ' ' -f 22 "/proc/$1/stat" 2>/dev/null)"; }
 set +f
 for old in "$parent"/perdure-backup.[0-9]*.[0-9]*; do

@@ -26,12 +26,11 @@ interface Place {
 }
 
 /**
- * Yields exactly the transactions that are in `to` and not in `from`.
+ * Yields exactly the transactions that are in the GTID set `to` and not in `from`. `known` is where this server's log
+ * ended when `from` was read. `known` is absent if `from` came from another server.
  *
  * The logs may also have transactions that were not yet committed when `to` was read. The return value is the position
- * of the first of those, where the next piece must begin.
- *
- * `known` is where this server's log ended when `from` was read. It is absent if `from` came from another server.
+ * of the first such transaction, where the next piece must begin.
  * @throws LogBroken if a wanted transaction is missing from the logs
  */
 export async function* pieceOf(

@@ -33,8 +33,8 @@ export interface Replay {
   /** The source's transactions at the end of the last piece. */
   readonly archived: GtidSet;
   /**
-   * The last GTID of the restored server. Replayed transactions are renumbered to follow this GTID, so the copy has
-   * none of the source's GTIDs.
+   * The last GTID of the restored server. Replayed transactions are renumbered to follow this GTID, so the restored
+   * server has none of the source's GTIDs.
    */
   readonly last: { readonly source: string; readonly number: bigint };
   readonly at: string | undefined;

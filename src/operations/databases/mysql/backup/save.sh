@@ -63,8 +63,10 @@ rows() {
 if is_galera; then sql -e 'SET wsrep_sync_wait = 1; BEGIN; COMMIT'; fi
 ids_before=$(table_ids)
 schema_before=$(schema "$@")
-# The dump program writes all definitions, but only the rows of the `mysql` schema, which holds the accounts. The
-# function `rows` writes the other rows. Triggers come last, so that loading the rows does not fire them.
+# Write the dump in three steps:
+# - The dump program writes the definitions, and the rows of the `mysql` schema, which holds the accounts.
+# - The function `rows` writes all other rows.
+# - The dump program writes the triggers. They come last, so that loading the rows does not fire them.
 definitions "$@" --routines --events --skip-triggers --where="HEX(DATABASE()) = HEX('mysql')"
 rows
 definitions "$@" --no-create-db --no-create-info --no-data --skip-routines --skip-events --triggers

@@ -11,10 +11,10 @@ column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))
 columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables AND NOT $external) AS listed ON id = HEX($quoted)"
 # This condition excludes generated columns, whose values are not in a dump.
 dumped="IFNULL(generation_expression, '') = ''"
-# Two SQL conditions on a JSON column, with ^ as the placeholder for the column.
-# $typed_json is true if the value changes when it is converted to text and back. For example, a decimal comes back as a
-# double. Those two can compare as equal, so their storage sizes are compared too.
-# $lossy_json is true if the dump cannot preserve such a value even by writing it as an SQL expression.
+# Two SQL conditions on a JSON column, with ^ as the placeholder for the column:
+# - $typed_json is true if the value changes when it is converted to text and back. For example, a decimal comes back as
+#   a double. A decimal and a double can compare as equal, so storage sizes are compared too.
+# - $lossy_json is true if the dump cannot preserve such a value even by writing it as an SQL expression.
 parsed='CAST(CAST(^ AS CHAR) AS JSON)'
 typed_json="(^ <> $parsed OR LOCATE('.', ^) AND (CRC32(^) <> CRC32($parsed) OR JSON_STORAGE_SIZE(JSON_ARRAY(^)) <> JSON_STORAGE_SIZE(JSON_ARRAY($parsed))))"
 case $version in 5.*) lossy_json=$typed_json ;; *) lossy_json="LOCATE('base64:type', REPLACE(^, 'base64:type15:', ''))" ;; esac

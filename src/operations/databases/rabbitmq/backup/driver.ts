@@ -22,8 +22,8 @@ set -- rabbitmqctl import_definitions "$file"`,
   TOOL,
 ]);
 /**
- * Prints where the data is. The data directory is normally BASE/NODE-NAME, and BASE is printed. If the directory is not
- * named after the node, it is printed as it is.
+ * Prints where the data is. RabbitMQ's data directory is normally named after the node, and its parent directory is
+ * then printed. Otherwise the data directory itself is printed.
  */
 const SURVEY = `Own = rabbit:data_dir(),
 io:format("~ndata\\tdata\\t~ts~n", [case filename:basename(Own) =:= atom_to_list(node()) of true -> filename:dirname(Own); _ -> Own end]).`;
@@ -35,7 +35,7 @@ const INTERNAL_EXCHANGES = `Found = [
     <- [rabbit_exchange:info(Exchange, [internal, name, type, durable, auto_delete, arguments])]],
 io:format("~nPERDURE ~s~n", [base64:encode(iolist_to_binary(rabbit_json:encode(Found)))]).`;
 
-/** Exports the definitions. The output of rabbitmqctl may also contain warnings from the Erlang runtime. */
+/** Exports the definitions, ignoring any warnings that the Erlang runtime prints before them. */
 async function exported({ text }: ClusterAccess, member: string): Promise<Export> {
   const json = /^\{".*/ms.exec(await text(member, EXPORT))?.[0];
   if (json === undefined) throw new Error('rabbitmqctl export_definitions printed no definitions');

@@ -67,8 +67,8 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
 }
 
 /**
- * Lists what the backup omits on the masters other than the first, such as ACL users. Each server has its own users,
- * and the backup's regular survey covers only the first master.
+ * Lists what the backup omits, such as ACL users, which can differ from server to server. The backup's regular survey
+ * has already reported this for the first master, so only the other masters' additional items are returned.
  */
 async function missingOnOthers(access: ClusterAccess, masters: readonly Node[]) {
   const surveys = await Promise.all(masters.map(({ name }) => access.text(name, redisBackup.survey!)));
@@ -100,8 +100,8 @@ const save: Driver['save'] = async (access) => {
     const copies = round.map(async (shard) => {
       counts[shard] = await copy(masters[shard]!.name, shard);
     });
-    // Wait for all copies to end before reporting a failure. A failure deletes the unfinished backup, and no copy may
-    // still be writing to it then.
+    // Wait for all copies to end before reporting a failure. Otherwise the unfinished backup would be deleted while
+    // other copies were still writing to it.
     await Promise.allSettled(copies);
     await Promise.all(copies);
   }

@@ -29,9 +29,9 @@ function memberAt(host: string, heard: readonly Heard[]): string | undefined {
 }
 
 /**
- * Checks `master` against the Sentinels' announcements. Only announcements with the highest configuration epoch count.
- * The result is empty if a majority of the Sentinels names this master. It is also empty if no Sentinel watches the
- * members.
+ * Checks `master` against the Sentinels' announcements with the highest configuration epoch. The result is empty if a
+ * majority of the Sentinels confirms `master`, or if there are no Sentinels. Otherwise the result is a refusal if a
+ * Sentinel names another member, and a warning if none does.
  */
 export function judgeMaster(master: string, heard: readonly Heard[]): { refusal?: string; warning?: string } {
   const hellos = heard

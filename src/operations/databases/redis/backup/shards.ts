@@ -43,7 +43,7 @@ export function whyNotWhole(nodes: readonly Node[]): string | undefined {
 /**
  * Detects keys that a master holds in a slot that it does not serve, as after an abandoned migration. After a restore,
  * the master would claim that slot at startup, and the real owner would delete its own keys in the slot. `counts` has
- * one line for each slot.
+ * the master's number of keys in each slot, one per line.
  */
 export function whyStrayKeys({ name, ranges }: Node, counts: string): string | undefined {
   const lines = counts.trim().split('\n');

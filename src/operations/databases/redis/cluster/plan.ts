@@ -40,8 +40,8 @@ function batchOf({ slots, keys, dataBytes }: Node): number {
 const hasRoom = (to: Node, from: Node, slots: number): boolean => to.freeBytes >= (from.dataBytes * slots) / from.slots;
 
 /**
- * Finishes an interrupted batch of slot moves from `master`. Other migrations were not started by Perdure, and are left
- * alone.
+ * Plans what to do about slots that are still migrating. If they all involve `master`, they are taken for an
+ * interrupted batch of Perdure's, which is then finished. Any other migration is left alone, and blocks the plan.
  */
 function openSlots(master: Node | undefined, nodes: readonly Node[]): Move | undefined {
   const migrating = nodes.filter(({ masterId, open }) => masterId === null && open.length > 0);
@@ -88,9 +88,9 @@ function spareIn({ nodes }: Cluster): Node | undefined {
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  // A leaving replica normally needs a replacement, unless it is the only replica in the cluster. That happens when a
-  // cluster without replicas is scaled down, because a master turns into a replica on losing its last slot. No shard
-  // has relied on such a replica.
+  // A leaving replica normally needs a replacement. The exception is a cluster that runs without replicas. There, a
+  // leaving master turns into the cluster's only replica when it loses its last slot. No shard has relied on that
+  // replica, so it is not replaced.
   const replicas = master.view.filter(({ masterId }) => masterId !== null);
   const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
   if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
@@ -154,8 +154,8 @@ export function layoutOf(member: string, nodes: readonly Node[]): Layout {
 }
 
 /**
- * Plans the next step that makes a member a full member again after its scale-down was cancelled. Returns undefined if
- * nothing is left to do.
+ * Plans the next step of undoing a cancelled scale-down: the member rejoins the cluster, and its shard gets back as
+ * many slots as `layout` recorded. Returns undefined if nothing is left to do.
  */
 export function nextToReturn(member: string, layout: Layout | undefined, { nodes }: Cluster): Move | undefined {
   const node = nodes.find(({ name }) => name === member);
@@ -165,8 +165,8 @@ export function nextToReturn(member: string, layout: Layout | undefined, { nodes
   if (layout === undefined || layout.slots === 0) return undefined;
   const candidates = nodes.filter((each) => each.masterId === null && layout.shard.includes(short(each)));
   const home = least(candidates, ({ slots }) => -slots);
-  // If the drain already moved all slots away, Redis has turned the shard's master into a replica. A replica counts as
-  // a full member, so there is nothing left to undo.
+  // If the drain already moved all slots away, Redis has turned the shard's master into a replica of another shard. The
+  // undo accepts that, and does not recreate the shard.
   if (home === undefined) return undefined;
   const open = openSlots(home, nodes);
   if (open !== undefined) return open;

@@ -116,7 +116,8 @@ const afterLeave: Action = async (session, { id }) => {
   const missing = session.absent[0] ?? silent?.name;
   if (missing !== undefined)
     throw new Error(`${missing} cannot be told to forget it: ${others[missing]?.silent ?? 'it is not running'}`);
-  // If the removed member never responded, its ID is unknown. It then appears only as a failed node without slots.
+  // If the removed member never responded, its ID is unknown. In that case, forget the failed nodes that have no slots,
+  // because that is how CLUSTER NODES lists a removed member.
   const failed = nodes.flatMap(({ view }) =>
     view.filter((entry) => isFailing(entry) && entry.slots === 0).map((entry) => entry.id),
   );
@@ -124,8 +125,8 @@ const afterLeave: Action = async (session, { id }) => {
   const pending = nodes.flatMap((node) =>
     gone.filter((each) => knows(node, each)).map((each) => [node, each] as const),
   );
-  // The step fails only if every command fails. Since Redis 7.2, CLUSTER FORGET spreads by gossip, so a member may
-  // already have forgotten the node, and then returns an error.
+  // Since Redis 7.2, CLUSTER FORGET spreads by gossip. A member that has already forgotten the node returns an error,
+  // so the step fails only if every command fails.
   const results = await Promise.allSettled(
     pending.map(([node, each]) => run(session, node, 'CLUSTER', 'FORGET', each)),
   );

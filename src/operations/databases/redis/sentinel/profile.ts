@@ -55,7 +55,10 @@ async function observe(session: Session): Promise<Record<string, Report>> {
   return Object.fromEntries(reports);
 }
 
-/** Resets one Sentinel at a time until none counts the member's former ID. */
+/**
+ * Makes the Sentinels forget `id`, the ID of a Sentinel that was removed or has restarted with a new ID. A Sentinel
+ * remembers its peers until it is reset. Each call resets at most one Sentinel that still lists `id`.
+ */
 const forget: Action = async (session, { id }) => {
   const { all, others } = await survey(session);
   if (all.some((each) => each.id === id)) return { done: true };

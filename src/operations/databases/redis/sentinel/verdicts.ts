@@ -93,8 +93,8 @@ export function whyMasterDown({ masters }: Sentinel): Reason | null {
 }
 
 /**
- * Returns a reason if the other Sentinels could not fail over without this Sentinel. A failover needs the configured
- * quorum. It also needs a majority of all Sentinels that its leading Sentinel has ever seen.
+ * Returns a reason if the other Sentinels could not fail over without this Sentinel. A failover needs both the
+ * configured quorum and a majority of the known Sentinels. A Sentinel that is down or gone still counts as known.
  */
 export function whyNotStop(
   { id, masters }: Pick<Sentinel, 'id' | 'masters'>,
@@ -137,9 +137,10 @@ export function whyNotLeave(member: string, all: readonly Sentinel[]): Reason | 
 
 /**
  * Chooses the next Sentinel to reset, so that it forgets the peer with this `id`. Without an ID, any peer that is down
- * is forgotten. Returns undefined once all Sentinels have forgotten the peer. If the reset must wait, returns only the
- * reason. A reset must wait while a master is down: it also erases the list of replicas, which only a running master
- * can supply again.
+ * is forgotten. Returns undefined once all Sentinels have forgotten the peer.
+ *
+ * A reset also erases the Sentinel's list of replicas, which the Sentinel has to fetch from the master again. So while
+ * a master is down, the result has no `reset`, and `why` explains the wait.
  */
 export function nextReset(
   id: string | undefined,

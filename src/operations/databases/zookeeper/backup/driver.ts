@@ -123,8 +123,8 @@ const save: Driver['save'] = async (access) => {
   if (answers.every((answer) => answer === ''))
     throw new Error(`the latest snapshots of ${member} are truncated or unreadable (${snapshots.join(', ')})`);
   for (const file of snapshots) await access.save(file, member, SAVE_SNAPSHOT, { file });
-  // A snapshot includes some writes that were made while it was being taken. It is consistent only together with the
-  // log up to the time when it was finished.
+  // A snapshot includes some of the writes that were made while it was being taken, so it is inconsistent without the
+  // log of those writes. Read the leader's position now, after the snapshots, and save the log at least that far.
   const zxid = await position();
   await untilLogged(access, member, zxid);
   // Include the earlier file listing, so that the backup fails if a needed log has been purged in the meantime.
@@ -163,8 +163,9 @@ const restore: Driver['restore'] = async (access) => {
 };
 
 /**
- * Counts the restored znodes, and checks that the replay reached the backup's transaction. The snapshots' file names
- * show that: after replaying the log, the first leader writes a snapshot that is named after the last transaction.
+ * Counts the restored znodes, and checks that the log was replayed up to the backup's transaction, `index.zxid`. After
+ * the replay, the first leader writes a snapshot that is named after the last transaction, so the check reads the
+ * snapshots' file names.
  */
 const count: Driver['count'] = async (access) => {
   const { index, members } = access;

@@ -49,7 +49,8 @@ async function dump({ checksums, snapshotsCapped }) {
     counts.push(await about(each, scan(router, each, concern, checksums, writeFrame).catch(explainLostHistory)));
     writeFrame([]);
   }
-  // A collection that was dropped, renamed or moved after the snapshot may have been read as empty.
+  // Fail if the schema has changed since the snapshot. A collection that was dropped, renamed or moved in the meantime
+  // may have been read as empty.
   const changed = firstChanged(schema, await readSchema(router));
   if (changed) throw new Error(`the schema of ${changed.ns} changed during the copy. Back up again after the change`);
   return {

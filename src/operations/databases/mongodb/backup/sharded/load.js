@@ -112,9 +112,10 @@ async function loadDocuments({ client, isLoggedIn }, { database, name, type }) {
   if (sent.reason) throw sent.reason;
 }
 
-// Adds the users and roles with the command that mongorestore uses. The user that this script is logged in as keeps its
-// current ID and password, so that this connection and the restored Secret stay valid. That user also keeps its
-// current roles until the last step, because its saved roles may allow only backups.
+// Adds the backup's users and roles, with the command that mongorestore uses. The user that this script is logged in as
+// is treated differently:
+// - It keeps its current ID and password, so that this connection and the restored Secret stay valid.
+// - It gets its saved roles only in the last step, because those roles may not permit a restore.
 async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configServer) {
   const admin = client.db('admin');
   const own = isLoggedIn && (await admin.collection('system.users').findOne({ _id: `admin.${env.PERDURE_USERNAME}` }));

@@ -1,5 +1,6 @@
-// Builds the commands that run this folder's JavaScript files in a pod. The files are plain Node.js, and use the driver
-// inside mongosh. mongosh's own API would decode every document, and mongosh would rewrite the code, which is slow.
+// Builds the commands that run this folder's JavaScript files in a pod. Ordinary mongosh scripts are slow, because
+// mongosh rewrites their code and decodes every document. So these files run as plain Node.js inside mongosh, and call
+// its bundled MongoDB driver directly.
 import { assign, shell } from '../../../shell/script.ts';
 import { LOGIN, withConnect } from '../../client.ts';
 import catalog from './catalog.js?raw' with { type: 'text' };

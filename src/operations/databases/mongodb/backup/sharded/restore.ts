@@ -15,7 +15,8 @@ interface Initiated {
 }
 
 /**
- * A router may crash until its config servers are set up. This timeout allows for the back-off before its next restart.
+ * How long to wait for each set-up step. A router may crash until its config servers are set up, so this timeout must
+ * outlast the kubelet's restart back-off.
  */
 const START_MS = 10 * 60_000;
 

@@ -1,5 +1,5 @@
-// Backs up a sharded cluster with snapshot reads. MongoDB's procedure for mongodump would block all writes during the
-// copy, and a killed backup would leave the cluster locked.
+// Backs up a sharded cluster with snapshot reads. MongoDB's procedure for mongodump is not used, because it locks the
+// cluster against writes during the copy, and a killed backup would never release the lock.
 import type { CountRow, SaveAccess, Saved } from '../../../cluster-backup.ts';
 import { askAll } from '../../client.ts';
 import { findRouters } from './discover.ts';

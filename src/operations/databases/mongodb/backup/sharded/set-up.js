@@ -9,7 +9,8 @@ async function within(seconds, attempt) {
     }
 }
 
-// MongoDB lets a client on the server's own host create the first user.
+// Returns a connection that is logged in, and creates the user if necessary. MongoDB lets a client on localhost create
+// the first user without a login.
 async function withFirstUser(server) {
   if (server.isLoggedIn) return server;
   await server.run({ createUser: env.PERDURE_USERNAME, pwd: env.PERDURE_PASSWORD, roles: ['root'], ...MAJORITY });
@@ -38,8 +39,8 @@ async function initiate({ name, hosts, isConfig, needsUser }) {
   return { hosts: [...hello.hosts, ...(hello.passives ?? [])], primary: hello.primary };
 }
 
-// Adds the shards to the router's cluster. Returns false, and adds none, unless the router's config servers are the
-// restored pods. `configServer` is the address of their primary.
+// Adds the shards to the router's cluster. `configServer` is the address of the restored config servers' primary. If
+// the router uses other config servers, such as the source's, this function adds nothing and returns false.
 async function addShards({ shards, configServer, sourceId, compatibility, logsIn }) {
   const first = await within(60, () => connect());
   const router = logsIn ? await withFirstUser(first) : first;
