@@ -84,8 +84,8 @@ const withMissing = (survey: Survey, { missing = [], isConsistent }: Saved<unkno
 });
 
 /**
- * Picks the pod in which to run the survey, the profile's command that reports where the database keeps its data. The
- * member that the backup driver named is preferred if it is among `pods`. Otherwise a member that responded is used.
+ * Picks the pod that runs the profile's `survey` command, which reports where the database keeps its data. Prefers the
+ * member named in the backup driver's result, then any member that responded, then the first of `pods`.
  */
 const surveyedPod = (pods: readonly Pod[], { member }: Saved<unknown>, { members }: SetDataFacts): Pod =>
   [member, ...members.filter(({ silent }) => !silent).map(({ name }) => name)].flatMap((name) =>
@@ -120,8 +120,8 @@ async function readSets(context: Context, { set, profile, knownPartners }: Clust
 }
 
 /**
- * An older Node.js cannot write zstd, so the destination falls back to gzip. This function switches it to zstd if the
- * members can compress the data in their own containers.
+ * Chooses the backup's compression. The destination has fallen back to gzip if this Node.js is too old to write zstd.
+ * It is switched back to zstd if the members can run zstd in their own containers.
  */
 async function destinationFor(
   context: Context,

@@ -39,8 +39,10 @@ async function surveySource(context: Context, source: Source): Promise<Surveyed>
 type Copied = { readonly data: StoredFile; readonly messages?: string } & Pick<BackupStatus, 'databaseFiles'>;
 
 /**
- * Copies a database. If possible, restic reads the volumes directly. Otherwise the data streams through this process. A
- * restic copy calls `onFixed` as soon as no further write can enter the backup.
+ * Copies a database into the store, in one of two ways:
+ * - If possible, restic reads the volumes directly from a mover pod. `onFixed` is then called as soon as no further
+ *   database write can enter the backup.
+ * - Otherwise the output of the profile's `save` command streams through Perdure, and `onFixed` is not called.
  */
 async function copyDatabase(
   context: Context,
@@ -109,8 +111,9 @@ export async function copyOtherClaims(
 }
 
 /**
- * Chooses the compression, which must be the same for all files of a backup. If this process cannot write zstd, zstd is
- * used only when every file comes from the member's container, which then compresses it.
+ * Chooses the compression, which must be the same for all files of a backup. The destination has fallen back to gzip if
+ * this Node.js is too old to write zstd. It is switched back to zstd if every file comes from the member's container,
+ * and that container can run zstd.
  */
 async function destinationFor(
   { set, member, container, survey }: Surveyed,

@@ -32,8 +32,9 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
 
 /**
  * Whether to back up a clustered database by copying its claims, even though it has a backup driver. Copying is the
- * default whenever hooks or snapshots make the copy a valid backup. Users' scripts rely on that default, because a copy
- * can be restored by member or by path, and works in setups that the driver refuses.
+ * default whenever hooks or snapshots make the copy a valid backup. The default must stay, because users' scripts rely
+ * on two advantages of a copy: one member or path can be restored on its own, and copying works in setups that the
+ * driver refuses.
  */
 async function prefersClaims(context: Context, { set, profile }: Workload, options: SaveOptions): Promise<boolean> {
   if (profile?.clusterBackup === undefined) return false;

@@ -26,8 +26,10 @@ export interface SaveOptions extends VolumeOptions {
    */
   readonly valueChecksums?: boolean | undefined;
   /**
-   * `auto`, the default: copies the claims that the database's own backup does not cover. `none`: copies no claim. `only`: copies all
-   * claims instead of taking the database's own backup.
+   * Which claims are copied:
+   * - `auto` (the default): the claims that the database's own backup does not cover.
+   * - `none`: no claims.
+   * - `only`: all claims, instead of taking the database's own backup.
    */
   readonly volumes?: 'auto' | 'none' | 'only' | undefined;
 }
@@ -39,18 +41,19 @@ export interface SaveOrder {
   readonly holdsUntil: string;
   readonly options: SaveOptions;
   /**
-   * The objects in which the stopped members recorded their leader. They are saved with the manifests. Without them, a
-   * stale member that starts first after a restore could be elected.
+   * The API objects in which the members recorded their leader before they stopped. These objects are saved with the
+   * manifests. Otherwise a stale member that starts first after a restore could be elected.
    */
   readonly leaderRecords?: readonly KubeObject[];
   /**
-   * The claims and objects that a restore replaced and kept. They are saved instead of those that the workload uses
-   * now. Kept claims are renamed, so `claims` maps each claim's current name to its original name.
+   * The old claims and objects that a restore took out of service but kept. If given, they are saved instead of the
+   * workload's current claims and objects. The restore renamed the old claims, so `claims` maps each one's present name
+   * to its original name.
    */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /**
-   * The claims that another part of the same backup holds. The value is null if that part has all files, and otherwise
-   * the reason why some are missing.
+   * An application backup has one part per workload. This map has the claims that other parts have saved, by name. Each
+   * value says why some of the claim's files are missing, or is null if none is missing.
    */
   readonly savedClaims?: ReadonlyMap<string, string | null>;
 }

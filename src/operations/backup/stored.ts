@@ -35,8 +35,9 @@ function asSaved({ status, ...rest }: Backup): Backup {
 }
 
 /**
- * Returns the secret keys for a backup, or null if it is not encrypted. If the user gave a key, the backup must be
- * encrypted. Otherwise anyone who can write to the store could replace it with unencrypted data of their own.
+ * Returns the secret keys for a backup, or null if the backup is not encrypted. Throws if the user gave a key for an
+ * unencrypted backup. Without that check, anyone who can write to the store could replace an encrypted backup with
+ * unencrypted data of their own.
  */
 function identitiesFor(backup: Backup, keyFile: string | undefined): readonly Identity[] | null {
   const isEncrypted = backup.spec.encryption !== undefined;

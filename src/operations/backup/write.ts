@@ -19,7 +19,7 @@ export interface Destination {
   /** The public keys to encrypt for, or null if the backup is not encrypted. */
   readonly recipients: readonly Buffer[] | null;
   readonly compression?: Compression | undefined;
-  /** True if `compression` is gzip only because this process cannot write zstd. */
+  /** True if `compression` fell back to gzip because this version of Node.js cannot write zstd. */
   readonly prefersZstd?: boolean;
 }
 
@@ -160,8 +160,8 @@ export async function writeBackup(
     const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
-    // An encrypted backup also stores its description among the encrypted manifests. Someone without the key therefore
-    // cannot pass off other data under this description.
+    // The description is stored in plain text, so someone without the key could edit it to match other data. An
+    // encrypted backup therefore keeps a second copy among its encrypted manifests, and a restore compares the two.
     const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
     const readable: Backup =
       recipients === null

@@ -19,13 +19,13 @@ const onFiles = (...scripts: readonly string[]): readonly string[] =>
 const VALUE = String.raw`(?:\$\([^()]*\)|\$\{[^{}]*\}|\$?[\w.-]+)`;
 
 /**
- * Setting the parameters in `WORKERS` to 0 stops subscriptions, pg_cron and TimescaleDB's jobs. Archiving and standby
- * mode are not listed, because every restore turns them off.
+ * The PostgreSQL parameters that are set to 0 to stop subscriptions, pg_cron and TimescaleDB's jobs. WAL archiving and
+ * standby mode need no entry, because every restore turns them off.
  */
 const WORKERS = ['max_logical_replication_workers', 'cron.launch_active_jobs', 'timescaledb.max_background_workers'];
 const postgresql: Quiet = {
-  // Rewrite the parameters on the command line too, because they would override the values written to
-  // postgresql.auto.conf.
+  // `command` below sets the parameters in postgresql.auto.conf. Values on the server's command line would override
+  // that file, so rewrite those values to 0 as well.
   rewrite: [{ match: `(?<=(?:${WORKERS.join('|')})=["']?)${VALUE}`, to: '0' }],
   command: onFiles(
     postgresqlTarget,
@@ -44,9 +44,9 @@ const mariadb: Quiet = {
 };
 
 /**
- * A persisted option that turns off MySQL's event scheduler, which is on by default. MySQL reads persisted static
- * options as if they came last on its command line, so they override other settings. The timestamp is large because
- * MySQL rejects an entry whose timestamp is too small.
+ * An entry for mysqld-auto.cnf that turns off MySQL's event scheduler, which is on by default. The entry overrides
+ * other settings, because MySQL reads that file's static options as if they came last on the command line. `Timestamp`
+ * is large because MySQL rejects an entry whose timestamp is too small.
  */
 const NO_EVENTS = {
   event_scheduler: { Value: 'OFF', Metadata: { Timestamp: 1e15, User: 'perdure', Host: 'localhost' } },
@@ -66,8 +66,8 @@ const redis: Quiet = {
 };
 
 /**
- * Keyed by profile name. MongoDB and etcd need no entry, because they are restored as new clusters and run no scheduled
- * jobs.
+ * How to turn off each database's background work, keyed by profile name. MongoDB and etcd need no entry, because they
+ * are restored as new clusters and run no scheduled jobs.
  */
 export const QUIET: ReadonlyMap<string | undefined, Quiet> = new Map(
   Object.entries({

@@ -40,8 +40,8 @@ export interface BackupProfile {
   /** Prints where the running database keeps its data, and what `save` leaves out. */
   readonly survey?: Command;
   /**
-   * Built-in profiles only: confirms the leader with the external service that elects it, such as Redis Sentinel.
-   * Rejects if that service names another member. Returns a warning if it confirms no leader.
+   * Built-in profiles only: checks `leader` against the external service that elects leaders, such as Redis Sentinel.
+   * Rejects if the service names another member. Returns a warning if the service cannot confirm any leader.
    */
   readonly confirmLeader?: (session: Session, leader: string) => Promise<string | undefined>;
   /** Prints the data. */
@@ -54,16 +54,18 @@ export interface BackupProfile {
    */
   readonly verbatim?: boolean;
   /**
-   * Prints how much data the database holds. It first runs after `save`, with the `{state}` that `survey` printed. It
-   * runs again after a restore, without `{state}`. `{checksums}` is `true` to request checksums of the values, even
-   * costly ones.
+   * Prints how much data the database holds. The command runs at two points:
+   * - On the source, after `save`. `{state}` is the state that `survey` printed.
+   * - On the restored database, without `{state}`.
+   * If `{checksums}` is `true`, the command should add checksums of the values, even if they are costly to compute.
    */
   readonly count?: Command;
   /** Loads the output of `save` onto new volumes, at the `{locations}` that the survey reported. */
   readonly load: Command;
   /**
-   * True if members cannot copy the data from the first member. `load` then runs for each member, and all start
-   * together. `load` also gets `{members}`, their pod names, and `{token}`, which identifies the restore.
+   * Normally a restore loads the first member, and the others copy the data from it. Set this if they cannot. `load`
+   * then runs for each member, and all members start together. `load` gets two more placeholders: `{members}` has the
+   * pod names, and `{token}` identifies the restore.
    */
   readonly loadsEveryMember?: boolean;
   /** True if `load` looks up the member's own DNS name, although cluster DNS has no such record during the load. */
@@ -87,8 +89,8 @@ export interface BackupProfile {
   /** False if a restored database does not report the position that its source had. */
   readonly keepsPosition?: boolean;
   /**
-   * How the log is archived and replayed. Only a built-in profile can have a log driver, and it then needs no `recover`
-   * command.
+   * How the log is archived and replayed. A user-defined profile gives commands. A built-in profile may give a
+   * `LogDriver` instead, which makes the `recover` command unnecessary.
    */
   readonly log?: LogCommands | LogDriver;
   /** Replacements to apply to the commands, variables and configuration of a restored set. */

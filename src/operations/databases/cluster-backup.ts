@@ -1,5 +1,5 @@
-// The interface for backup drivers. A database needs a driver if it has no single leader to copy. It also needs one if
-// it is restored through its running servers.
+// The interface for backup drivers, which coordinate a backup across members. A database needs a driver if it has no
+// single leader to copy, or if its data is restored through its running servers.
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile, Command } from './backup-profile.ts';
@@ -43,7 +43,10 @@ export interface SaveAccess extends ClusterAccess {
   readonly metadataStore?: string | undefined;
   /** `counts` is false with `--no-counts`. `checksums` is true if checksums are wanted even where they are costly. */
   readonly wants: { readonly counts: boolean; readonly checksums: boolean };
-  /** Stores what a command prints. The file name has only letters, digits, dots and hyphens, and is not encrypted. */
+  /**
+   * Stores a command's output as a file of the backup. The name `file` may contain only letters, digits, dots and
+   * hyphens. The name stays readable even if the backup is encrypted.
+   */
   save(file: string, member: string, command: Command, values?: Values): Promise<void>;
   /**
    * Registers a clean-up that runs after `save`, even if the backup fails or is cancelled. Clean-ups run in reverse
@@ -114,9 +117,9 @@ export interface BackupDriver<Index = unknown> {
    */
   startsLate?(index: Index, member: string): boolean;
   /**
-   * Runs once all members have started, and returns when the database serves the data. Before it writes, it must prove
-   * that the members have not joined another cluster, such as the source. It runs again after an interruption. Clients
-   * may have written to the database by then.
+   * Called after all members have started, and resolves when the database serves the data. An implementation must:
+   * - Prove, before writing anything, that the members have not joined another cluster, such as the source.
+   * - Be safe to call again after an interruption, when clients may already have written to the database.
    */
   restore(access: RestoreAccess<Index>): Promise<void>;
   /** Reads all data of the restored database. `checksums` is true if the backup recorded checksums. */
@@ -144,8 +147,9 @@ export interface PartialScope {
 }
 
 /**
- * Describes how a database is backed up by a `BackupDriver`. Only built-in profiles can have a driver. These backups
- * are stored in version 4 of the backup format. A restore or restore test of such a backup starts every member.
+ * Describes how a database is backed up by a `BackupDriver`. A driver is code, so built-in profiles can have one but
+ * user-defined profiles cannot. A driver's backups use version 4 of the backup format, and restoring or testing one
+ * starts every member.
  */
 export interface ClusterBackup
   extends Omit<BackupProfile, 'save' | 'load' | 'read' | 'count' | 'files' | 'loadsEveryMember'> {

@@ -104,7 +104,7 @@ function lossOf(
 
 /**
  * Checks for data loss when the image's data directory is not known. The data is assumed to be safe if a persistent
- * volume is mounted at one of the database's usual paths, or at a path that a setting names.
+ * volume is mounted at one of the database's usual paths, or at a path that appears in the container's settings.
  */
 function lossAtUsualPaths(database: Database, container: Container, set: StatefulSet, world: World): DataLoss | null {
   const usual = atUsualPaths(database, container);

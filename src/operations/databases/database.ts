@@ -6,8 +6,8 @@ import type { DataProfile } from './profile.ts';
 export interface Database {
   readonly name: string;
   /**
-   * Matches image names without registry, path and tag. A match only identifies the database. Queries and backups go by
-   * the separate list of images in `profile`.
+   * Recognizes the database by its image name, without registry, path and tag. A match does not enable queries or
+   * backups: `profile` has a separate list of the images that support those.
    */
   readonly images: RegExp;
   /** Matches the file name of the server executable. */
@@ -21,7 +21,7 @@ export interface Database {
    * configuration as text: its variables (one per line), its command line and its configuration files.
    */
   readonly role?: (container: Container, settings: string, setName: string) => Partial<Role>;
-  /** For an image that ships two databases, returns the other database if the container runs that database instead. */
+  /** Some images ship a second database. Returns that second database if it is the one that the container runs. */
   readonly runsInstead?: (container: Container) => Database | undefined;
   /**
    * True if the program can also run without state. It then counts as a database only in a StatefulSet that has
@@ -54,8 +54,8 @@ export interface Database {
   /** How to query and back up the database. Only for databases that were tested with the real server. */
   readonly profile?: DataProfile;
   /**
-   * Profiles for other modes of the same images, such as MySQL Group Replication. They are matched before `profile`. A
-   * query of a running member may also reveal that one of them applies.
+   * Profiles for other modes of the same images, such as MySQL Group Replication. A variant that matches the container
+   * takes precedence over `profile`. A variant can also be chosen later, if querying a running member reveals its mode.
    */
   readonly variants?: readonly DataProfile[];
   /** What `perdure simulate` assumes about failover in a StatefulSet that uses `profile`. */
@@ -97,8 +97,11 @@ export interface DirectorySettings {
   /** Matches a configuration file. */
   readonly file?: RegExp;
   /**
-   * By default, variables take precedence over files. With `file-only`, a mounted configuration file disables the
-   * variables and the image's defaults. The image uses those only to generate a file when none is mounted.
+   * Whether environment variables or configuration files take precedence:
+   * - Unset: the variables do.
+   * - `file-first`: the files do.
+   * - `file-only`: if a file is mounted, the variables and the image's defaults are ignored. This is for images that
+   *   use them solely to generate a configuration file when none is mounted.
    */
   readonly precedence?: 'file-first' | 'file-only';
 }

@@ -44,9 +44,11 @@ export interface Session {
   readonly maxLag: number;
   /**
    * Runs a command in the database's container and returns its output. If the command fails, rejects with the end of
-   * its standard error. The command gets the `connection` overrides as environment variables: PERDURE_PORT,
-   * PERDURE_USERNAME, PERDURE_PASSWORD or PERDURE_PASSWORD_FILE or PERDURE_PASSWORD_VARIABLE, PERDURE_TLS (true or
-   * false), PERDURE_TLS_CA, PERDURE_TLS_CERT, PERDURE_TLS_KEY and PERDURE_TLS_INSECURE (true).
+   * its standard error. The command gets the `connection` overrides as environment variables:
+   * - PERDURE_PORT and PERDURE_USERNAME
+   * - PERDURE_PASSWORD, PERDURE_PASSWORD_FILE or PERDURE_PASSWORD_VARIABLE
+   * - PERDURE_TLS (true or false) and PERDURE_TLS_INSECURE (true)
+   * - PERDURE_TLS_CA, PERDURE_TLS_CERT and PERDURE_TLS_KEY
    */
   exec(member: Peer, command: readonly string[], options?: ExecOptions): Promise<string>;
   /** A GET or POST through `pods/proxy`, which cannot carry credentials. The response must be JSON. */
@@ -104,9 +106,9 @@ export interface Step {
 }
 
 /**
- * One step of an action. It reads the database's state, makes some progress, and returns within a minute or so. It is
- * called repeatedly until it reports `done`, and perhaps afterwards, so it must be idempotent. An undo action must
- * succeed even if the original action changed nothing.
+ * Performs one step of an action: reads the database's state, makes some progress, and returns within about a minute.
+ * The function is called until it reports `done`, and may be called again after that, so it must be idempotent. An
+ * action that undoes another, such as `cancelDrain`, must succeed even if there is nothing to undo.
  */
 export type Action = (session: Session, task: Task) => Promise<Step>;
 

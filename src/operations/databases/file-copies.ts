@@ -5,8 +5,10 @@ import { type DataProfile, ownBackupOf } from './profile.ts';
 /** The conditions under which a copy of a database's files is a valid backup, according to the database's manual. */
 export interface FileCopyRule {
   /**
-   * `stopped`: the copy is valid only if no member is running. `atomic`: a snapshot is valid too, if the member has
-   * only one claim.
+   * When a copy is valid:
+   * - `never`: in no case.
+   * - `stopped`: if no member is running.
+   * - `atomic`: if no member is running, or if the copy comes from a snapshot of the member's only claim.
    */
   readonly needs: 'never' | 'stopped' | 'atomic';
   readonly because: string;
@@ -55,8 +57,8 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
 };
 
 /**
- * The databases whose members store their peers' addresses in their data. Quorum-based databases all do so too, and
- * need not be listed.
+ * The databases whose members store their peers' addresses in their data. Quorum-based databases need no entry, because
+ * `storesPeers` assumes that all of them store such addresses.
  */
 const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
 
@@ -70,9 +72,9 @@ export function fileCopyRuleFor(set: StatefulSet, profile: DataProfile | undefin
 }
 
 /**
- * Whether a database's files may hold the addresses of its members. A server that starts on a copy of the files could
- * then connect to the source, even if it has a new address itself. A restore prevents that for a database-native
- * backup, but not for copied files.
+ * Whether a database's files may hold the addresses of its members. A server that starts on a copy of such files could
+ * connect to the source cluster, even if the server itself has a new address. Restoring a database-native backup guards
+ * against such connections, but restoring copied files does not.
  */
 export const storesPeers = (set: StatefulSet, profile: DataProfile | undefined): boolean =>
   ownBackupOf(profile) !== undefined ||

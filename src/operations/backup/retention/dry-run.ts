@@ -30,8 +30,8 @@ export async function planRetention(
     const subject = await (isApplication ? findApplication(context, options) : findWorkload(context, options));
     const { name, holdsUntil } = await freeName(context, store, statefulSet);
     const backups = (await backupsIn(store, statefulSet)).map(({ backup }) => backup);
-    // Fall back to the newest backup if there is no good backup. Even if it failed its restore test, it shows what a
-    // new backup would contain.
+    // Model the new backup on the newest good backup. If none is good, use the workload's newest backup anyway: even a
+    // backup that failed its restore test shows what a new backup would contain.
     const own = isApplication ? undefined : byAge(backups).find(({ spec }) => spec.uid === subject.uid);
     const latest = (await newestOf(context, store, subject, backups)) ?? (own && (await candidateOf(store, own)));
     const { log, inventory } = latest?.backup.status ?? {};

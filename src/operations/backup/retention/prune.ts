@@ -37,8 +37,9 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // Accepting a backup also accepts the earlier backups of the same data. Mark those earlier backups first. Otherwise a
-  // rerun after an interruption would find the named backup already accepted, and would never mark the rest.
+  // With `--accept-change NAME`, the user lets retention delete a backup that has data which newer backups lack. The
+  // acceptance extends to earlier backups of the same data. Mark the earlier backups before NAME. Otherwise a rerun
+  // after an interruption would find NAME already accepted, and would never mark the rest.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

@@ -4,9 +4,13 @@ import type { AwsSettings } from './aws-settings.ts';
 type AwsCredentials = NonNullable<S3ClientConfig['credentials']>;
 
 /**
- * Looks for credentials in this order: keys in the environment, a web identity in the environment, the AWS profile, and
- * a metadata service if an environment variable enables one. This replaces the SDK's default chain, which would probe
- * the EC2 metadata address whenever it finds nothing else. `clientConfig` configures the STS and SSO clients.
+ * Finds AWS credentials. The SDK's default chain probes the EC2 metadata address whenever it finds nothing else, so
+ * this function uses its own order:
+ * 1. Keys in the environment.
+ * 2. A web identity in the environment.
+ * 3. The AWS profile.
+ * 4. A metadata service, but only if an environment variable enables one.
+ * @param clientConfig configures the STS and SSO clients
  */
 export async function awsCredentials({ env }: AwsSettings, clientConfig: object): Promise<AwsCredentials> {
   const {

@@ -37,8 +37,8 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
 }
 
 /**
- * Reads AWS settings from the same places as the AWS CLI. This cannot be left to the SDK, which ignores some of the
- * settings. Our S3 code also needs the values itself. An empty variable counts as unset.
+ * Reads AWS settings from the same places as the AWS CLI, and treats an empty variable as unset. Reading is not left to
+ * the SDK, because the SDK ignores some of the settings, and because Perdure's own S3 code needs the values.
  */
 export function awsSettings(env: Environment, home: string, readIfThere: (path: string) => string | null): AwsSettings {
   const profile = env.AWS_PROFILE || 'default';

@@ -6,7 +6,7 @@ import { isAlive } from '../../../host/processes.ts';
 import { isOwnFile } from './store.ts';
 
 export const DRAFT_SUFFIX = '.part';
-/** The file that identifies the process writing a draft, which is the directory of an unfinished backup. */
+/** A draft is the directory of an unfinished backup. This file in a draft identifies the process that is writing it. */
 const WRITER = 'writer.json';
 /**
  * Matches the names of drafts of backups, log pieces and restore markers. It must not match other files that a user

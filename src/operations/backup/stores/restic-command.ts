@@ -19,8 +19,8 @@ export class ResticFailed extends Error {
   }
 
   /**
-   * Whether restic failed because the repository does not exist. The message is checked too, because restic before 0.17
-   * has no distinct exit status for a missing or locked repository.
+   * Whether restic failed because the repository does not exist. Before 0.17, restic has no distinct exit status for a
+   * missing or locked repository, so this getter and `isLocked` fall back to the error message.
    */
   get isMissing(): boolean {
     return this.status === 10 || /unable to open config file.*(no such file|not exist)/s.test(this.message);

@@ -140,8 +140,9 @@ export class ResticStore implements BackupStore, Repository {
     const tags = [...this.tagsOf(name, file), ...(revision > 0 ? [`revision=${revision}`] : [])];
     const args = ['backup', '--json', '--quiet', '--stdin', '--stdin-filename', file, '--tag', tags.join()];
     const source = content[Symbol.asyncIterator]();
-    // If restic cannot lock the repository, the write is retried, so keep the bytes that were already sent. There are
-    // few of them: restic reads nothing until it has the lock, so at most the pipe's buffer was filled.
+    // Keep the bytes that were sent, so that the write can be retried if the repository turns out to be locked. Few
+    // bytes have to be kept: restic reads nothing until it has the lock, so a failed attempt only fills the pipe's
+    // buffer.
     const sent: Buffer[] = [];
     let bytes = 0;
     const canRepeat = (): boolean => bytes <= 16 * 1024 * 1024;

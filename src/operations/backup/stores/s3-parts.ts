@@ -7,9 +7,9 @@ const GROWTH_MIB = 16;
 const PARTS_PER_STEP = 120;
 
 /**
- * Chooses the size of each part of an upload. Some stores, such as R2, need parts of equal size, so one size is chosen
- * from the expected length plus a margin. If the upload turns out much larger, the later parts grow to stay within the
- * limit on the number of parts. Any upload of up to 1.7 TB fits that way.
+ * Chooses the size of each part of a multipart upload. Some stores, such as R2, need parts of equal size, so one size
+ * is chosen from the expected length plus a margin. A much longer upload would run out of parts at that size, so the
+ * parts after the first `EQUAL_PARTS` may grow. Any upload of up to 1.7 TB then fits into `MAX_PARTS`.
  */
 export function partSizes(expectedBytes = 0): (index: number) => number {
   const wantedMib = Math.ceil((1.5 * expectedBytes) / EQUAL_PARTS / MIB) || 0;

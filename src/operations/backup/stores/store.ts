@@ -1,8 +1,8 @@
 /** A backup is a few files under one name, and is complete once this file exists. */
 export const DESCRIPTION = 'backup.yaml';
 /**
- * The file that marks a backup as accepted. Retention keeps a backup that has data which newer backups lack, until the
- * user accepts that change with `--accept-change`.
+ * Retention keeps an old backup if it has data that newer backups lack. The user can lift that protection with
+ * `--accept-change`, which adds this file to the old backup.
  */
 export const ACCEPTED = 'accepted';
 

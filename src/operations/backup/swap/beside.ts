@@ -63,8 +63,8 @@ function placementAt({ spec }: KubeObject, { required, isMembersOwn }: Site, set
 }
 
 /**
- * Zeroes a container's requests, because the member's node may not have room for a second pod with the member's
- * requests.
+ * Sets a helper container's CPU and memory requests to zero. The node already runs the member, and may not have room
+ * for a second pod of the same size.
  */
 const withoutRequests = (container: { readonly resources?: { readonly requests?: object } }): object => ({
   ...container,
@@ -72,9 +72,9 @@ const withoutRequests = (container: { readonly resources?: { readonly requests?:
 });
 
 /**
- * Returns variants of the helper pod that can run beside the workload, in order of preference. If the member already
- * runs at the chosen site, the first variant requests no CPU or memory. A LimitRange may reject that, so a variant with
- * the original requests follows.
+ * Returns variants of the helper pod that can run beside the workload, in order of preference:
+ * 1. A pod that requests no CPU or memory. It is offered only if the member already runs at the chosen site.
+ * 2. A pod with the original requests. It is always offered, because a LimitRange may reject zero requests.
  */
 export function besideWorkload(pod: KubeObject, surroundings: Surroundings): readonly KubeObject[] {
   const { set, standIns, unavailable, sites, hostnames } = surroundings;

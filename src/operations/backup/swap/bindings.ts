@@ -87,9 +87,10 @@ export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: s
   templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
 
 /**
- * Returns the bindings of the outgoing volume set, plus any volumes that the workload's claims have bound since that
- * set was recorded.
- * @throws OperationError if both sets record a volume for a claim, but the claim is now bound to a third volume
+ * Returns the bindings that the swap takes out of service. These are the bindings recorded in `outgoing`, plus those of
+ * any claims that have acquired a volume since the record was made.
+ * @throws OperationError if `outgoing` and `incoming` each record a volume for a claim, but the claim is now bound to a
+ * third volume
  */
 export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly Binding[]): readonly Binding[] {
   const byName = ({ bindings }: VolumeSet) => new Map(bindings.map((each) => [nameOf(each.claim), each]));

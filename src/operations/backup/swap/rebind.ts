@@ -119,8 +119,9 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
 
 /**
  * Binds each claim to its volume, by deleting and recreating the claims that are bound differently. A claim is deleted
- * only if it has no volume, or if its volume is in `bindings` and has been set to Retain. A pod would block that
- * deletion, so `keepStopped` is called during the wait, to stop the workload again if it has come back.
+ * only if it has no volume, or if its volume is in `bindings` and has been set to Retain.
+ * @param keepStopped is called while a claim's deletion is pending. If the workload has come back, its pods block the
+ * deletion, so the callback must stop the workload again.
  */
 export async function rebind(
   context: Context,

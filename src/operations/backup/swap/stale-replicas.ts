@@ -21,9 +21,9 @@ export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: S
   replicas - 1;
 
 /**
- * Returns a member that could start as the master instead of `leader`. The candidates are the member that starts first,
- * and the member that the Sentinels now name as the master (`present`). If `present` is unknown, any replica is a
- * candidate.
+ * Returns a member that could start as the master instead of `leader`, the former master. The candidates are the member
+ * that starts first, and `present`, the current master according to the Sentinels. If `present` is unknown, any replica
+ * is a candidate.
  */
 export const rivalOf = (leader: string, set: StatefulSet, present: string | undefined): string | undefined =>
   [firstMemberOf(set), present ?? 'A replica'].find((each) => each !== leader);

@@ -34,7 +34,10 @@ export const holdersOf = (claims: readonly string[], pods: readonly Pod[]): read
     spec.volumes?.some(({ persistentVolumeClaim }) => claims.includes(persistentVolumeClaim?.claimName ?? '')),
   );
 
-/** Removes the owner references to the set and its pods that a `Delete` retention policy adds to claims. */
+/**
+ * Keeps a workload's claims from being garbage-collected. A `Delete` retention policy makes the StatefulSet or its pods
+ * the owners of the claims, so this function sets the policy to `Retain` and removes those owner references.
+ */
 export async function disownClaims(context: Context, namespace: string, workload: KubeObject): Promise<void> {
   const { client } = context;
   if (Object.values(workload.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete'))

@@ -17,9 +17,9 @@ import { claimsIn, volumeOf } from './rebind.ts';
 import { claimsOfWorkload } from './stop.ts';
 
 /**
- * Chooses the nodes on which a member's new volumes may be placed. It prefers the nodes that can reach all of the
- * member's current volumes. If none of those nodes is usable, only the volumes that are not replaced limit the choice.
- * `nodes` is null if the user has no permission to list nodes.
+ * Chooses the nodes on which a member's new volumes may be placed. Prefers the nodes that can reach all of the member's
+ * current volumes. If no such node is usable, a node need only reach the volumes that the member keeps.
+ * @param nodes all nodes of the cluster, or null if the user has no permission to list them
  */
 async function siteOf(
   context: Context,

@@ -186,8 +186,10 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
 }
 
 /**
- * Puts a volume set into service, together with its recorded workload and configuration. Returns the outgoing volume
- * set if that set is kept. `reason` is recorded with the outgoing set. The caller must hold the workload's lock.
+ * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
+ * hold the workload's lock.
+ * @param reason is recorded with the outgoing volume set
+ * @returns the outgoing volume set, or undefined if that set was deleted because no workload had used it
  */
 export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
@@ -201,8 +203,9 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
-    // Unused volumes are deleted below. But if another client has recreated the workload, it may have written to the
-    // outgoing volumes, so they no longer count as unused.
+    // If `isUnused` is set, the end of this function deletes the outgoing volumes. But another client may have
+    // recreated the workload, whose pods could then have written to those volumes. So clear the flag if the workload
+    // exists.
     if (outgoing.isUnused && (await liveVersionOf(context, namespace, workload)) !== null)
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
     outgoing = await swapVolumes(context, { outgoing, incoming });

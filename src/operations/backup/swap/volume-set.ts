@@ -58,8 +58,8 @@ export interface VolumeSet {
   /** The objects in which the members had recorded their leader when they stopped. */
   readonly leaderRecords?: readonly KubeObject[];
   /**
-   * The address of a backup that was taken before the database stopped. It has data that the volumes may lack, such as
-   * data that was only in memory.
+   * The address of a backup that was taken before the database stopped. The backup has data that the volumes may lack,
+   * such as data that was only in memory.
    */
   readonly memoryCopy?: string | undefined;
   /** Present if a Redis replica was behind. It names the master, and the address of a backup of the master's data. */
@@ -82,8 +82,8 @@ export const commandFor = (verb: 'use' | 'release', set: VolumeSet): string =>
 const isSecret = ({ kind }: KubeObject): boolean => kind === 'Secret';
 
 /**
- * Builds the record of a volume set. The record holds only the names of Secrets. Their content is stored in a separate
- * Secret that has the record's name.
+ * Builds the ConfigMap that records a volume set. Any Secret in `set.objects` is reduced to its name. `createSet`
+ * stores the Secrets' content in a separate Secret, which has the same name as the ConfigMap.
  */
 export function recordOf(set: VolumeSet): KubeObject {
   const objects = set.objects.map((each) =>

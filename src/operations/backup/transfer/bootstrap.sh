@@ -1,9 +1,9 @@
 # shellcheck shell=sh
-# Reads a script and its arguments from stdin, and runs the script. Passing them on the command line would make the URL
-# of the exec request long. The first input line gives the number of lines that follow: one for the script, and one for
-# each argument.
-# The subshell outlives the processes that it starts, and always exits with 0. The comment on `supervised` in
-# databases/shell/script.ts explains why.
+# Reads a script and its arguments from stdin, and runs the script. Using stdin instead of the command line keeps the
+# URL of the exec request short. The first input line gives the number of lines that follow: one for the script, and one
+# for each argument.
+# A database that runs as PID 1 inherits orphaned processes, and may crash if one of them fails. So the subshell below
+# outlives the processes that it starts, and always exits with 0. See `supervised` in databases/shell/script.ts.
 (
   trap : HUP INT PIPE TERM
   read -r perdure_left || exit 0

@@ -4,9 +4,9 @@ import type { Member } from './member.ts';
 import { CommandFailed } from './transfer.ts';
 
 /**
- * The command that compresses data in the database's container. It counts against that container's memory limit, so it
- * gets one thread: zstd needs 4 MiB with one thread but 21 MiB with two. There is no gzip equivalent, because on
- * incompressible data gzip is slower than the connection.
+ * The command that compresses data in the database's container. zstd counts against that container's memory limit, so
+ * it runs with one thread, which needs 4 MiB instead of the 21 MiB for two. Perdure does not compress backups with gzip
+ * in the container, because on incompressible data gzip is slower than the connection.
  */
 export const ZSTD = 'zstd -1 -qc --single-thread';
 

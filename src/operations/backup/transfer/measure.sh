@@ -37,10 +37,10 @@ fi
 # A runtime may drop output that is unread when the process exits (kubernetes#124571), so wait until the client confirms
 # that it has all the output.
 if ! read -r _; then
-  # The client is gone. containerd then keeps stdout open without reading it, so the command would block forever. Break
-  # the pipeline by killing its last process, `cat`. That process may have exited already, so first check that the PID
-  # still belongs to a child of this shell. Checking the name would not work, because the child may not have executed
-  # `cat` yet.
+  # The client has disconnected. containerd keeps stdout open without reading it, so the command would block forever.
+  # Break the pipeline by killing its last process, `cat`.
+  # If `cat` has already exited, its PID may have been reused, so kill the process only if this shell is its parent. The
+  # process name is not checked, because a newly forked child may not have executed `cat` yet.
   read -r perdure_self _ </proc/self/stat
   read -r _ _ _ perdure_parent _ 2>/dev/null <"/proc/$!/stat" && [ "$perdure_parent" = "$perdure_self" ] && kill -KILL $!
 fi

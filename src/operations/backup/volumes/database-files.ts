@@ -81,8 +81,8 @@ export async function saveDatabaseFiles(
     const state = await backupMode.expect('stopped');
     onFixed();
     const both = [write('data', { member, command: files.rest, values: { state } }), readSnapshotsBack(mover)] as const;
-    // If the write or the read-back fails, wait for the other to end too. The caller discards a failed backup, and
-    // neither may still be using it then.
+    // The caller discards the backup as soon as this function throws. So if the write or the read-back fails, wait
+    // until the other has stopped using the backup too.
     await Promise.allSettled(both);
     const [data] = await Promise.all(both);
     return { data, databaseFiles: { ...snapshot, volumes: mounts.map(({ volume }) => volume) } };

@@ -52,8 +52,12 @@ export function annotatedHook({ metadata, spec }: Pod, prefix: string): Hook | u
 }
 
 /**
- * Chooses the hooks that run before and after a pod's claims are copied. Both come from the first source that defines
- * either hook. The order is: the caller, Perdure's annotations, Velero's annotations, the profile.
+ * Chooses the hooks that run before and after a pod's claims are copied. Both hooks come from the first of these
+ * sources that defines at least one:
+ * 1. The caller (`given`).
+ * 2. Perdure's annotations on the pod.
+ * 3. Velero's annotations on the pod.
+ * 4. The database's profile.
  */
 export function hooksFor(pod: Pod, container: string, given: HookCommands, ofProfile: HookCommands = {}): Hooks {
   const from = (commands: HookCommands) => (stage: Stage) => {

@@ -68,8 +68,8 @@ export class Movers {
   }
 
   /**
-   * The workload that the movers are modelled on. Its ServiceAccount is left out if a restore has not created that
-   * account yet.
+   * Returns the workload from which the mover pods inherit their settings. During a restore, the workload's
+   * ServiceAccount may not exist yet, in which case the result omits `serviceAccountName`.
    */
   async #workload(): Promise<StatefulSet> {
     const { metadata, spec } = this.#set;
@@ -102,7 +102,10 @@ export class Movers {
       }
   }
 
-  /** Whether a mover is admitted as root. @throws MoverUnavailable if it is not admitted at all */
+  /**
+   * Returns true if the cluster admits mover pods that run as root, and false if they must run as another user.
+   * @throws MoverUnavailable if the cluster admits neither kind
+   */
   async admit(): Promise<boolean> {
     const tryAs = (asRoot: boolean): Promise<boolean> =>
       this.#pod({ asRoot, mounts: [], readOnly: true }).then(() => asRoot);

@@ -39,8 +39,8 @@ interface VolumeOrder {
    */
   readonly isDatabaseBackup: boolean;
   /**
-   * If set, only these claims are copied. They hold data that a restore replaced, and are kept under new names. The map
-   * goes from those names to the names that the workload used.
+   * The old claims that a restore took out of service and renamed. Maps each claim's present name to the name that the
+   * workload used. If the map is given, no other claims are copied.
    */
   readonly keptClaims?: ReadonlyMap<string, string> | undefined;
   isCovered(volume: Volume): boolean;

@@ -96,8 +96,8 @@ export function selectClaims({ set, claims, pods, isCovered }: Found): Selection
 }
 
 /**
- * Selects the claims that a restore replaced and kept under new names. `names` maps those names to the names that the
- * workload used. The workload's other claims are reported as omitted.
+ * Selects the old claims that a restore took out of service and renamed. `names` maps each claim's present name to the
+ * name that the workload used. The workload's other claims are reported as omitted.
  */
 export function selectKeptClaims(
   set: StatefulSet,

@@ -27,8 +27,8 @@ function rejected(error: unknown): never {
 }
 
 /**
- * Finds the VolumeSnapshotClass of a claim. A class that retains snapshots is not used, because each backup would leave
- * a copy behind.
+ * Returns a function that finds the VolumeSnapshotClass for a claim. Classes that retain snapshots are skipped, because
+ * each backup would leave a copy of the data behind.
  */
 export async function snapshotClassFinder({ client, warn }: Context) {
   const unreadable = (error: unknown): null => {
@@ -91,9 +91,9 @@ export async function claimFromSnapshot(run: Recorded, { metadata, spec, status 
 }
 
 /**
- * Returns the nodes on which a clone of this claim can be provisioned. Drivers such as TopoLVM can create a clone only
- * where the source volume is. If the user is not allowed to read the PersistentVolume, the result is `node`, where the
- * claim is in use.
+ * Returns selectors for the nodes on which a clone of this claim can be provisioned. Drivers such as TopoLVM can create
+ * a clone only where the source volume is, so the result is the source PersistentVolume's node affinity. If the user
+ * may not read the PersistentVolume, the result selects `node`, the node on which the claim is in use.
  */
 export async function cloneTopology(
   { client }: Context,

@@ -69,8 +69,9 @@ export const cancelDrain: Action = async (session, task) => {
 };
 
 /**
- * Upgrades the SSTables of one member at a time. The task state names the last member that has finished. Without that
- * record, a stray SSTable that the server never upgrades would block the action forever.
+ * Upgrades the SSTables of one member at a time. A stray SSTable that the server never upgrades would make this action
+ * retry the same member forever. To prevent that, the task state names the last member that has finished, and the next
+ * call starts after that member.
  */
 export const afterRollout: Action = async (session, { state = '' }) => {
   const pending = session.members.filter(({ name }) => name > state).toSorted((a, b) => (a.name < b.name ? -1 : 1));

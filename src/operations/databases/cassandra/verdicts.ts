@@ -31,8 +31,8 @@ const nameAt = (address: string, { members }: Cluster): string =>
 const releaseOf = ({ version }: Node): string | null => /^\d+\.\d+/.exec(version ?? '')?.[0] ?? null;
 
 /**
- * Different Cassandra releases compute different versions for the same schema, so schema versions are compared only
- * between nodes of the same release.
+ * Whether the member's schema version lacks a majority among the nodes that run the same Cassandra release. Other nodes
+ * are ignored, because different releases compute different versions for the same schema.
  */
 function hasOddSchema(member: Member, cluster: Cluster): boolean {
   const versions = cluster.members
@@ -78,9 +78,11 @@ export function whyOthersNeed(member: Member, cluster: Cluster): Reason | null {
 }
 
 /**
- * Returns a reason if a member may still own tokens. If the member did not respond, `member` is undefined, and the ring
- * is searched for the host ID `id`. If that ID is unknown too, any unidentified node in the ring could be this member.
- * Every node in the ring must then belong to a member that did respond.
+ * Returns a reason if a member may still own tokens. `member` is undefined if the member did not respond. Its entry in
+ * the other nodes' views of the ring is found as follows:
+ * - By address, if the member responded.
+ * - Otherwise by its host ID, `id`.
+ * - If `id` is unknown too, every entry that belongs to no responding member is assumed to be this member's.
  */
 export function whyItOwnsTokens(member: Member | undefined, cluster: Cluster, id?: string): Reason | null {
   const peers = peersOf(member, cluster);
@@ -121,8 +123,8 @@ export function whyIrreplaceable(member: Member, cluster: Cluster): Reason | nul
 }
 
 /**
- * Builds the part of a member's report that does not depend on other members. The release serves as the data format,
- * because each release changes the system tables.
+ * Builds the part of a member's report that does not depend on other members. The Cassandra release, such as 4.1, is
+ * reported as the data format, because each release changes the system tables.
  */
 export function ownReport(member: Member): Report {
   const { mode, version } = member;

@@ -21,7 +21,10 @@ interface Changes {
   readonly excluded?: readonly string[];
   /** The node IDs that the action excluded from voting. */
   readonly votes?: readonly string[];
-  /** The user's own voting exclusions, which must be added again after all exclusions are cleared. */
+  /**
+   * The user's own voting exclusions. The API can only clear all exclusions at once, so undoing the action removes the
+   * user's too, and has to add them again.
+   */
   readonly userVotes?: readonly string[];
 }
 
@@ -121,8 +124,8 @@ async function afterStart(context: Context): Promise<Step> {
   const { session, task, state } = context;
   const member = session.members.find(({ name }) => name === task.member);
   const [id] = await context.ids((each) => each === member);
-  // Do not wait for a node that has crashed. It may never join, and the cluster must then be free to rebuild its
-  // replicas.
+  // Normally, wait for the node to rejoin before `undo` turns replica allocation back on. But a node that has crashed
+  // may never rejoin, so in that case undo at once, and let the cluster rebuild the replicas elsewhere.
   const hasCrashed = member?.pod.status?.containerStatuses?.some(
     ({ name, restartCount = 0 }) => name === member.container.name && restartCount > 0,
   );

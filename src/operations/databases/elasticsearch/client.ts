@@ -50,7 +50,10 @@ export type Send = (
   body?: object,
 ) => Promise<readonly unknown[]>;
 
-/** `user` is the built-in administrator, whose password the images take from a variable. */
+/**
+ * Returns a `Send` function for the session's members. `user` is the default login: the database's built-in
+ * administrator, whose password the images take from an environment variable.
+ */
 export const sender =
   (session: Session, user: string): Send =>
   async (member, method, paths, body) => {

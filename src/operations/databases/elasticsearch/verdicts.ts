@@ -22,7 +22,10 @@ const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
 export const shardsOn = (id: string, { shards }: ClusterState): readonly Shard[] =>
   shards.filter(({ copies }) => copies.some(({ node, relocating_node }) => node === id || relocating_node === id));
 
-/** The target of a relocation does not count as recovering, because the source node still serves that copy. */
+/**
+ * Returns a reason if shards are initializing on this node. A shard that is relocating to the node does not count,
+ * because its old node still serves it.
+ */
 export function whyRecovering(id: string, { shards }: ClusterState): Reason | undefined {
   const { length } = shards.filter(({ copies }) =>
     copies.some(({ node, state }) => node === id && state === 'INITIALIZING'),
@@ -121,8 +124,8 @@ export function whyStuck(shard: Shard, answer: unknown): Reason | undefined {
   const objections = node_allocation_decisions
     .flatMap(({ deciders = [] }) => deciders)
     .filter(({ decision }) => decision === 'NO');
-  // Prefer any allocation decider other than `same_shard`. That decider explains little, because it rejects every node
-  // that already has a copy of the shard.
+  // Report the most informative objection. The `same_shard` decider explains little, because it rejects every node that
+  // already has a copy of the shard, so it is used only as a fallback.
   const { decider = 'none', explanation = 'there is no other data node' } =
     objections.find((each) => !['same_shard', 'filter'].includes(each.decider)) ?? objections[0] ?? {};
   return why.ShardCannotMove({ ...named(shard), decider, explanation: explanation.slice(0, 200) });

@@ -14,8 +14,8 @@ function rethrow(error: Error): never {
 }
 
 /**
- * Runs etcdctl against one member. A shell is needed only to pass a password, because etcdctl does not read a password
- * from its standard input.
+ * Runs etcdctl against one member. etcdctl normally runs directly, because the image may have no shell. A login does
+ * need a shell: passwords are sent on stdin, where etcdctl does not read them, so a script has to pass them on.
  */
 export async function etcdctl(session: Session, member: Peer, ...args: readonly string[]): Promise<string> {
   const { connection } = session;

@@ -1,9 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Counts the keys that the snapshot must contain. $1 is etcd's revision from just before the snapshot. A key that
-# existed at that revision and still exists must be in the snapshot.
-# If $2 is set, the script also prints a checksum. It then considers only the keys that have not been modified since
-# that revision, because only those are sure to have the same value in the snapshot.
-# Keys with a lease are never counted, because they can expire.
+# Counts the keys that are certain to be in the snapshot. Keys with a lease are left out, because they can expire.
+# $1 is etcd's revision from just before the snapshot. $2 chooses what is counted:
+# - Empty: the keys that existed at that revision and still exist.
+# - Not empty: the keys that have not been modified since that revision. These keys are sure to have the same values in
+#   the snapshot, so the script also prints their checksum.
 if [ -n "$2" ]; then only=false since=Mod; else only=true since=Create; fi
 report=$({ etcdctl get '' --from-key --keys-only=$only --write-out=fields && echo end; } |
   LC_ALL=C awk -v before="$1" -v hash="${2:+sha256sum}" -v since="\"${since}Revision\"" -v OFS='\t' '

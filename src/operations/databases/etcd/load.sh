@@ -27,8 +27,8 @@ for each in $pods; do
   cluster=$cluster$(printf '%s\n' "$peer" | tr ',' '\n' | sed "s|^|,$name=|; s|$pod|$each|g" | tr -d '\n')
 done
 
-# Restore into a subdirectory, because the restore tool needs a directory that does not exist yet. The data directory
-# may be the root of its volume, which always exists.
+# The restore tool needs a directory that does not exist yet, but the data directory may be the root of its volume,
+# which always exists. So restore into a subdirectory, and move the files afterwards.
 mkdir -p "$data"
 work=$data/.perdure-restore
 rm -rf "$work" "$data/member"

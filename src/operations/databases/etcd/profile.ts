@@ -22,9 +22,9 @@ export const etcdSecure: DataProfile = {
 };
 
 /**
- * Detects whether etcd needs the secure profile. etcd stores its authentication setting with its data, so the pod spec
- * does not show it. This function therefore tries to read a key without a login. A status query would not do, because
- * before 3.6 it succeeds even with authentication on.
+ * Detects whether etcd needs the `etcd-secure` profile. The pod spec does not show whether authentication is on,
+ * because etcd stores that setting with its data. So this function tries to read a key without a login. It cannot use a
+ * status query, which before etcd 3.6 succeeds even with authentication on.
  */
 async function detect({ members, connection, http }: Session): Promise<string | undefined> {
   const { tls, username, secret, passwordFile, passwordVariable } = connection;

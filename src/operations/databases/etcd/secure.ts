@@ -17,8 +17,8 @@ import {
 } from './verdicts.ts';
 
 /**
- * How many more times a follower is queried while it is behind the position that the leader first reported. If it is
- * still behind after that, it counts as lagging.
+ * A follower that is behind the leader's reported position is queried again, up to this many times, to let it catch up.
+ * If it has still not reached that position, it counts as lagging.
  */
 const MAX_REQUERIES = 8;
 

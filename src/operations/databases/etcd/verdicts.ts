@@ -76,8 +76,9 @@ function mayStop(member: string, cluster: Cluster): DatabaseVerdict {
 }
 
 /**
- * Returns a member's data format: its storage version if it reports one, and otherwise the cluster version, which is
- * the lowest minor version among all members. Once that version has risen, older etcd versions refuse to start.
+ * Returns the version of a member's data format. Once that version has risen, older etcd releases refuse to start on
+ * the data. The result is the member's storage version if it reports one. Otherwise it is the cluster version, which is
+ * the lowest minor version among all members.
  */
 function formatOf(status: Status, { statuses, entries }: Cluster): string | null {
   const minor = (version: string): string => version.split('.').slice(0, 2).join('.');

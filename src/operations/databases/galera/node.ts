@@ -57,8 +57,9 @@ export function parseNode(name: string, text: string): Node {
   if (value('wsrep_on') !== 'ON') throw new Error('wsrep_on is off, so its writes are not replicated');
   const status = value('wsrep_cluster_status');
   const isPrimary = status === 'Primary';
-  // Outside a primary component, the position is not always reliable. A disconnected member may have been voted out as
-  // inconsistent. A member with a non-empty receive queue holds more transactions than it has committed.
+  // Outside a primary component, ignore the reported position in two cases:
+  // - The member is disconnected, so it may have been voted out as inconsistent.
+  // - The member's receive queue is not empty, so it holds more transactions than it has committed.
   const hasPosition = isPrimary || (status === 'non-Primary' && number('wsrep_local_recv_queue') === 0);
   return {
     name,

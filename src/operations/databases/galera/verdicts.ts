@@ -20,9 +20,10 @@ function lagsBehind(node: Node, [first, ...others]: readonly Node[]): boolean {
 }
 
 /**
- * Groups the members by primary component. The UUID and view ID are not enough for that, because two members that were
- * bootstrapped separately can report the same values. But they then also report the same index, which two members of
- * one component never do.
+ * Groups the members by primary component, Galera's term for a group of members that has a quorum. Members of one
+ * component report the same history UUID and view ID, and each has a different `wsrep_local_index`. The index must be
+ * compared too: two members that were bootstrapped separately can agree on the UUID and view ID, but then they also
+ * have the same index.
  */
 function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
   const components: Node[][] = [];
@@ -38,8 +39,8 @@ function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[]
 }
 
 /**
- * Picks a Synced member, preferably a writable one, to report as the leader. Galera itself has no leader, since every
- * member accepts writes, but backups and the leader Service need a single target.
+ * Galera has no leader, since every member accepts writes, but backups and the leader Service need a single target. So
+ * this function picks a Synced member, preferably a writable one, to report as the leader.
  */
 const leaderIn = (component: readonly Node[]): Node | undefined =>
   component.find((node) => isSynced(node) && node.server?.lockedBy === undefined) ?? component.find(isSynced);
@@ -97,8 +98,8 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const hasOtherData = ahead > 0 || leftOut !== null || (history !== undefined && history !== component[0]?.history);
   return {
     voters,
-    // Report a member with different data as a follower even while it is stopped, because backups and restarts compare
-    // only followers with the leader.
+    // Backups and restarts detect diverged data by comparing each follower with the leader, and skip members that have
+    // no role. So report a member with different data as a follower, even while it is stopped.
     ...(hasOtherData && { role: 'follower' }),
     ...(ahead > 0 && { ahead }),
     ...(localTables && { notices: [{ severity: 'risk', why: localTables }] }),

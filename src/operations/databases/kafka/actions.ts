@@ -52,8 +52,8 @@ async function reassign(client: Client, mode: readonly string[], moves: readonly
 }
 
 /**
- * Starts waiting moves until `IN_FLIGHT` moves are in progress. No move starts unless the target brokers have space for
- * all running and waiting moves.
+ * Starts partition moves from `waiting`, until `IN_FLIGHT` moves are in progress. No move starts unless the target
+ * brokers have space for all moves in `running` and `waiting`.
  */
 async function advance({ client }: Subject, waiting: readonly Move[], running: readonly Move[]): Promise<Step> {
   const next = waiting.slice(0, Math.max(0, IN_FLIGHT - running.length));
@@ -156,8 +156,9 @@ export const cancelDrain: Action = onNode(
 );
 
 /**
- * Moves any new replicas off the removed broker, and then unregisters it. Kafka assigns replicas to a registered broker
- * even while it is down, so topics created since the drain may have replicas there.
+ * Cleans up after a broker's pod has been removed. Kafka assigns replicas to a registered broker even while it is down,
+ * so topics created since the drain may have replicas there. This action moves those replicas away, and then
+ * unregisters the broker.
  */
 export const afterLeave: Action = onNode(
   async (subject, task) => {

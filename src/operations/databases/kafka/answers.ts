@@ -16,8 +16,8 @@ export interface Node {
   readonly joinsQuorum: boolean;
   readonly epoch: number | null;
   /**
-   * The seconds since the node's metadata log last grew, or null if the log has not stalled. An active controller
-   * appends a record at a fixed interval, so the log counts as stalled once that record is overdue.
+   * The active controller appends a record to the metadata log at a fixed interval. If that record is overdue on this
+   * node, the value is the number of seconds since the node's log last grew. Otherwise it is null.
    */
   readonly stalledSeconds: number | null;
   readonly version: string | null;

@@ -14,8 +14,8 @@ export interface SavedNode {
 }
 
 /**
- * This index is stored in backups, so later releases must be able to read it. The nodes are ordered by StatefulSet, and
- * then by ordinal.
+ * Describes the nodes in a backup, ordered by StatefulSet and then by ordinal. The index is stored in the backup, so
+ * later releases must be able to read it.
  */
 export interface Index {
   readonly namespace: string;

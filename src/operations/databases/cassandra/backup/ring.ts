@@ -5,8 +5,8 @@ import type { Member } from '../verdicts.ts';
 import { whyNotWhole } from './decide.ts';
 
 /**
- * This query timeout is longer than the timeout in a rollout gate. A node that has just flushed or started answers
- * slowly, and a backup can afford to wait.
+ * The timeout for nodetool queries. A node that has just flushed or started answers slowly, and a backup can afford to
+ * wait, so the timeout is longer than for the health checks during a rollout.
  */
 const QUERY_SECONDS = 120;
 

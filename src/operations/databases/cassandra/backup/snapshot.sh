@@ -17,8 +17,9 @@ settled() {
 for directory; do
   cd "$directory"
   case $action in
-  # Create a marker file that lists the SSTables that exist before the snapshot. The marker also shows that the snapshot
-  # is intact: if a concurrent backup removes the snapshot, it deletes the marker first.
+  # Before the snapshot is taken, list the existing SSTables in a marker file. `skipped` later compares the snapshot
+  # with that list. The marker's presence also shows that no concurrent backup has removed the snapshot, because
+  # `remove` deletes the marker first.
   # Write through cat, because its error message gives the cause of a failed write, and the shell's does not.
   begin) printf '%s\n' */*/*-Data.db | settled | cat >"$tag" ;;
   # Print the SSTables that the snapshot missed. They existed before the snapshot and still exist, but are not in their

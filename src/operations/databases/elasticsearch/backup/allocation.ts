@@ -19,7 +19,10 @@ type Settings = Readonly<Record<'persistent' | 'transient', Readonly<Record<stri
 export const clusterSettings = (api: Api): Promise<Settings> =>
   api.call<Settings>('GET', '_cluster/settings?flat_settings=true');
 
-/** Uses transient settings, because they take precedence over the persistent settings that a restore brings back. */
+/**
+ * Lifts the cluster-wide allocation restrictions for the duration of a restore. The restore brings back the source's
+ * persistent settings, so the override uses transient settings, which take precedence.
+ */
 export const overrideRestrictions = (api: Api): Promise<unknown> =>
   api.call('PUT', '_cluster/settings', { transient: UNRESTRICTED });
 

@@ -1,5 +1,6 @@
-// Estimates a snapshot's document counts, which the snapshot API does not report. A snapshot must contain every
-// document that was written before it began and was still unchanged after it ended.
+// Estimates a snapshot's document counts, which the snapshot API does not report. A document that was written before
+// the snapshot began, and has not changed since, is certain to be in the snapshot. Counting such documents therefore
+// gives a lower bound.
 import type { CountRow } from '../../cluster-backup.ts';
 import type { Api } from './api.ts';
 import type { Index } from './decide.ts';
@@ -53,7 +54,11 @@ async function totalsOf(api: Api, names: readonly string[]): Promise<readonly (n
 
 const unread = (name: string): CountRow => [name, '-', '0', 'unread'];
 
-/** `unchanged` has each shard's count of unchanged documents. It is undefined if nothing was written to the index. */
+/**
+ * Builds the row that records an index's document count in the source cluster.
+ * @param unchanged each shard's number of documents that have not changed since the snapshot began, or undefined if
+ * nothing was written to the index in that time
+ */
 export function sourceRow(
   name: string,
   total: number | null,

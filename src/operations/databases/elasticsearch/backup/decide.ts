@@ -6,8 +6,8 @@ import type { ClusterState } from '../state.ts';
 /** This StatefulSet annotation names a registered repository that keeps the snapshots. */
 export const REPOSITORY_ANNOTATION = 'perdure.dev/snapshot-repository';
 /**
- * OpenSearch's security plugin does not let a user who logs in with a password restore this index. The same applies to
- * the global state.
+ * The index of OpenSearch's security plugin. With that plugin, a user who logs in with a password may restore neither
+ * this index nor the cluster's global state.
  */
 export const SECURITY_INDEX = '.opendistro_security';
 
@@ -16,7 +16,10 @@ export interface Repository {
   readonly settings: Readonly<Record<string, unknown>>;
 }
 
-/** This is stored in backups, so later releases must be able to read it. */
+/**
+ * The backup's table of contents, not an Elasticsearch index. It is stored in the backup, so later releases must be
+ * able to read it.
+ */
 export interface Index {
   readonly cluster: string;
   readonly snapshot: { readonly name: string; readonly uuid: string };
@@ -60,8 +63,9 @@ export function noRepository(registered: readonly string[]): string {
 const NO_CLUSTER = '_na_';
 
 /**
- * Checks that every member reports the cluster UUID `cluster`. A member that has lost its volume may bootstrap a new,
- * empty cluster. A snapshot taken through that member would look complete, but would have none of the data.
+ * A member that has lost its volume may bootstrap a new, empty cluster. A snapshot taken through that member would look
+ * complete, but would have none of the data. To rule that out, this function checks that every member reports the same
+ * cluster UUID, `cluster`.
  */
 export function judgeMembership(
   cluster: string,

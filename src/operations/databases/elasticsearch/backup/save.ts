@@ -51,8 +51,8 @@ async function temporary(access: SaveAccess, api: Api, cluster: string, name: st
     await later.text(member, files('remove', location));
     await later.text(member, files('prune', scratch));
   });
-  // Without this setting, OpenSearch 3 puts index names into file names, which fails outside a UTF-8 locale.
-  // Elasticsearch ignores the setting.
+  // Unless `shard_path_type` is FIXED, OpenSearch 3 puts index names into file names, which fails outside a UTF-8
+  // locale. Elasticsearch ignores the setting.
   const settings = { location, shard_path_type: 'FIXED' };
   await api.call('PUT', `_snapshot/${repository}`, { type: 'fs', settings }).catch((error: Error) => {
     const hint = error.message.includes('repository_') ? '. It must be one writable volume that all members share' : '';
