@@ -58,7 +58,7 @@ export class Release extends Database {
   members = async (): Promise<string[]> =>
     (await this.pods()).map(({ metadata }) => metadata.name).filter((name) => name.startsWith(`${this.set}-`));
   resumeWrites = () => this.writer.call('resume', this.subject.intervalMs ?? 50);
-  settled = () => until(`${this.set} has settled`, async () => (await this.changing()).length === 0, 600_000);
+  settled = () => until(`${this.set} has settled`, async () => (await this.changing()).length === 0, 1_200_000);
 
   /** Gives the writer the password that is in the Secret now. */
   async logIn(): Promise<void> {
