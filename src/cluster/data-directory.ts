@@ -154,9 +154,8 @@ export class DataDirectory {
    * Locks the directory and returns its database, which stores the API objects. To release the lock, close the database
    * and call `unlock`. Throws if another process holds the lock.
    *
-   * The lock file names a PID, so it cannot detect a Perdure in another container. The database refuses to open while
-   * such a process uses it, so it is opened before anything is changed. If two processes race, only one ends up with
-   * both the lock file and the database.
+   * There are two locks, and the caller must win both. The lock file names a PID, which means nothing in another
+   * container. The database has an exclusive lock that does work across containers, so it is opened before any change.
    */
   async lock(): Promise<Backend> {
     this.admit();

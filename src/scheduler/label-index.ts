@@ -26,8 +26,8 @@ export class LabelIndex {
   }
 
   /**
-   * Returns the pods that might have all these labels; the caller must still check each pod. The result is the pods
-   * that have the rarest of the labels, or all pods in the namespace if `labels` is empty.
+   * Narrows down a search by labels. Only the rarest label is looked up, so the caller must check the others. If
+   * `labels` is empty, all pods in the namespace are returned.
    */
   with(namespace: string, labels: Readonly<Record<string, string>>): ReadonlySet<PodInfo> {
     let rarest = this.#buckets.get(namespace);

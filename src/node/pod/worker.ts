@@ -40,8 +40,9 @@ export class PodWorker implements PodState {
   resize: ResizeState | null = null;
   /** Whether a resize is in progress. */
   resizing = false;
-  /** `holds` counts how often the pod has been paused (see `hold`). `#held` counts the pauses still in effect. */
+  /** How many times the pod has been paused in total. */
   holds = 0;
+  /** How many pauses are in effect now. */
   #held = 0;
   /** Whether all containers are being stopped for a restart. Nothing is started meanwhile. */
   restartingAll = false;

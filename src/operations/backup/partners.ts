@@ -18,9 +18,9 @@ const areLinked = (one: StatefulSet, other: StatefulSet): boolean =>
   discoverPartners(one, [other], PROFILES).length + discoverPartners(other, [one], PROFILES).length > 0;
 
 /**
- * Picks the StatefulSets that form one database cluster with `set`. `declared` has the names that the DataPolicy lists.
- * If there are several, they define the cluster; otherwise the partners are detected. The backup driver later checks
- * that the result is one complete cluster.
+ * Picks the StatefulSets that form one database cluster with `set`. If the DataPolicy lists more than one
+ * StatefulSet (`declared`), that list is used. Otherwise the partners are detected. The backup driver later checks that
+ * the result is one complete cluster.
  */
 export function partnersAmong(
   set: StatefulSet,

@@ -50,7 +50,7 @@ const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
   data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
 
 /**
- * Objects if a member's log position is unknown, because the member could be ahead of the leader. A member whose report
+ * Refuses if a member's log position is unknown, because the member could be ahead of the leader. A member whose report
  * has a `healthy` verdict is exempt, because the database's driver has already checked whether it is ahead.
  */
 const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
@@ -147,7 +147,7 @@ function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySn
   const remaining = allMembers(snapshot).flatMap(({ name }) => reportOf(name, snapshot) ?? []);
   const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   if (unwritable !== undefined) return unwritable;
-  // If the database gives its own verdicts, the drain moves the data and `mayLeave` confirms it.
+  // Skip the checks below if the database's driver gives verdicts. That driver moves the data off a leaving member.
   if (data.verdicts === true) return report.soleCopies?.known === false ? whyUnique(report) : null;
   const { name: member, term, persistent } = report;
   const latestTerm = newestTerm(data.members);

@@ -53,7 +53,7 @@ interface Claim {
 
 /**
  * StatefulSets and pods may refer to objects that are not in `objects`, such as a Secret or StorageClass. This function
- * builds a placeholder for each missing object, and notes for the report.
+ * builds a placeholder for each missing object. It also returns notes for the report.
  */
 export function standInsFor(objects: readonly KubeObject[]): {
   readonly objects: readonly KubeObject[];

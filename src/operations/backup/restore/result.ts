@@ -62,7 +62,8 @@ function withOmissions(backup: Backup, missing: readonly Omission[] = []): Backu
 
 function heldBy({ stored, journal, at, found }: Run): Pick<RestoreResult, 'holdsUntil' | 'rpoFrom'> {
   const { recovered, logPieces } = journal.state;
-  // With --at, the data is complete up to the requested time, because recovery stopped only when it met a later commit.
+  // A log replay stops at the first commit after `at`. The data is then complete up to `at`, even if the last replayed
+  // commit (`recovered.time`) is older.
   if (!Number.isNaN(parseTime(recovered?.time)))
     return { holdsUntil: recovered?.until ?? (logPieces > 0 ? at : undefined) ?? recovered!.time!, rpoFrom: 'time' };
   const hasPosition = found.checks.some(({ name, result }) => name === 'position' && result === 'passed');

@@ -16,7 +16,7 @@ export interface Receipt {
   readonly sha256?: string;
   /** The name of a program that measure.sh needs but the container's image lacks. */
   readonly lacks?: string;
-  /** The filter command's exit status and, for a compressor, the length and checksum of its output. */
+  /** The receipt of the compressor or decompressor, if there is one. Only a compressor's output is measured. */
   readonly wire?: Receipt;
 }
 

@@ -78,7 +78,7 @@ export function valuesIn(container: Container, { volumes = [] }: Pod['spec'], so
   return values;
 }
 
-/** Returns the contents of the file that the variable `<name>_FILE` points to, or else the variable `name`. */
+/** Reads a variable such as PASSWORD. If PASSWORD_FILE names a file, the file's contents take precedence. */
 export function settingOf(values: Values, name: string): Value | undefined {
   const path = values.get(`${name}_FILE`)?.text;
   const value = path ? (values.get(posix.normalize(path)) ?? {}) : values.get(name);

@@ -32,9 +32,8 @@ const DELAY_SLACK_SECONDS = 20;
 export const newestTerm = (answers: readonly Answer[]): number => Math.max(0, ...answers.map(({ term = 0 }) => term));
 
 /**
- * Selects the answers that come from the same replica set as a pod. In a sharded cluster, the StatefulSets may be
- * different replica sets, so each StatefulSet is assigned to the replica set that its members report. If the answers
- * name only one replica set, all StatefulSets count as part of it.
+ * Selects the answers that come from the same replica set as a pod. The answers of a sharded cluster cover several
+ * replica sets. A pod that is down cannot name its replica set, so the name is taken from any pod of its StatefulSet.
  */
 export function answersAbout(pod: string, answers: readonly Answer[]): readonly Answer[] {
   if (new Set(answers.flatMap(({ setName }) => setName ?? [])).size < 2) return answers;
@@ -128,9 +127,8 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
   const others = writers.filter((each) => each !== member);
   const needed = byCount ?? Math.min(majority, writers.length);
-  // In a replica set with an arbiter, majority writes may need every data-bearing member, so insisting on a majority
-  // would block all their restarts. MongoDB defaults to `w: 1` in such a replica set. If `w: 1` is the default, it is
-  // therefore enough that the other data-bearing members have caught up.
+  // With an arbiter, a majority write may need every data-bearing member, and then none of them could ever restart.
+  // Such replica sets usually write with `w: 1`. If this one does, it is enough that the other members have caught up.
   const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
   const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
   const current = others.length - unavailable.length;

@@ -14,8 +14,8 @@ import {
 import type { Invariant } from './invariant.ts';
 
 /**
- * L1: the outdated pod with the highest ordinal is deleted once all higher pods are updated and available. With
- * maxUnavailable, the pass deletes as many pods as that limit allows.
+ * L1: a rollout proceeds from the highest ordinal down. An outdated pod is deleted once all pods above it are updated
+ * and available. With maxUnavailable, one reconcile deletes as many pods as that limit allows.
  */
 export const updateProceeds: Invariant = {
   id: 'L1',
