@@ -39,7 +39,9 @@ const SEED = {
 };
 async function definitions(db: Database) {
   // After any import, RabbitMQ 3 prints an unset default queue type as "undefined".
-  const all = JSON.parse((await ctl(db, '-s export_definitions -')).replace('"default_queue_type":"undefined",', ''));
+  const all = JSON.parse(await ctl(db, '-s export_definitions -'), (key, value) =>
+    key === 'default_queue_type' && value === 'undefined' ? undefined : value,
+  );
   return Object.keys(SEED).map((kind) => new Set(all[kind]));
 }
 
