@@ -75,7 +75,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
   ...keys('perdure.dev', 'label', 'Perdure', [
     ['role', 'Pod', '`leader`, `follower`', "The member's role, for Services to select.", 'data-policies.md#services-by-role'],
     ['mover', 'Pod', 'an ID', 'Marks a mover, and names its backup or restore.', 'reference/backups.md#movers'],
-    ['loader', 'Pod', 'an ID', 'Spreads the loaders of one restore.', 'reference/backups.md#movers'],
+    ['loader', 'Pod', 'a StatefulSet', 'Spreads the loaders of one restore.', 'reference/backups.md#movers'],
     ['volume-set', 'PersistentVolumeClaim, ConfigMap, Secret', 'an ID', 'Marks volumes that are kept or being filled, and their record.', 'restore.md#restore-in-place'],
     ['backup-schedule', 'Job, Pod', 'a UID', 'The BackupSchedule of a run.', 'backup-schedules.md'],
     ['task', 'Job, Pod', '`backup`, `log`, `test`', 'The task of a run.', 'backup-schedules.md'],

@@ -10,6 +10,7 @@ import { dataOf } from '../description.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
 import { claimIn } from '../pods/claims.ts';
+import { arePlacedJointly } from '../pods/spread.ts';
 import { untilGone, untilPod } from '../pods/wait.ts';
 import { compareContents, countedIn } from '../proof/contents.ts';
 import { contentOf } from '../stored-log.ts';
@@ -70,6 +71,9 @@ export async function provideOtherClaims(run: Run): Promise<void> {
   }
 }
 
+/** The cluster's StatefulSets, if their placement rules refer to each other. Their loader pods must then run together. */
+const jointSets = ({ cluster = [] }: Run): Run['cluster'] => (arePlacedJointly(cluster) ? cluster : undefined);
+
 /**
  * Whether the loader pods must be spread across nodes like the members. They normally must, because each volume is
  * provisioned where its loader runs. The exceptions are:
@@ -88,7 +92,7 @@ export async function startLoader(run: DatabaseRun): Promise<void> {
   const { namespace, storage } = target;
   for (const claim of storage.newClaims) await provideNamed(run, claim);
   await provideOtherClaims(run);
-  const pod = loaderPod(target, placesMembers(run) ? run.journal.state.token : undefined);
+  const pod = loaderPod(target, jointSets(run) ?? (placesMembers(run) ? [target.set] : undefined));
   await create(run, { ...PODS, namespace }, await admitted(context, target.set, [pod]));
   await untilPod(context, {
     ...{ namespace, name: loaderPodName(target), withinMs: LOADER_MS, patienceMs },
@@ -120,6 +124,12 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
   await loader.run(commands.load, values, input).catch(failed);
 }
 
+/** Returns a copy of the run for each member that is loaded. */
+const perMember = (run: DatabaseRun): readonly DatabaseRun[] =>
+  membersOf(run).map((_, index) =>
+    index === 0 ? run : { ...run, target: { ...run.target, ...startingAt(index, run.target.set, run.target.storage) } },
+  );
+
 /**
  * Loads every member except the first, one at a time. If the loader pods must be spread across nodes, each keeps
  * running until the last member is loaded, so that the scheduler takes it into account when placing the others.
@@ -127,16 +137,14 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
 export async function loadOthers(run: DatabaseRun): Promise<void> {
   const { target } = run;
   const members = membersOf(run);
-  const running = [run];
-  for (let index = 1; index < members.length; index++) {
-    if (!placesMembers(run)) await stopLoader(running.pop()!);
-    const other = { ...run, target: { ...target, ...startingAt(index, target.set, target.storage) } };
+  const runs = perMember(run);
+  for (const [index, other] of runs.slice(1).entries()) {
+    if (!placesMembers(run)) await stopLoader(runs[index]!);
     await startLoader(other);
-    running.push(other);
     if (loadsFiles(target.commands)) await loadData(other, members);
     if (run.pieces.length > 0 && isLogDriver(target.commands.log)) await replay(other, target.commands.log);
   }
-  await Promise.all(running.map(stopLoader));
+  if (jointSets(run) === undefined) await stopLoaders(run);
 }
 
 async function replay(run: DatabaseRun, driver: LogDriver): Promise<Replayed> {
@@ -221,3 +229,5 @@ export async function stopLoader({ context, target }: DatabaseRun): Promise<void
   await context.client.delete(pods, loaderPodName(target)).catch(nullIfMissing);
   await untilGone(context, pods, loaderPodName(target));
 }
+
+export const stopLoaders = (run: DatabaseRun): Promise<unknown> => Promise.all(perMember(run).map(stopLoader));

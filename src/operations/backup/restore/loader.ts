@@ -83,12 +83,13 @@ function loaderContainer({ set, profile, storage }: Loading): object {
 
 /**
  * Builds the pod in which a backup is loaded. It has the first member's volumes, user, variables and init containers.
- * - Normally it is a helper pod that starts no database. Helpers with the same `group` are spread across the nodes like
- *   the members.
+ * - Normally it is a helper pod that starts no database.
  * - With `storage.loadsInMember`, it is the member's own pod, which the workload's controller adopts later. An extra
  *   init container keeps the database from starting while the backup is loaded.
+ *
+ * If `group` is given, the loader pods of those StatefulSets are spread across the nodes like their members.
  */
-export function loaderPod(target: Loading, group?: string): KubeObject {
+export function loaderPod(target: Loading, group?: readonly StatefulSet[]): KubeObject {
   const { set, storage } = target;
   const { metadata, spec } = set.spec.template;
   const inits = (spec.initContainers ?? []).map((each) => asMember(set, each));
@@ -98,14 +99,15 @@ export function loaderPod(target: Loading, group?: string): KubeObject {
     volumes: [...volumesOf(set, firstMember(set)), { name: LOADER, emptyDir: {} }],
   };
   const name = loaderPodName(target);
-  const labels = group === undefined ? undefined : { [LOADER_LABEL]: group };
+  const labels = group && { [LOADER_LABEL]: set.metadata.name };
+  const workloads = Object.fromEntries((group ?? []).map((each) => [each.metadata.name, each]));
   if (!storage.loadsInMember)
     return helperPod(
       set,
       { name, labels, annotations: helperAnnotations(set) },
       {
         ...common,
-        ...(labels && spreadLike(set, labels)),
+        ...(group && spreadLike(set, { key: LOADER_LABEL, workloads })),
         ...(target.profile?.backup?.resolvesOwnName && { hostAliases: [...(spec.hostAliases ?? []), ownAlias(set)] }),
         initContainers: neededInitContainers(inits),
         containers: [loaderContainer(target)],

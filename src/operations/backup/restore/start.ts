@@ -18,7 +18,7 @@ import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
 import { restoreAccess } from './driver.ts';
-import { locationsOf, membersOf, stopLoader } from './load.ts';
+import { locationsOf, membersOf, stopLoaders } from './load.ts';
 import { applyPolicy } from './place.ts';
 import { releaseFields } from './release-fields.ts';
 import type { DatabaseRun, Run } from './run.ts';
@@ -108,7 +108,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   const { namespace, set, storage, commands } = target;
   const sets = { ...resourceOf(set), namespace };
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
-    await stopLoader(run);
+    await stopLoaders(run);
     if (isDeployment(set) && storage.loadsInMember) await joinReplicaSet(run);
     context.signal.throwIfAborted();
     await create(run, sets, {

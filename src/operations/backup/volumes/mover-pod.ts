@@ -89,7 +89,7 @@ function placementOf({ set, token, node, within = [], placesMember }: MoverSpec)
   // When pinning the mover to a node, drop the node constraints that it inherits from the member. The node's labels may
   // have changed since the member was scheduled, and the kubelet would then reject the mover.
   if (node !== undefined) return { nodeName: node, nodeSelector: undefined, affinity: undefined };
-  if (placesMember) return spreadLike(set, { [MOVER_LABEL]: token });
+  if (placesMember) return spreadLike(set, { key: MOVER_LABEL, workloads: { [token]: set } });
   if (within.length === 0) return {};
   const { affinity, tolerations = [] } = set.spec.template.spec;
   const required = within.concat(affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []);
