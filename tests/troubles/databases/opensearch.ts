@@ -66,7 +66,8 @@ export const opensearch: Subject = {
       await until('there are two clusters', async () => (await uuidOn(0)) !== (await uuidOn(1)));
       return { member: 'opensearch-0', repair, backupRefusal: /not in the same cluster/ };
     },
-    'full-disk': fullDisk,
+    // The fault also fills the volume of the repository.
+    'full-disk': async (s, cast) => ({ ...(await fullDisk(s, cast)), backupRefusal: /No space left/ }),
     async 'sole-copy'(s) {
       await create(s, 'single', 0);
       await retry('the document is written', () => s.writer.call('write', SOLE, 'single'));

@@ -1,6 +1,6 @@
 // Calls the REST API by running curl in the node's container. `pods/proxy` is not used, because it cannot carry
 // credentials.
-import { isRecord } from '../../../base/json.ts';
+import { isRecord, type JsonRecord } from '../../../base/json.ts';
 import type { Container } from '../../base/observed.ts';
 import { shortened } from '../../base/text.ts';
 import type { Peer, Session } from '../driver.ts';
@@ -27,11 +27,16 @@ function endpointOf(container: Container): { readonly port: string; readonly tls
   return { port: /^\d+/.exec(port ?? '')?.[0] ?? `${named ?? 9200}`, tls: tls === 'yes' ? 'true' : (tls ?? '') };
 }
 
+/** Follows `caused_by` to the innermost error, which names causes such as a full disk. */
+const causeOf = (error: JsonRecord): unknown => (isRecord(error.caused_by) ? causeOf(error.caused_by) : error.reason);
+
 function errorIn(status: number, body: string): Error {
   const hint = status === 401 ? '. Name the credentials in the DataPolicy, in spec.connection' : '';
   const { error } = (body.startsWith('{') ? JSON.parse(body) : {}) as { error?: unknown };
   const text = isRecord(error) ? `${error.type}: ${error.reason}` : body;
-  return new Error(`HTTP ${status} (${shortened(text)})${hint}`);
+  // Keep the end of the cause, because a long path often comes first.
+  const cause = isRecord(error) && error.caused_by ? `: ${String(causeOf(error)).slice(-200)}` : '';
+  return new Error(`HTTP ${status} (${shortened(text)}${cause})${hint}`);
 }
 
 /** Parses the output of request.sh. Throws on the first response that has an HTTP error status. */
