@@ -66,8 +66,11 @@ export const opensearch: Subject = {
       await until('there are two clusters', async () => (await uuidOn(0)) !== (await uuidOn(1)));
       return { member: 'opensearch-0', repair, backupRefusal: /not in the same cluster/ };
     },
-    // The fault also fills the volume of the repository.
-    'full-disk': async (s, cast) => ({ ...(await fullDisk(s, cast)), backupRefusal: /No space left/ }),
+    // The fault also fills the repository's volume. The cluster manager may step down before the snapshot fails.
+    'full-disk': async (s, cast) => ({
+      ...(await fullDisk(s, cast)),
+      backupRefusal: /No space left|cluster_manager_not_discovered/,
+    }),
     async 'sole-copy'(s) {
       await create(s, 'single', 0);
       await retry('the document is written', () => s.writer.call('write', SOLE, 'single'));
