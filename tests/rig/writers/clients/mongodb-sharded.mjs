@@ -116,7 +116,10 @@ export async function shardBallast(count) {
 
 /** Stores values of 10 kB that compress to half. */
 export const addBallast = (first, count) =>
-  router.db('trial').collection('ballast').insertMany(many(count, (n) => ({ _id: first + n, value: randomBytes(5000).toString('hex') })));
+  router
+    .db('trial')
+    .collection('ballast')
+    .insertMany(many(count, (n) => ({ _id: first + n, value: randomBytes(5000).toString('hex') })));
 
 async function describeCollection(client, database, { name, type, options, info }) {
   const [collection, config] = [client.db(database).collection(name), client.db('config')];
