@@ -95,7 +95,10 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
 
       await db.kube.ok(['rollout', 'restart', 'sts/replicas', 'sts/primary']);
       await soon(db.events).toContain('MemberRecovered primary-0');
-      const updated = (await db.events()).filter((event) => event.startsWith('UpdatingMember'));
+      // An update is approved again if the write of the partition conflicts, so its event can repeat.
+      const updated = (await db.events())
+        .filter((event) => /^(UpdatingMember|MemberRecovered)/.test(event))
+        .filter((event, index, all) => event.startsWith('UpdatingMember') && event !== all[index - 1]);
       expect(updated).toEqual(['replicas-1', 'replicas-0', 'primary-0'].map((name) => `UpdatingMember ${name}`));
 
       const { path } = await backUp(db.kube, 'sts/primary', join(directory, 'store'), '--with-secrets');
