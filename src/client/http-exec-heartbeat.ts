@@ -9,9 +9,9 @@ const PING_MS = 5000;
 const PONG_BYTES = 256;
 const SILENCE_MS = 45_000;
 /**
- * Replaces SILENCE_MS, the timeout for a silent server, while the server has a backlog of unread input. When a command
- * does not read its stdin, the server stops reading the connection. The server then cannot answer pings, although it is
- * alive, so this timeout is much longer.
+ * How long the server may stay silent while it has a backlog of unread input. When a command does not read its stdin,
+ * the server stops reading the connection. Even a healthy server then cannot answer pings, so SILENCE_MS would be too
+ * short.
  */
 const SILENCE_BEHIND_INPUT_MS = 600_000;
 /**

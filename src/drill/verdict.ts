@@ -105,8 +105,8 @@ function timingFindings(
 }
 
 /**
- * A round is inconclusive unless a write was acknowledged at most this long before its first fault. The period is long
- * enough for the slowest --rate.
+ * If no write was acknowledged during this period before a round's first fault, the round is inconclusive. The period
+ * is long enough for the slowest --rate.
  */
 const MAX_IDLE_MS = 10_000;
 

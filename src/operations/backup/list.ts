@@ -18,8 +18,8 @@ export interface ListedBackup extends Backup {
   readonly path: string;
   readonly state: BackupState;
   /**
-   * The name of the most recent earlier backup that has more than twice as many rows or keys as this backup. Data may
-   * have been lost between the two backups.
+   * Set if the number of rows or keys has dropped by more than half, which suggests data loss. The value is the name of
+   * the last backup before the drop.
    */
   readonly shrunkSince?: string;
   /** The latest time that the archived log can restore. Set only on a StatefulSet's newest backup. */

@@ -178,9 +178,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
 
 export const manifestOf = (object: KubeObject): KubeObject => withManagersOf(object, portable(asWritten(object)));
 
-/**
- * Whether an error is a 404. That includes the 404 without a reason that the API server returns for an unknown kind.
- */
+/** Whether an error is a 404. This checks the status code, because the 404 for an unknown kind has no `reason`. */
 export const isMissing = (error: unknown): boolean => error instanceof StatusError && error.code === 404;
 
 export const nullIfMissing = (error: unknown): null => {
@@ -200,9 +198,9 @@ interface Reference {
 }
 
 /**
- * Returns a copy of a RoleBinding with this ServiceAccount as its only subject. If the subject kept its namespace, the
- * restored binding would grant permissions to the account in the source namespace. The namespace is therefore omitted,
- * which makes the subject refer to the account in whichever namespace the binding is restored to.
+ * Returns a copy of a RoleBinding with this ServiceAccount as its only subject. The subject's namespace is omitted, so
+ * it defaults to the namespace of the restored binding. Otherwise the binding would grant permissions to the account in
+ * the source namespace.
  */
 function bindingFor(account: string, binding: KubeObject): readonly KubeObject[] {
   const own = binding.metadata.namespace;

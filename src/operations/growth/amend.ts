@@ -6,9 +6,9 @@ import type { Amendment, SetUpdate } from '../policy/amend.ts';
 import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
 
 /**
- * The field managers of tools that edit the stored StatefulSet instead of applying a manifest. An update from such a
- * tool repeats the stored volume size even if the user changed an unrelated field. So that size does not mean that the
- * user wants to roll back a pending resize.
+ * Updates from these field managers never cancel a pending resize. A user cancels a resize by applying a manifest with
+ * the old volume size. These tools edit the stored StatefulSet instead, so their updates contain the old size even if
+ * the user only changed an unrelated field.
  */
 const EDITORS = ['', 'kubectl-patch', 'kubectl-edit'];
 

@@ -32,9 +32,10 @@ const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
   profile.reports ?? SAFETY_FACTS.filter((name) => declares(profile, DECLARED_BY[name]));
 
 /**
- * Returns the safety facts that a profile should check, but does not. Normally all safety facts are expected. A
- * database that judges its members' health itself (`verdicts`) or uses a quorum (`votes`) needs only `identity` and
- * `writes`, because its verdicts or log positions already cover the rest.
+ * Returns the safety facts that are missing from a profile. Most profiles should report all of `SAFETY_FACTS`. Two
+ * kinds of database need only `identity` and `writes`, because they provide other evidence of safety:
+ * - A database with `verdicts` judges its members' health itself.
+ * - A quorum-based database (`votes`) is judged by its members' log positions.
  */
 export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
   const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;

@@ -7,9 +7,9 @@ export const outdatedOf = ({ members, updateRevision }: PolicySnapshot['facts'])
   members.filter(({ pod }) => pod !== null && revisionLabel(pod) !== updateRevision);
 
 /**
- * Returns the index from which all pods are newer than the current revision, or -1 if there is none. For example, the
- * result is 2 if db-0 and db-1 run the current revision and db-2 has been updated. With a partition above that index,
- * db-2 would go back to the older revision when it is recreated.
+ * Returns the lowest index that the rollout has reached, or -1 if it has reached none. For example, the result is 2 if
+ * db-2 has been updated while db-0 and db-1 still run `currentRevision`. With a partition above 2, db-2 would revert to
+ * `currentRevision` when its pod is recreated.
  */
 export function firstAhead({ members, currentRevision }: PolicySnapshot['facts']): number {
   const last = members.findLastIndex(({ pod }) => pod !== null && revisionLabel(pod) === currentRevision);
@@ -26,8 +26,8 @@ export function lowestSafePartition(facts: PolicySnapshot['facts'], permit: Perm
   if (next === undefined) return 0;
   const isPermitted = permit?.member === next.name && (permit.reason === 'Update' || permit.reason === 'LetGo');
   const fence = facts.members.indexOf(next) + (isPermitted ? 0 : 1);
-  // Never raise the partition past a member that may have run a newer revision, which includes a member without a pod.
-  // That member would be recreated at the older, current revision, which may be unable to read its data.
+  // Never raise the partition past a member that may already have been updated. Its pod would be recreated from the old
+  // template, and the old version may be unable to read its data. A member without a pod counts as possibly updated.
   const moved = facts.members.findIndex(
     ({ pod }, index) => index >= facts.partition && (pod === null || revisionLabel(pod) !== facts.currentRevision),
   );

@@ -15,9 +15,9 @@ const countsOf = (snapshot: PolicySnapshot) =>
   });
 
 /**
- * Returns the members that still count the deleted member as a voter. `before` is the voter count that included the
- * deleted member, so any lower count shows that it was forgotten. The count need not fall to the number of pods,
- * because there may be voters outside the StatefulSet.
+ * Returns the members that have not yet forgotten the deleted member. `before` is the number of voters before the
+ * deletion. A member has forgotten once it reports fewer voters than that. Comparing with the number of pods is not
+ * enough, because there may be voters outside the StatefulSet.
  */
 function remembering(before: number, snapshot: PolicySnapshot) {
   const pods = snapshot.facts.members.length + snapshot.facts.condemned.length;
@@ -32,8 +32,8 @@ const rediscovering = (snapshot: PolicySnapshot) =>
   countsOf(snapshot).find(({ voters }) => (voters ?? 0) < snapshot.facts.members.length);
 
 /**
- * Keeps a deleted member's permit while the other members still count that member towards their quorum. A policy has
- * only one permit, so no other member is disrupted in the meantime.
+ * Holds on to the permit that allowed a member's deletion, until the other members have dropped that member from their
+ * quorum. This blocks further disruptions, because a policy grants only one permit at a time.
  */
 export function untilForgotten(permit: Permit, snapshot: PolicySnapshot): Permit | undefined {
   const { profile, spec, facts } = snapshot;

@@ -55,8 +55,9 @@ interface WorldOptions {
   /** Third-party provisioner names that the built-in provisioner also handles. */
   readonly provisionerAliases?: readonly string[];
   /**
-   * Set this to simulate a user's cluster. The world then supports pre-existing volumes and all kinds, not only the
-   * kinds that seeded runs use. Default: false.
+   * If true, the API server serves every kind instead of the subset that seeded runs need. Volumes that were
+   * provisioned outside the simulation are also assumed to exist. Use this to simulate a user's cluster. Default:
+   * false.
    */
   readonly everyKind?: boolean;
   /** Whether the API server tracks managedFields. Default: true. */
@@ -79,8 +80,8 @@ interface WorldOptions {
   /** If true, a sharded database runs in one or two StatefulSets under a DataPolicy. */
   readonly sharded?: boolean;
   /**
-   * For a caller that simulates its own databases instead of setting `database` or `sharded`: returns the database that
-   * a pod belongs to. Setting this option also starts the DataPolicy controller.
+   * Returns the simulated database that a pod belongs to. Use this option instead of `database` or `sharded` to supply
+   * your own databases. Setting it also starts the DataPolicy controller.
    */
   readonly members?: DatabaseOfPod;
 }

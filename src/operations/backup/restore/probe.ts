@@ -50,9 +50,9 @@ export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: 
 }
 
 /**
- * Tests the NetworkPolicy with two mover pods, the helpers that normally fill volumes. Under the policy, a pod may
- * connect to a mover only if it has the mover label itself. Removing that label from the connecting pod should
- * therefore block the connection.
+ * Tests the NetworkPolicy by connecting from one helper pod (a mover) to another. Both pods start with `MOVER_LABEL`,
+ * so the policy allows the connection. The test then removes the label from the client pod, which should block the
+ * connection.
  */
 export async function probeEnforcement(run: Run): Promise<Enforcement> {
   const { context, target, journal } = run;

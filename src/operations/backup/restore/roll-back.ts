@@ -83,9 +83,9 @@ export async function rollBack(context: Context, target: Target, { token, create
 }
 
 /**
- * Returns a function that deletes the namespaces left behind by killed restore tests of this StatefulSet. A test that
- * is still running keeps updating its journal, a ConfigMap in its namespace. The journals are therefore read now, and
- * again by the returned function once `SILENCE_MS` has passed. A test whose journal has not changed counts as killed.
+ * Starts looking for restore tests of this StatefulSet that were killed, and returns a function that deletes their
+ * namespaces. A running test keeps updating its journal ConfigMap. A test counts as killed if its journal stays
+ * unchanged for `SILENCE_MS`. The returned function waits for the rest of that period before it checks.
  */
 export async function watchAbandonedTests(context: Context, target: Target): Promise<() => Promise<void>> {
   const { client, clock } = context;

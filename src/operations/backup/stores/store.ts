@@ -1,4 +1,4 @@
-/** A backup is a few files under one name, and is complete once this file exists. */
+/** The name of the file that describes a backup. A backup counts as complete once it has this file. */
 export const DESCRIPTION = 'backup.yaml';
 /**
  * Retention keeps an old backup if it has data that newer backups lack. The user can lift that protection with
@@ -27,7 +27,7 @@ export interface BackupStore {
   address(name: string): string;
   /** The files under each name with this prefix, including incomplete backups. */
   list(prefix: string): Promise<Listing>;
-  /** Why a listing that succeeded may have been incomplete. */
+  /** `list` can succeed but miss entries. If that may have happened, this method returns the reason. */
   listingError?(): string | undefined;
   read(name: string, file: string): AsyncIterable<Buffer>;
   /** In bytes. */

@@ -1,5 +1,6 @@
-// A volume set is one version of a workload's data that is not in service. It consists of the claims, under other
-// names, and a record of the workload and configuration that used them.
+// A volume set is a version of a workload's data that is not in service, such as the data that a restore replaced. Its
+// volumes are kept under renamed claims (see `parkedName`). A ConfigMap records the workload and configuration that
+// used them.
 import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -49,8 +50,8 @@ export interface VolumeSet {
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
   /**
-   * The volumeClaimTemplates that hold a replicated database. When this volume set enters service, all existing claims
-   * of these templates leave service.
+   * The names of the volumeClaimTemplates that hold a replicated database. Swapping in this volume set swaps out every
+   * existing claim that was created from these templates.
    */
   readonly templates: readonly string[];
   /** The ConfigMaps, Secrets and Services that are overwritten when this volume set is replaced. */

@@ -29,9 +29,10 @@ scan() {
   mv "$work.now" "$work.before"
   strictly "$1" entries -printf '%y %s %i/%C@/%T@ %p\0' >"$work.now"
   sort -z -o "$work.now" "$work.now"
-  # The next scan detects changes by ctime, so every write from now on must change its file's ctime. Two kinds of write
-  # would not: a write within the same tick of the file system's clock, and a write to a dirty memory-mapped page. The
-  # sleep lets the clock advance. The sync write-protects such pages, so that the kernel notices the next write.
+  # The next scan detects changes by ctime. Prevent the two cases in which a write leaves the ctime unchanged:
+  # - The write falls in the same clock tick as the previous write. The sleep lets the file system's clock advance.
+  # - The write goes to a memory-mapped page that is already dirty. The sync write-protects such pages, so that the
+  #   kernel notices the next write.
   if [ "$1" = live ]; then
     if fields 3 "$work.now" | grep -zq '^[0-9]*/[0-9]*\.0*[1-9]'; then sleep 0.1; else sleep 1; fi
     sync -f .

@@ -138,9 +138,9 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
 }
 
 /**
- * Whether no replica appears to be ahead of the primary. A replica can look ahead just because it was queried later, so
- * `sampleAll` queries again if this function returns false. A replica that is behind needs no such retry, because the
- * policy engine queries lagging replicas again anyway.
+ * Returns false if a replica appears to be ahead of the primary, which makes `sampleAll` query again. The cause may be
+ * a race: a write was replicated after we queried the primary, but before we queried the replica. Lagging replicas need
+ * no retry here, because the policy engine queries them again anyway.
  */
 const isLevel = (samples: readonly Sample[]): boolean =>
   Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);

@@ -78,9 +78,9 @@ export function writesOf(info: Info): Writes | Unknown {
 }
 
 /**
- * Determines how many replicas a master needs to accept writes, and which ones it has. `replicas` names the members
- * that are connected to it. INFO has `min_slaves_good_slaves` only while min-replicas-to-write is set, so a missing
- * field means that no replica is needed.
+ * Reports how many replicas a master needs in order to accept writes (`needed`), and which of its connected `replicas`
+ * count towards that number (`by`). If INFO lacks `min_slaves_good_slaves`, then min-replicas-to-write is off and no
+ * replica is needed.
  */
 export function commitOf(info: Info, replicas: readonly string[]): Commit | Unknown {
   const setting = 'min-replicas-to-write';
@@ -161,9 +161,9 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
 }
 
 /**
- * Blocks a restart that would undo a manual failover. The `replicaof` option on the command line may still name the
- * former master. That member would then restart as a master, and the current master would restart as its replica, so
- * neither may stop.
+ * Blocks a restart that would undo a manual failover. Suppose that a user promoted redis-1, but the pods' command line
+ * still has `replicaof redis-0`. Then redis-0 would restart as a master, and redis-1 would restart as a replica.
+ * Neither pod may be stopped.
  */
 function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   const line = commandLine(peer.container);

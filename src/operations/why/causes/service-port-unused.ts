@@ -21,9 +21,9 @@ export function knownPorts(pod: Pod, world: World): readonly number[] {
     (spec.ports ?? []).map(({ containerPort }) => containerPort),
   );
   const database = roleOf(asSet(pod, world), world);
-  // If the pod declares no ports, the only known ones are `peerPorts`, on which the database's members reach each
-  // other. That is enough for a leader-follower database, whose followers and clients use the same port. A quorum-based
-  // database usually has a separate client port, so its ports count as unknown.
+  // If the pod declares no ports, try to infer the port that clients use. In a leader-follower database, clients
+  // connect to the replication port (`peerPorts`). A quorum-based database usually has a separate client port, which
+  // cannot be inferred.
   const isClientPort = database?.hasLeader === true && !database.votes && pod.spec.containers.length === 1;
   return declared.length > 0 || isClientPort ? [...declared, ...(database?.peerPorts ?? [])] : [];
 }

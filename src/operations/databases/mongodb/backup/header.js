@@ -13,9 +13,9 @@ if (hello.setName) {
   for (const name of ['defaultReadConcern', 'defaultWriteConcern'])
     if (concerns[`${name}Source`] === 'global') settings.concerns = { ...settings.concerns, [name]: concerns[name] };
   oplogMegabytes = Math.ceil(Number(local.runCommand({ collStats: 'oplog.rs' }).maxSize) / 2 ** 20);
-  // mongodump copies the oplog from the newest existing entry on. It fails if that copy contains a rename, a change to
-  // a user, or a change to the compatibility version. So if the newest entry could be such a change, append a no-op for
-  // mongodump to start from.
+  // mongodump's copy of the oplog starts with the last entry written before the dump. The dump fails if that entry is a
+  // rename, a change to a user, or a change to the compatibility version. If it might be one of those, append a no-op
+  // for mongodump to start from.
   const last = oplog.find({}, { op: 1, ns: 1 }).sort({ $natural: -1 }).limit(1).next();
   if (last.op === 'c' || last.ns.startsWith('admin.'))
     try {
