@@ -15,9 +15,8 @@ const MOUNT_OPTIONS = 'loop,discard,noinit_itable,nosuid,nodev';
 /** The exit status of e2fsck when it has corrected errors. */
 const CORRECTED = 1;
 /**
- * How many times an offline resize polls for the loop device to be released after the unmount. After that, the volume
- * counts as in use. Even an unused volume's device can linger, because any starting pod briefly holds a copy of every
- * mount.
+ * How many times `#growUnused` checks that the loop device is gone before it treats the volume as in use. One check is
+ * not enough: every starting pod briefly holds a copy of all mounts, which keeps even an unused device attached.
  */
 const MAX_POLLS = 20;
 const PAUSE_MS = 50;

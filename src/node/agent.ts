@@ -66,7 +66,7 @@ export function createNodeAgent(options: NodeAgentOptions): NodeAgent {
   return new Agent(options);
 }
 
-/** The status of stateful pods (`isFencedPod`) that are not restarted because their node was fenced. */
+/** The failure status that stateful pods (`isFencedPod`) get when their node is fenced. They are not restarted. */
 const GIVEN_UP: PodVerdict = {
   reason: 'NodeGivenUp',
   message: 'The node did not renew its Lease in time, and its StatefulSet pods were fenced.',
@@ -386,9 +386,11 @@ class Agent implements NodeAgent {
   }
 
   /**
-   * Gives a rejected pod a second chance. The scheduler may have placed the pod because of a Node change that the agent
-   * has not seen yet. The agent would then wrongly reject both the pod and its replacement. So this method reads the
-   * Node from the API server, and repeats admission if the Node has changed.
+   * Rereads the Node from the API server, and repeats a failed admission if the Node has changed.
+   *
+   * This handles a race. The scheduler can see a Node change, such as a new label, and bind a pod before the agent sees
+   * that change. With its stale Node, the agent would reject the pod, and then the pod that a controller creates to
+   * replace it.
    */
   async #retryAdmission(worker: PodWorker, known: KubeObject, rejection: Refusal): Promise<void> {
     const node = await this.#registration.reread();

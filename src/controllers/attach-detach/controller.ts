@@ -88,8 +88,8 @@ class AttachDetach {
   }
 
   /**
-   * Requeues a volume when an object that uses it changes. Most pods have no attachable volume, and their events cost
-   * only a few cache lookups.
+   * Requeues a volume when its pods, claim or nodes change. Handling every pod event is cheap: most pods have no
+   * attachable volume, so the handler ends after a few cache lookups.
    */
   #listenToUsers(): void {
     const ofPod = (pod: Pod) => {
@@ -167,8 +167,8 @@ class AttachDetach {
   }
 
   /**
-   * Returns the PersistentVolume. A volume must be detached even after its PersistentVolume was deleted, so a
-   * placeholder is returned in that case. Its volume handle is `name`, as for every volume of Perdure's driver.
+   * Returns the PersistentVolume, or a placeholder if it was deleted. The placeholder lets the controller still detach
+   * the volume. Perdure's driver always uses a volume's name as its handle.
    */
   #volume(name: string): PersistentVolume {
     const known = this.#volumes.get(undefined, name);

@@ -40,7 +40,7 @@ export class PodWorker implements PodState {
   resize: ResizeState | null = null;
   /** Whether a resize is in progress. */
   resizing = false;
-  /** How many times the pod has been paused in total. */
+  /** Counts all pauses so far. A probe uses the count to tell whether the pod was paused while the probe ran. */
   holds = 0;
   /** How many pauses are in effect now. */
   #held = 0;
@@ -55,8 +55,9 @@ export class PodWorker implements PodState {
   readonly #preparation: Preparation;
   /** The deadline of a deletion or eviction, or null if none was requested. */
   #deadline: Deadline | null = null;
-  /** `#halts` counts the `halt` calls in progress. `#goesOn` is true if the pod must resume when they finish. */
+  /** How many `halt` calls are in progress. */
   #halts = 0;
+  /** Whether the pod must resume when the last `halt` call finishes. */
   #goesOn = false;
 
   constructor(host: PodHost, pod: KubeObject) {

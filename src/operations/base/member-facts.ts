@@ -120,15 +120,17 @@ export interface KnownData {
   readonly items?: number;
   readonly observedAt: string;
   /**
-   * The members that may still hold data that the leader lost. Set once the user has accepted the loss. These members
-   * must be remembered because replication may not reveal that their data differs: a MariaDB leader reuses the lost
-   * GTIDs, so they can resume replicating from it.
+   * The members that may still hold data that the leader lost. Set once the user has accepted the loss.
+   *
+   * The list is needed because such a member can look like a healthy follower. A MariaDB leader reuses the lost GTIDs
+   * for new writes, so replication can resume even though the data differs.
    */
   readonly survivors?: readonly string[];
   /**
-   * Present while the current leader lacks the data that this record describes. `leader` combines that leader's name,
-   * term and identity. `run` is an ID that changes when the leader restarts (`MemberFacts.run`). `run` is dropped once
-   * the leader has written past `position`.
+   * Present while the current leader lacks the data that this record describes.
+   * - `leader` combines the leader's name, term and identity.
+   * - `run` is the leader's `MemberFacts.run`. It is used to notice a restart, which may bring the data back. Once new
+   *   writes pass `position`, a recovery can no longer be recognized, so `run` is dropped (members/history.ts).
    */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
@@ -149,14 +151,11 @@ export interface MemberFacts extends SafetyFacts {
   readonly voters: number | null;
   /** The member's name inside the database, if that is not the pod's name. */
   readonly id?: string | null;
-  /**
-   * True if the member copies the log but has no vote. `learner`, `persistent` and `appends` are absent if the profile
-   * does not report them.
-   */
+  /** True if the member copies the log but has no vote. Absent if the profile does not report it. */
   readonly learner?: boolean;
-  /** Whether the member writes its data to disk. */
+  /** Whether the member writes its data to disk. Absent if the profile does not report it. */
   readonly persistent?: boolean | null;
-  /** For Redis: whether the member keeps an append-only file. */
+  /** For Redis: whether the member keeps an append-only file. Absent if the profile does not report it. */
   readonly appends?: boolean;
   /**
    * For Redis: the memory use and limit in bytes, where a limit of 0 means no limit. `configured` is the limit as it is
@@ -201,8 +200,8 @@ export interface MemberFacts extends SafetyFacts {
   /** The database would accept the member as the candidate of a switchover. */
   readonly mayLead?: DatabaseVerdict;
   /**
-   * True if a step of the profile's `drain` action for this member was cut short. The next step does nothing but repair
-   * the interrupted one, and runs even while other members are unhealthy.
+   * True if the profile's `drain` was interrupted while moving data off this member. The next call of `drain` only
+   * repairs the half-finished move. That call is allowed even while other members are unhealthy.
    */
   readonly interrupted?: boolean;
   /**

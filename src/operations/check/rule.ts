@@ -67,9 +67,9 @@ const OVERRIDES = {
   operator: ({ set }: Target) => operatorCaveat(set),
 
   /**
-   * Returns a caveat if an admission webhook may change the fields that the check reads:
-   * - If a pod exists, the check is repeated on that pod's spec. There is a caveat if the pod passes.
-   * - Otherwise there is a caveat if a label or annotation of the pod template requests injection.
+   * Returns a caveat if an admission webhook may fix the problem that the check found in the pod template:
+   * - If a pod exists, repeats the check on the pod's spec. If the problem is gone there, admission has fixed it.
+   * - If no pod exists, looks for a label or annotation on the template that requests injection.
    */
   admission(target: Target, { find }: Pick<Declaration, 'find'>): Caveat | undefined {
     const [pod] = currentPods(target);

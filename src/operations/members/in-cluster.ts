@@ -9,11 +9,11 @@ import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
 /**
- * Returns the cluster's DataProfiles, followed by the built-in profiles. If listing fails, the error decides:
- * - 404 (no CRD) counts as an empty list.
- * - 403 counts as an empty list too, unless `strictly` is set. That option exists because a 403 can be temporary: an
- *   API server that has just started returns it to every client.
- * - Any other error is thrown, because ignoring it would leave members unqueried.
+ * Returns the cluster's DataProfiles, followed by the built-in profiles. If listing fails with 404 (no CRD) or 403,
+ * returns only the built-in profiles. Other errors are thrown, because ignoring them would leave members unqueried.
+ *
+ * With `strictly`, a 403 is thrown too. A 403 can be temporary: an API server that has just started returns it to every
+ * client.
  */
 export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
   const meansNone = strictly ? [404] : [403, 404];

@@ -37,7 +37,7 @@ export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boole
   (parseTime(record.status.holdsUntil) >= parseTime(metadata.creationTimestamp) &&
     setsInParts(record).includes(metadata.name ?? ''));
 
-/** The time of the newest verified backup of these sets, by the records in the cluster. */
+/** Returns the time of the newest verified backup of these sets. `records` holds the Backup objects to search. */
 export function verifiedUntil(records: readonly KubeObject[], sets: readonly StatefulSet[]): number | undefined {
   const times = records
     .filter(({ status }) => status.verifiedAt && status.verifiedBy && !status.testFailedAt && !status.partial)

@@ -17,8 +17,9 @@ interface Known {
   readonly item?: Size;
   readonly entry?: { readonly list: boolean; readonly key: Size; readonly value: Size };
   /**
-   * The type and size bounds that the schema declares for a value that is read from a variable, such as `self.spec`.
-   * Null if the schema does not declare the value. Undefined if the value is not read from a variable.
+   * The value's declaration in the schema, with its type and size bounds. Only variables and paths into them, such as
+   * `self.spec`, have one. Null for a path that the schema does not declare. Undefined for other values, such as
+   * literals.
    */
   readonly place?: Declaration | null;
 }
@@ -98,8 +99,8 @@ function traversal(parts: readonly Part[]): Estimate {
 }
 
 /**
- * Helps to estimate the length of the string that CEL's `replace` returns. Returns the number of replacements and the
- * number of unchanged characters. The caller computes these once for the longest result and once for the shortest.
+ * Estimates how many replacements CEL's `replace` makes, and how many characters it keeps. `text` and `from` are the
+ * lengths of the input and the search string. Called once for the longest possible result and once for the shortest.
  */
 function replaced(
   text: number,
@@ -264,8 +265,8 @@ function selector(text: Part): Estimate {
 const special = (type: CelType): boolean => /^(net\.|kubernetes\.(?!URL|NamedFormat))/.test(type.name);
 
 /**
- * Returns the estimate for a local variable that holds the value of `part`. The value's size moves from `size` to
- * `item`, so it is used only if no other size is known.
+ * Returns the estimate for a local variable that is assigned `part`. The size is stored in `item` rather than `size`,
+ * so that `sizeOf` uses it only as a last resort.
  */
 function carriedBy(part: Part): Known {
   const { size: _size, ...known } = part.known;
@@ -363,9 +364,9 @@ class Estimator {
   }
 
   /**
-   * Returns the declaration to use for a field or element. That is normally `to`, the field's or element's own
-   * declaration. `from` is the parent's declaration, and is undefined if the parent is not read from a variable. In
-   * that case the result is the root declaration, so that the cost estimates match upstream's.
+   * Returns the `place` of a field or element. `from` is the parent's declaration, and `to` is the child's. A parent
+   * such as a literal has no `place` at all. Its child gets the root declaration, so that the estimates match
+   * upstream's.
    */
   #below(from: Declaration | null | undefined, to: Declaration | undefined): Declaration | null {
     return from === undefined ? this.#root : (to ?? null);

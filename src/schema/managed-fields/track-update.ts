@@ -17,8 +17,8 @@ import {
 import { difference, type FieldSet, isEmpty, recursiveDifference, setOfPaths, union } from './field-set.ts';
 
 /**
- * The field paths that a write through a given endpoint never claims in managedFields. For example, a write to the main
- * resource does not claim `[['status']]`.
+ * The field paths that a write never takes ownership of in managedFields. They depend on the endpoint. For example, a
+ * write to the main resource must not own `status`, so its reset paths are `[['status']]`.
  */
 export type ResetPaths = readonly (readonly string[])[];
 

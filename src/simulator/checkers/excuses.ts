@@ -69,10 +69,11 @@ export class Excuses {
   }
 
   /**
-   * Returns the reason why the pod may be deleted without waiting for its node, or undefined if it may not. Such a
-   * delete is allowed if the node was missing or out of service at any point in the pod's life, even if the node is
-   * back by now. A node that was already gone when the pod was created counts too, because a scheduler with a stale
-   * cache can still bind the pod to it.
+   * Returns why the pod may be deleted without its kubelet's confirmation, or undefined if it may not. The node must
+   * have been missing or out of service at some point in the pod's life. It may have come back since.
+   *
+   * The node may even have been deleted before the pod was created: a scheduler with a stale cache can still bind to
+   * it.
    */
   nodeGivenUp(pod: KubeObject): string | undefined {
     const node: string | undefined = pod.spec.nodeName;

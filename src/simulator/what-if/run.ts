@@ -23,7 +23,7 @@ export const DEFAULTS = { startDelayMs: 2_000, readyAfterMs: 5_000, limitMs: 900
 
 const NOT_READY = 'node.kubernetes.io/not-ready';
 const BOOT_MS = 60_000;
-/** A cluster that was copied from a live one (imported) counts as settled after this long without changes. */
+/** A simulation imported from a live cluster counts as settled after this long without changes. */
 const SETTLED_MS = 5_000;
 const MOST_SETTLED_MS = 15_000;
 /** How long an imported cluster is shown before the first step. */

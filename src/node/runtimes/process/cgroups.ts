@@ -84,10 +84,7 @@ export class Cgroups {
     return directories;
   }
 
-  /**
-   * Returns those of a container's cgroup directories that exist. Some may be missing if an earlier Perdure release
-   * started the container.
-   */
+  /** Returns a container's existing cgroup directories. An earlier Perdure release may not have created all of them. */
   directories(id: string): string[] {
     return this.#version === 0 ? [] : this.#bases.map((base) => join(base, id)).filter(existsSync);
   }

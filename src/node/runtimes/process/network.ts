@@ -30,7 +30,7 @@ export interface Network {
   reaches(uid: string, address: string, port: number): Promise<boolean | null>;
   /** The host's address on the pod network. Valid after `open`. */
   readonly gateway: string;
-  /** Call once before use. `known` is the address of an existing pod, if any. */
+  /** Call once before use. If a pod already exists, pass its address as `known`, so that its subnet is preferred. */
   open(known?: string | null): Promise<void>;
   /** The address with index `number` (0 to 65535) in the pod network. */
   address(number: number): string;
@@ -60,7 +60,7 @@ export interface Network {
 
 /**
  * Gives each pod an address in 127.128.0.0/9 (LOOPBACK_PODS). Unlike other loopback addresses, these are allowed in
- * Service endpoints. A process that binds the wildcard address is bound to its pod's address instead.
+ * Service endpoints. If a process asks to listen on 0.0.0.0, it gets its pod's address instead.
  */
 export class LoopbackNetwork implements Network {
   readonly mode = 'loopback';

@@ -23,7 +23,7 @@ const LOG_LINES = 5;
  */
 const CLAIMS_FIRST_MS = 5000;
 
-/** A condition throws this error to make `until` stop polling, because the condition can never become true. */
+/** Makes `until` stop polling. The `holds` callback throws this error when further waiting cannot help. */
 class Hopeless extends OperationError {}
 
 /**

@@ -6,8 +6,8 @@ export interface Recovered {
   /** The time of the newest commit or checkpoint. */
   readonly time?: string;
   /**
-   * The time to use instead of the requested target time, if the log's timestamps are too coarse to stop exactly at the
-   * target.
+   * The point in time that the restore reports as reached. Set if the log's timestamps are too coarse to stop exactly
+   * at the requested time.
    */
   readonly until?: string | undefined;
   readonly position?: number;
@@ -28,11 +28,9 @@ export interface RestoreState extends JournalState {
   /** True once the backup driver's `restore` has finished, so that a resumed restore does not call it again. */
   readonly isImported?: boolean;
   readonly recovered?: Recovered;
-  /**
-   * The results of checking the loaded files. `expected` holds the minimum counts that, according to those checks, the
-   * database must report once it is running.
-   */
+  /** The results of checking the loaded files. */
   readonly checks?: readonly Check[];
+  /** The minimum counts that the database must report once it is running. They come from checking the loaded files. */
   readonly expected?: Readonly<Record<string, number>>;
   readonly rtoSeconds?: number;
   /** For an in-place restore, the backup of the data that was replaced. */
@@ -50,8 +48,8 @@ interface SwapState {
   readonly kept: string;
   readonly isUndoing?: boolean;
   /**
-   * The UID of the replaced database's pod, if it held data outside its claims, such as in memory. If that pod no
-   * longer runs when the swap is undone, the data has to be loaded from `RestoreState.safetyCopy`.
+   * The UID of the old database pod. Set only if that pod held data outside its claims, such as in memory. Once the pod
+   * has stopped, undoing the swap does not bring that data back. It must be loaded from `RestoreState.safetyCopy`.
    */
   readonly volatilePod?: string | undefined;
 }

@@ -34,9 +34,11 @@ function replicasWrittenAt(set: StatefulSet): number {
 const SHORTEST_ABSENCE_MS = 3000;
 
 /**
- * Returns when the StatefulSet controller deleted this member's previous pod, or NaN if unknown. If the events show
- * more recreations than deletions by the controller, another client has deleted the pod too. The controller's deletion
- * may then not be the latest one, so the result is NaN.
+ * Returns when the StatefulSet controller deleted this member's previous pod, or NaN if unknown.
+ *
+ * The StatefulSet's events record every creation of the pod, but only the controller's own deletions. A recreation
+ * without a matching deletion means that another client deleted the pod. That may have been the latest deletion, so the
+ * result is then NaN.
  */
 function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod, world: World): number {
   const about = world
@@ -49,11 +51,11 @@ function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod,
 }
 
 /**
- * Returns when a scale-down removed the member's previous pod, or NaN if no scale-down is on record. The controller
- * also deletes pods in a rollout, so a deletion counts as a scale-down only in these cases:
+ * Returns when a scale-down removed the member's previous pod, or NaN if no scale-down is on record. Rollouts delete
+ * pods too, so one of these signs is required:
  * - The pod was recreated more than a minute after its grace period ended.
- * - The pod was not recreated immediately, and came back at a revision that a lower ordinal was already running. A
- *   rollout works from the highest ordinal down, so it would have updated this member first.
+ * - The pod was absent for at least SHORTEST_ABSENCE_MS, and a lower ordinal already ran the new pod's revision. That
+ *   rules out a rollout, which updates higher ordinals first.
  */
 function scaledAwayAt(facts: SetFacts, { name, ordinal, pod }: Member, world: World): number {
   if (pod === null) return Number.NaN;

@@ -20,10 +20,9 @@ function lagsBehind(node: Node, [first, ...others]: readonly Node[]): boolean {
 }
 
 /**
- * Groups the members by primary component, Galera's term for a group of members that has a quorum. Members of one
- * component report the same history UUID and view ID, and each has a different `wsrep_local_index`. The index must be
- * compared too: two members that were bootstrapped separately can agree on the UUID and view ID, but then they also
- * have the same index.
+ * Groups the members by primary component, Galera's term for a group that has a quorum. Members of one component report
+ * the same history UUID and view ID. However, two members that were bootstrapped separately can also match on both.
+ * `wsrep_local_index` tells the cases apart: it is unique within a component, but those two members would share it.
  */
 function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
   const components: Node[][] = [];
@@ -86,8 +85,8 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const voters = component[0]?.server?.size ?? null;
   const members = Math.max(pods, voters ?? 0);
   // If the primary component has at most half of the pods, a non-Primary member may hold transactions that the
-  // component lacks. Sequence numbers cannot rule that out, because the component reuses the missing numbers for its
-  // new transactions.
+  // component lacks. Comparing sequence numbers cannot rule that out: a component that never got transaction 101 gives
+  // that number to its own next transaction.
   const leftOut = state === 'non-Primary' && (voters ?? 0) <= pods / 2 ? galera.GaleraLeftOut({}) : null;
   const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =

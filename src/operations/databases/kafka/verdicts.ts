@@ -29,9 +29,9 @@ export function isCaughtUp(cluster: Cluster, id: number): boolean {
 }
 
 /**
- * Returns the partition's `min.insync.replicas`. If a topic does not set the value, Kafka may report the static setting
- * of whichever broker answered, and other brokers may be stricter. So if the reported value equals any broker's static
- * setting, the highest static setting is assumed.
+ * Returns the partition's `min.insync.replicas`. If the topic does not set it, Kafka may report the default from the
+ * answering broker's configuration. Other brokers may have a higher default. A value that matches any broker's default
+ * may not be the topic's own, so the highest default is returned to be safe.
  */
 function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
   const configured = [...nodes.values()].filter((node) => node.isBroker).map((node) => node.minInSync);
@@ -134,8 +134,8 @@ function whyItStays(id: number, cluster: Cluster): Reason | null {
 }
 
 /**
- * Returns a reason if a member with an unknown node ID may still be needed. The member is not needed if every voter and
- * replica belongs to a member that responded.
+ * Returns why a pod that did not respond must not be removed, or null if it may be. Its Kafka node ID is unknown. So it
+ * may be removed only if the pods that did respond account for every voter and replica.
  */
 export function whyUnknownStays({ nodes, quorum, partitions }: Cluster): Reason | null {
   if (![...nodes.values()].some((node) => node.isBroker))

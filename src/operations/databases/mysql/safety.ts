@@ -40,8 +40,9 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
   const { host: source, delayed, applier } = channel;
   const link = { source, delayed, receiving: isReceiving(channel), applying: applier === 'Yes' };
   if (upstream === undefined) return { ...link, upstream: null };
-  // A MariaDB replica identifies its source only by server_id, and the primary of another cluster may have the same ID.
-  // So check that the source reports at least as many connected replicas as claim to follow it.
+  // Confirm that `upstream` really is the source. A MariaDB replica identifies its source only by server_id, and
+  // another cluster's primary may have the same ID. So count the members that claim to follow `upstream`. If it reports
+  // fewer connected replicas than that, match by host name too.
   const claims = samples.flatMap((each) => channelTo(upstream, each) ?? []).filter(isReceiving);
   const { replicas = claims.length } = upstream.now;
   const isConfirmed = claims.length <= replicas || !link.receiving;

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Loads the dump into a new data directory. The load is written to the binary log, so that empty replicas can copy it. The server has
-# a new identity, and no replication source.
+# Loads the dump into a new data directory. Binary logging stays on, so that empty replicas can replicate the loaded
+# data. The server has a new identity, and no replication source.
 case $version in
   *MariaDB*) (on_files "$(command -v mariadb-install-db || command -v mysql_install_db)" --skip-test-db --auth-root-authentication-method=normal) || fail ;;
   *) (on_files "$server" --initialize-insecure) || fail ;;

@@ -1,12 +1,14 @@
--- Prints the statements that dump the rows of every table. mysqldump rounds FLOAT, converts text to UTF-8 and drops the types in JSON.
--- In their output, the fields of a row alternate between SQL and a stored value, and rows.sed turns the tabs into quotes. The server
--- cannot build the literals itself, because no function returns more than max_allowed_packet.
--- In these templates, ^ stands for the column.
+-- Generates the queries that dump the rows of every table. They replace mysqldump, which rounds FLOAT, converts text to
+-- UTF-8 and drops the types in JSON.
+-- Each query prints SQL fragments and stored values in turn, separated by tabs. rows.sed then turns the tabs into
+-- quotes. The server cannot quote the values itself, because no function returns more than max_allowed_packet.
+-- In the templates below, ^ stands for the column.
 SET @number = "IFNULL(CAST(^ AS UNSIGNED), 'NULL')",
   @float = "IF(ISNULL(^), '?', '')), ^ * 1e0, CONCAT(''",
   @text = "IF(ISNULL(^), '?', '')), ^, CONCAT(''",
   @bytes = "IF(ISNULL(^), '?', '_binary')), ^, CONCAT(''";
--- If a JSON value has scalars whose types are lost in its text form, the path and typed value of each follow the text.
+-- JSON text loses the types of some scalars, such as DECIMAL and DATE. To restore them, the dump wraps the text in
+-- JSON_REPLACE, with a path and a typed value for each such scalar.
 SET @json = IF(@@version LIKE '5.%', @text, CONCAT("IF(ISNULL(^), '?', IF(", @typed_json, ", 'JSON_REPLACE(', ''))), ^, CONCAT(IF(", @typed_json, ", (
   WITH RECURSIVE nodes (path, node) AS (
     SELECT CAST('$' AS CHAR(65535)), ^
@@ -25,8 +27,9 @@ SET @json = IF(@@version LIKE '5.%', @text, CONCAT("IF(ISNULL(^), '?', IF(", @ty
     END SEPARATOR ''), ',""$[2000000000]"",0'), ')') FROM nodes), '')"));
 SET @json_checksum = CONCAT("IF(", @lossy_json, ", 0, CRC32(^) + (^ <=> CAST(CAST(^ AS CHAR) AS JSON) OR ISNULL(CAST(^ AS CHAR))))");
 
--- The checksum is summed in the scan that prints the rows, so it describes them whatever is written meanwhile. The dump then has a query
--- that prints it beside the checksum of the loaded table. Rolling back releases the table's metadata lock.
+-- One scan both prints the rows and computes their checksum, so concurrent writes cannot make the two disagree. After
+-- the rows, the dump gets a query that compares this checksum with that of the loaded table. The final rollback
+-- releases the table's metadata lock.
 SELECT CONCAT(
   "SET @rows = 0, @sum = 0, @size = 1000000; SELECT '!DO 0'; SELECT ", QUOTE(CONCAT('=;INSERT INTO ', name, ' (', names, ') VALUES')), ";",
   "SELECT CONCAT(IF((@size := @size + ", size, ") < 1000000, ',(', IF(@size := 0, '', ';(')), ", fields,
@@ -37,7 +40,8 @@ SELECT CONCAT(
 FROM (
   SELECT CONVERT(UNHEX(id) USING utf8mb4) AS name,
     IFNULL(GROUP_CONCAT(c ORDER BY n), '') AS names,
-    -- An upper bound, because a sum over a thousand columns overruns the server's stack.
+    -- Estimate the row size as the column count times the longest value. Adding up the lengths of a thousand columns
+    -- would overrun the server's stack.
     CONCAT(COUNT(*), ' * GREATEST(30, ', IFNULL(GROUP_CONCAT(IF(is_bytes OR type = 'json', CONCAT('IFNULL(LENGTH(', c, '), 0)'), NULL)), 0), ')') AS size,
     IFNULL(GROUP_CONCAT(REPLACE(CASE
       WHEN type IN ('enum', 'set', 'bit') THEN @number WHEN type IN ('float', 'double') THEN @float WHEN type = 'json' THEN @json
