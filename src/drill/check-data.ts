@@ -16,7 +16,7 @@ export interface Reading {
   readonly error?: string;
 }
 
-/** The results that earlier data checks of the same drill pass on to the next check. */
+/** The state that a drill carries from one data check to the next. */
 export interface Established {
   /** Values that an earlier check found readable by clients, even if the write was never acknowledged. */
   readonly seen: ReadonlySet<number>;

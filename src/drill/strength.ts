@@ -64,9 +64,9 @@ export function whyMembersAreWeak(facts: readonly MemberFacts[], singleLeader: b
 }
 
 /**
- * Problems that the drill ignores. They come from the configuration, so they would never clear during a recovery.
- * - PostgresArchiveFailing is common, because a throwaway cluster rarely has a WAL archive.
- * - DataOutsideVolume matters only if that data is lost, and the drill's own data check reports such a loss.
+ * Configuration problems that the drill ignores, because waiting for the database to recover would not clear them.
+ * - PostgresArchiveFailing: a throwaway cluster rarely has a WAL archive.
+ * - DataOutsideVolume: some data is not on a persistent volume. If a fault destroys it, `checkData` reports the loss.
  */
 const OF_THE_SET_UP = ['PostgresArchiveFailing', 'DataOutsideVolume'];
 

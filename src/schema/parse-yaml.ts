@@ -26,8 +26,8 @@ async function yamlModule(): Promise<YamlModule> {
 }
 
 /**
- * Whether to use the `yaml` library's own parser for a YAML 1.1 tag. False for tags that Kubernetes does not support,
- * and for tags that Kubernetes parses differently, which `OWN_TAGS` reimplements.
+ * Whether to keep one of the `yaml` library's built-in YAML 1.1 tags. Tags that Kubernetes does not support are
+ * dropped. Tags that it parses differently are replaced by `OWN_TAGS`.
  */
 function supportedTag({ tag }: { readonly tag: string }): boolean {
   return !/:(int|float|timestamp|binary|set|omap|pairs)$/.test(tag);

@@ -56,8 +56,8 @@ export function partitionRules(
 }
 
 /**
- * Returns the nftables rules for packet loss. During a delay fault, a packet crosses two bridges. The rules match only
- * on the first bridge, so that the loss is not applied twice.
+ * Returns the nftables rules for packet loss. A delay fault may be active too, and sends packets across a second bridge
+ * (see delay.ts). The rules skip packets that arrive from the other bridge, so that loss is applied only once.
  */
 export const lossRules = (percent: number): string[] =>
   byDirection('both', (near, far) => [

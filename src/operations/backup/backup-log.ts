@@ -64,8 +64,9 @@ interface Archive {
   readonly destination: Destination;
   readonly source: Source;
   readonly set: SetOfLog;
-  /** The name of the newest backup. `span`, below, is the range of the database's log that this backup covers. */
+  /** The name of the newest backup. */
   readonly base: string;
+  /** The range of the log that the newest backup covers. */
   readonly span: LogSpan;
   /** Newest first. */
   readonly backups: readonly Backup[];
@@ -166,8 +167,8 @@ async function saveLog(context: Context, options: SourceOptions): Promise<Backup
   const [backup] = backups;
   const span = backup?.status.log;
   if (backup === undefined || span === undefined) {
-    // There is no backup that the log can start from, so the errors below advise the user to take one. That would not
-    // help if the server keeps no usable log, so first call `logEndOf`, which throws in that case.
+    // The log has no backup to start from. Before advising the user to take one, check that the server keeps a usable
+    // log at all. `logEndOf` throws if it does not.
     if (isLogDriver(log)) await logEndOf(source, log, []);
     if (isLogDriver(log) && backup?.status.consistency === 'live')
       throw new OperationError(

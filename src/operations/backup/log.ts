@@ -9,7 +9,10 @@ export interface LogPlace {
   readonly to: number;
 }
 
-/** A mark is a log record with the current time. The leader reports these values after writing such a record. */
+/**
+ * To tie a log position to a time, Perdure has the leader write a timestamped log record, called a mark. This is the
+ * state of the log just after that write.
+ */
 export interface Mark {
   /**
    * The database's ID, which is the same on all members. It changes when the database is recreated and positions start
@@ -18,8 +21,8 @@ export interface Mark {
   readonly database: string;
   readonly time: string;
   /**
-   * The log position of the mark itself. A restore that replays the log up to `position` must get at least this far, or
-   * the replay is incomplete.
+   * The position of the mark. The log ends at `position`, which may be later. If a restore of the whole log stops
+   * before the mark, its replay is incomplete.
    */
   readonly marked: number;
   readonly position: number;
@@ -33,8 +36,8 @@ export interface Mark {
 }
 
 /**
- * The range of the log that one archived piece covers. For a backup, `from` and `to` are the log positions before and
- * after the data was copied.
+ * A range of the log. The log is archived in pieces, and each piece has a span. A backup has one too, from the log
+ * position before the data was copied to the position afterwards.
  */
 export interface LogSpan extends LogPlace, Pick<Mark, 'database' | 'time' | 'marked' | 'termEnds'> {
   readonly from: number;
@@ -57,8 +60,8 @@ export const isAfter = (a: LogPlace, b: LogPlace): boolean => (a.term - b.term |
 export const startOf = ({ term, from }: LogSpan): LogPlace => ({ term, to: from });
 
 /**
- * Returns the last position that an earlier log has in common with the log in `later`. Returns -1 if the earlier log's
- * term is not in the history of `later`.
+ * Returns the position up to which an earlier log agrees with `later`. For example, if the earlier log reached 100 but
+ * a failover ended its term at 90, the result is 90. Returns -1 if that term is not in the history of `later`.
  */
 const shared = ({ term, to }: LogPlace, later: LogSpan): number =>
   Math.min(to, term === later.term ? later.to : (later.termEnds[term] ?? -1));
@@ -119,10 +122,10 @@ export interface CursorPlace {
 }
 
 /**
- * Builds the span for a log that is archived by a database-specific driver. Spans are ordered and linked by numeric
- * positions, but such a driver has only opaque cursors, which it uses to prove that a new piece continues the log.
- * Times in milliseconds therefore serve as positions. The span always ends later than the position `after`, even if a
- * new leader's clock is behind.
+ * Builds a span for a log that a `LogDriver` archives. A driver tracks its place in the log with opaque cursors. Spans
+ * need numeric positions to be ordered and linked, so times in milliseconds are used as positions.
+ *
+ * A new leader's clock may be behind. To keep spans in order, the end is moved past `from` and `after` if necessary.
  */
 export function cursorSpan(
   from: CursorPlace,
@@ -135,12 +138,13 @@ export function cursorSpan(
 }
 
 /**
- * Returns the places where the next archived piece may begin, for a log that uses cursors: preferably the end of the
- * `last` piece, or else the start of the newest backup.
- * After a failover, a backup may hold writes that the leader no longer has. A restore must not replay the new piece
- * onto such a backup, so the piece has to begin after that backup's end.
+ * Returns where a `LogDriver` may begin the next piece. The first choice is the end of the `last` piece. The second is
+ * the start of the newest backup.
+ *
+ * A failover can discard writes that a backup already holds. The new piece must not be replayed onto such a backup, so
+ * only places after that backup's end are returned.
  * @param backups the newest backup, followed by all others that ended after `last`
- * @param diverged the cursors that are not in the leader's history. A backup that ends at one holds such lost writes.
+ * @param diverged cursors that are not in the leader's history, because a failover discarded their writes
  */
 export function cursorStarts(
   backups: readonly [LogSpan, ...LogSpan[]],

@@ -11,8 +11,8 @@ import type { World } from './world.ts';
  */
 export interface Found {
   /**
-   * With `follows`, the finding takes the worst severity of the findings about the objects in `next`. If there are no
-   * such findings, the severity is `blocks`.
+   * `follows` means that the severity is inherited. `explain` examines the objects in `next`, and uses the worst
+   * severity that it finds there. If it finds nothing, it uses `blocks`.
    */
   readonly severity: Severity | 'follows';
   readonly says: Reason;
@@ -43,8 +43,8 @@ export interface Cause {
   /** Evaluated only when no other cause explains why the object is stuck. */
   readonly fallback: boolean;
   /**
-   * True if the cause is plausible but unproven. Such a cause is evaluated only when the object is stuck anyway, and is
-   * reported with the severity that the object already has.
+   * True if the cause is plausible but unproven. It is evaluated only if other causes have found the object to be
+   * blocked or waiting. It takes the worst severity of their findings.
    */
   readonly suspect: boolean;
   applies(object: KubeObject, world: World): Found | readonly Found[] | null;

@@ -10,7 +10,7 @@ import { databaseOf, knownImageOf } from './identify.ts';
 import { scriptCaveat, serverCommands } from './launch.ts';
 import { roleCaveat, roleOf } from './roles.ts';
 
-/** Data that does not survive the replacement of its pod. The loss is certain unless it has a caveat. */
+/** Data that is lost when its pod is replaced. If `caveat` is set, it says why this conclusion may be wrong. */
 export interface DataLoss extends Directory {
   /**
    * Where the directory is stored. The less obvious values are:

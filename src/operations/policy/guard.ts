@@ -36,8 +36,8 @@ export interface GuardedWrite {
 /** Retries after a conflict with another writer of the policy. */
 const MAX_TRIES = 5;
 /**
- * The minimum interval between writes of `wantedAt`, the timestamp on a `beforeStop` action that shows that a client
- * still wants to stop the member. Without this limit, every retry of an eviction would write to the policy's status.
+ * The minimum interval between writes of `status.action.wantedAt`. While a client retries an eviction, the guard renews
+ * that timestamp to keep the `beforeStop` action from expiring. This limit avoids a write on every retry.
  */
 const RENEWAL_MS = 20_000;
 /** Kubelets' usernames. Their deletions are safe, because they come only after the pod's containers have exited. */
@@ -85,8 +85,8 @@ export class Guard {
   }
 
   /**
-   * Checks whether a write is safe, and returns a promise that rejects with a `Refusal` if it is not. Returns null
-   * instead if the write itself or the policy cache shows that no policy applies.
+   * Checks whether a write is safe. If it is not, the returned promise rejects with a `Refusal`. Returns null if the
+   * write can be allowed without an API read, for example because the pod is not in a StatefulSet.
    */
   judge(write: GuardedWrite): Promise<void> | null {
     const { object, kind, user } = write;
@@ -118,8 +118,8 @@ export class Guard {
       const target = await this.#reader.find(metadata.namespace ?? '', setName);
       const pod = target?.pods.find((each) => each.metadata.uid === metadata.uid);
       if (target === null || pod === undefined) return;
-      // Skip the check for deleted claims if a user deletes the pod directly. A user who deletes a claim and then its
-      // pod intends to discard the volume.
+      // A terminating PVC disappears with its pod, so `withClaimsOf` reports it as a risk. Skip that check if a user
+      // deletes the pod directly. Deleting a PVC and then its pod is how users discard a volume on purpose.
       const isDeliberate = write.kind === 'delete' && !request.byController;
       const found = isDeliberate ? target : await this.#reader.withClaimsOf(pod, target);
       let verdict = judgeWithoutQuery(pod, found.snapshot, request);
@@ -167,9 +167,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store the history (what is known about the database's data), so that the member can be checked for lost data
-      // after its restart. If the history already shows a loss, leave that finding to the policy controller. Here it
-      // could be a false alarm, because `#queried` may reuse answers that are older than the stored history.
+      // Store what is known about the data now, so that a loss during the restart can be detected. Skip this if
+      // `history` already shows a loss. `#queried` may have reused old answers, which can look like lost data. The
+      // policy controller will record a real loss.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };

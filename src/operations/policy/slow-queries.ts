@@ -13,9 +13,9 @@ interface Entry {
 }
 
 /**
- * Lets a retried admission request reuse the database query that an earlier attempt started. Some databases' tools take
- * longer to start than an admission webhook may take to respond, so an attempt that started its own query would always
- * time out. A fast query is never reused.
+ * Lets a retried admission request reuse the database query that an earlier attempt started. Some database tools are so
+ * slow to start that the webhook times out first. If each retry ran a new query, none would ever succeed. A fast query
+ * is never reused.
  */
 export class SlowQueries {
   readonly #clock: Clock;

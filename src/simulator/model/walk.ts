@@ -43,8 +43,9 @@ interface WalkResult {
  * Visits every world that is reachable from the initial ones. A transition is a controller pass, a kubelet step or a
  * garbage collector step. A pass can be interrupted after any write.
  *
- * Then, starting from each world, lets all components take turns. Every such run must reach a steady state (L1, L6).
- * That state must either match the spec or be a stuck state that upstream also has.
+ * Then checks convergence from each world, by letting all components take turns. The set must make progress and
+ * eventually stop writing (L1 and L6 in invariants/idle.ts). It must then match its spec, unless upstream's controller
+ * would be stuck there too.
  */
 export function walk(options: WalkOptions): WalkResult {
   const graph = new Graph(options);

@@ -5,8 +5,8 @@ export type Phase = 'Pending' | 'Running' | 'Failed' | 'Succeeded' | 'Unknown';
  * A pod's readiness:
  * - `no`: was never Ready.
  * - `lost`: was Ready, but is not now.
- * - `recent`: has been Ready for less than minReadySeconds.
- * - `yes`: has been Ready for exactly minReadySeconds, and is therefore available.
+ * - `recent`: Ready for less than minReadySeconds, so not yet available.
+ * - `yes`: Ready and available. The model uses the boundary case, a pod that became Ready exactly minReadySeconds ago.
  */
 export type Readiness = 'no' | 'lost' | 'recent' | 'yes';
 /** `A` is the revision before the update, `B` the update revision, `X` one that is neither. */
@@ -107,7 +107,7 @@ export const DEFAULT_SETTING: Setting = {
   reserved: null,
 };
 
-/** States are interned. There are a few hundred of each kind. */
+/** These maps intern the states, so that equal states are the same object. Each has a few hundred entries. */
 const podStates = new Map<number, PodState>();
 const claimStates = new Map<string, ClaimState>();
 const slots = new Map<number, Slot>();

@@ -45,8 +45,8 @@ export class SimulatedVolumes {
   /** Mounted volumes, by pod UID. */
   readonly #mounted = new Map<string, readonly string[]>();
   /**
-   * With the constructor option `declared`, an unknown volume is assumed to exist. This set remembers the deleted
-   * volumes, so that they are not brought back that way. Null without that option.
+   * The names of deleted volumes, or null unless the constructor's `declared` is true. In that mode, `#of` creates
+   * unknown volumes on first use, and must not recreate a deleted one.
    */
   readonly #deleted: Set<string> | null;
 

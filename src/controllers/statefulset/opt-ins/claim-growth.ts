@@ -62,8 +62,8 @@ const isBound = ({ status, metadata }: PersistentVolumeClaim): boolean =>
   status?.phase === 'Bound' && metadata.deletionTimestamp === undefined;
 
 /**
- * Whether the PVC will be kept rather than garbage-collected. A PVC will be collected if its owner is a scaled-down pod
- * or an earlier set of the same name.
+ * False if the PVC is due to be garbage-collected. That is the case if a pod owns it, as after a scale-down with
+ * `whenScaled: Delete`. It is also the case if an earlier set of the same name owns it.
  */
 function isToStay(set: StatefulSet, { metadata }: PersistentVolumeClaim): boolean {
   return !(metadata.ownerReferences ?? []).some(

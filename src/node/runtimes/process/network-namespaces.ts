@@ -100,8 +100,8 @@ export class NamespaceNetwork implements Network {
   }
 
   /**
-   * Returns the Service range that an earlier Perdure process claimed, or null. The range is read from its local route,
-   * which exists for as long as the host's link to the hub does.
+   * Returns the Service range that an earlier Perdure process claimed, or null. `#takeRange` claims a range by adding a
+   * local route on the host's link to the hub. That route stays until the link is deleted.
    */
   async #heldRange(): Promise<string | null> {
     const query = ['-4', 'route', 'show', 'table', 'local', 'type', 'local', 'dev', this.#hub.name];

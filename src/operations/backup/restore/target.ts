@@ -39,8 +39,8 @@ export interface TargetOptions {
   readonly sourceIsGone?: boolean | undefined;
   readonly storageClass?: string | undefined;
   /**
-   * The initial layout of new volumes on a Perdure cluster. Default: `disk` in a test, so that the test fails where a
-   * real disk would.
+   * How the root directory of a new volume is set up on a Perdure cluster. A restore test defaults to `disk`, which is
+   * owned by root and contains lost+found. The test then hits the same problems as a restore onto a real disk.
    */
   readonly volumeLayout?: VolumeLayout | undefined;
   /** Another name for the workload. Its Services, ConfigMaps, Secrets, claims and labels change with it. */
@@ -71,8 +71,8 @@ export interface Target extends ChosenVolumes {
   readonly test: boolean;
   readonly inPlace: boolean;
   /**
-   * True if the workload stores another database's metadata, as ZooKeeper does for Kafka. Such a workload must not find
-   * old data on any claim when it starts.
+   * True if the workload stores another database's metadata, as ZooKeeper does for Kafka. Such a workload has to start
+   * without data, so the restore must not reuse any existing claim.
    */
   readonly startsEmpty: boolean;
   readonly profile: DataProfile | undefined;
@@ -86,8 +86,8 @@ export interface Target extends ChosenVolumes {
   readonly storage: Storage;
   readonly fieldManagers: FieldManagers;
   /**
-   * True if the restore test must check its network isolation before running a container. If the test is not isolated,
-   * `isolate` changes `set` and `staysStopped`.
+   * True if a restore test must call `isolate` before it runs any container. If NetworkPolicies may not be enforced,
+   * that function restricts the test by changing `set` or `staysStopped` below.
    */
   readonly needsIsolation: boolean;
   set: StatefulSet;
@@ -180,8 +180,8 @@ function confined(
   if (sourceIsGone || database === undefined) return set;
   if (needsApi(database))
     context.warn('the test cannot rule out connections to ports 443, 6443 and 8443, which are open for the API server');
-  // Keep all containers if the database belongs to an application or has a custom profile. The application's other
-  // workloads, or the profile's commands, may reach the database through a sidecar.
+  // Keep the sidecars if something may connect to the database through them. That could be another workload in the same
+  // restore (`peers`), or the commands of a custom profile.
   else if (peers !== undefined || !PROFILES.some(({ name }) => name === database.name)) return set;
   const needed = needsApi(database) ? databaseOnly(set, database) : withoutBystanders(set, database);
   if (needed.removed.length > 0) context.warn(`the test runs the database without ${listed(needed.removed, 8)}`);

@@ -28,8 +28,8 @@ export interface Gate {
   /** Default: `judgeRestart`. */
   readonly judge?: Judge;
   /**
-   * The reason codes of DataPolicy refusals that may be overridden, because `judge` has already checked the same risks
-   * with its own evidence.
+   * If a DataPolicy refuses the eviction with one of these reason codes, the change overrides the refusal. List only
+   * risks that the change has checked itself.
    */
   readonly answers?: readonly string[];
   /** The member is not expected to become healthy. */
@@ -77,8 +77,8 @@ async function obstacleTo(run: Run, view: View, name: string, { judge = usualJud
 }
 
 /**
- * Checks that these members may be stopped, in this order. Returns the downtime, risks and permissions that this adds
- * to the plan, but no steps.
+ * Checks that these members may be stopped, in this order. Returns the expected downtime, the risks and the required
+ * permissions. `steps` is empty, and left to the caller.
  * @throws OperationError if one of the members could not stop now
  */
 export async function planStops(
@@ -165,8 +165,8 @@ export async function evictMember(
     // Wait until the members restarted so far have stayed up long enough. After a wait, `view` is outdated, so start
     // the checks again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
-    // A crash loop in another member normally blocks the eviction. A change that may override DataPolicy refusals
-    // (`answers`) is treated as a repair and goes ahead anyway, because it may fix the cause of the crashes.
+    // Wait while another member is in a crash loop. Changes that set `answers` do not wait, because they are repairs
+    // and may fix the cause of the crashes.
     const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
@@ -182,9 +182,9 @@ export async function evictMember(
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
-    // A `prepare` verdict means that the profile's `beforeStop` action must run first. Normally a DataPolicy refuses
-    // the first eviction and runs that action itself. Run it here if the dry run (`expected`) was not refused, or if
-    // this change is going to override the refusal.
+    // `prepare` means that the profile's `beforeStop` action must run first. Normally a DataPolicy runs it, and refuses
+    // evictions until it is done. That will not happen if the dry-run eviction was accepted, or if we are about to
+    // override its refusal. In those cases, run the action here.
     if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
     if (expected !== null && answers.includes(expected.reason)) {

@@ -22,8 +22,8 @@ interface Changes {
   /** The node IDs that the action excluded from voting. */
   readonly votes?: readonly string[];
   /**
-   * The user's own voting exclusions. The API can only clear all exclusions at once, so undoing the action removes the
-   * user's too, and has to add them again.
+   * The node IDs that the user excluded from voting. The API can only clear all exclusions at once, so `restoreVotes`
+   * saves these IDs here and adds them back afterwards.
    */
   readonly userVotes?: readonly string[];
 }

@@ -10,8 +10,8 @@ export const hasJoined = (id: string | undefined, { nodes }: ClusterState): bool
   nodes.some((node) => node.id === id);
 
 /**
- * Whether a shard copy is recovering, or is about to start recovering. A replica that no node may accept does not
- * count, because it stays unassigned and a wait for it would never end.
+ * Whether a shard copy is recovering, or is about to start. False for a replica that cannot be allocated anywhere,
+ * because waiting for it would never end.
  */
 const isRecovering = ({ state, unassigned_info: info }: Copy): boolean =>
   state === 'INITIALIZING' ||
@@ -88,8 +88,8 @@ export const soleCopiesOn = (id: string, state: ClusterState): SoleCopies =>
   );
 
 /**
- * The IDs to remove from the voting configuration when a member leaves. If the member is not in the cluster now, it
- * could be any of the absent voters, so all of those are returned.
+ * Returns the node IDs to remove from the voting configuration when a member leaves. If the member is disconnected, we
+ * cannot be sure which voter it was. In that case, all disconnected voters are returned.
  */
 export const votesOf = (id: string | undefined, state: ClusterState): readonly string[] =>
   state.voters.filter((voter) => (hasJoined(id, state) ? voter === id : !hasJoined(voter, state)));

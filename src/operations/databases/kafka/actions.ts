@@ -24,7 +24,7 @@ const DONE: Step = { done: true };
 const blocked = (why: Reason): Step => ({ done: false, blocked: true, why });
 const moving = (count: number): Step => ({ done: false, why: WHY.KafkaMovingPartitions({ count }), remaining: count });
 
-/** The cluster state that one step of an action has read, and the ID of the node that the step acts on. */
+/** The input to one step of an action. `id` is the Kafka node to act on. */
 interface Subject {
   readonly client: Client;
   readonly cluster: Cluster;
@@ -32,8 +32,8 @@ interface Subject {
 }
 
 /**
- * Wraps `act` so that it runs on the task's Kafka node. If the node's ID is not known, the `unknown` callback decides
- * whether the action is done or blocked.
+ * Builds an action that looks up the member's Kafka node ID and calls `act`. If no ID is found, it calls `unknown`
+ * instead. That callback returns a reason to block the action, or null to finish it.
  */
 const onNode =
   (act: (subject: Subject, task: Task) => Promise<Step>, unknown: (cluster: Cluster) => Reason | null): Action =>

@@ -23,9 +23,10 @@ const sampleOf = (samples: readonly Sample[], { member }: Task): Sample | undefi
 const byNumbers = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
 
 /**
- * Plans a switchover away from a member, or returns null if there is no switchover to make. Group Replication requires
- * the primary to run the lowest version in the group. If no successor has that version, a switchover is impossible, but
- * the group elects a new primary by itself once this member leaves.
+ * Plans a switchover away from a member. Returns null if none is needed.
+ *
+ * Group Replication requires the new primary to run the lowest version in the group. If no candidate does, the result
+ * is also null. The group then elects a primary by itself once this member leaves.
  */
 function switchOver(from: Sample, { view, online, singlePrimary }: Group): Plan | null {
   if (!singlePrimary || entryOf(from, view)?.role !== 'PRIMARY' || view.length === 1) return null;

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# $flavor is mysql or mariadb. Defines `connect PROGRAM` and `sql`, and sets $version and $log_bin. The socket is tried first, unless
-# the policy sets a port or TLS.
+# Finds a way to log in to the local server. Tries the Unix socket first, unless the DataPolicy sets a port or TLS.
+# Expects $flavor to be mysql or mariadb. Defines `connect PROGRAM` and `sql`, and sets $version and $log_bin.
 client=$(command -v "$flavor" || command -v mysql) || { echo "the image has no $flavor client" >&2; exit 1; }
 secret PERDURE_USERNAME MARIADB_ROOT_USER MYSQL_ROOT_USER MARIADB_MASTER_ROOT_USER MYSQL_MASTER_ROOT_USER
 username=${secret:-root}

@@ -23,8 +23,8 @@ const CHANGES_PER_STEP = 20;
 const UNREACHABLE_TIMEOUT_MS = 10_000;
 
 /**
- * Whether a pod's node now belongs to a different cluster. That is suspected if the pod is Ready although this cluster
- * cannot reach the node. The node is then asked for its cluster ID, which is compared with this cluster's ID.
+ * Whether a pod's broker belongs to a different RabbitMQ cluster. We suspect this when the pod is Ready but the other
+ * brokers cannot reach it. To confirm it, we ask the broker for its cluster ID.
  */
 async function isForeign(session: Session, member: Peer, { version }: Broker, { id }: Cluster): Promise<boolean> {
   if (!member.ready || version !== undefined || id === null) return false;

@@ -13,9 +13,10 @@ const why = reasons({
 export const isWildcard = (host: string): boolean => /^[[\]0.:]+$/.test(host);
 
 /**
- * Whether two servers belong to different ensembles, judged by whether their configurations share a host. A server may
- * list itself as 0.0.0.0, so in an ensemble of two, each configuration may name just the other server. The result is
- * therefore always false for an ensemble of fewer than three.
+ * Whether two servers belong to different ensembles, because their configurations have no host in common.
+ *
+ * This test needs at least three servers, so it returns false for smaller ensembles. A server may list itself as
+ * 0.0.0.0. In a healthy pair, A would then name only B, and B only A.
  */
 function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
   if (own === undefined || ensemble === undefined || ensemble.length < 3) return false;

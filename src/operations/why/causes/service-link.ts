@@ -8,10 +8,9 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * The kubelet sets a variable for each Service, such as `DB_PORT=tcp://10.0.0.1:5432`. If a crashed container's log
- * mentions that variable or its value, the program probably mistook it for one of its own settings. Log lines that
- * match this pattern do not count, because a client that uses the variable correctly also prints the value when it
- * cannot connect.
+ * Matches the log lines that `isImplicated` ignores. A Service's address in a crash log normally suggests that the
+ * program misread a variable such as `DB_PORT=tcp://10.0.0.1:5432`. But a correctly configured client also logs that
+ * address when it cannot connect.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 

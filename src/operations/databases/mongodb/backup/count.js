@@ -16,8 +16,8 @@ function scan(collection) {
   return result();
 }
 
-// Returns a function that gives the maximum number of documents that a collection may have gained. That function
-// returns undefined for a collection that had no writes.
+// Returns a lookup from a collection's name to an upper bound on its inserts since the dump began. The lookup gives
+// undefined if the collection had no writes at all.
 function changesInOplog() {
   const operations = { $cond: [{ $isArray: '$o.applyOps' }, '$o.applyOps', [{ op: '$op', ns: '$ns' }]] };
   const pipeline = [

@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # Counts the rows of each table. The script runs in two places:
-# - On the source, after the dump. $1 holds the activity counters from before the dump. No table can have gained more
-#   rows than those counters have grown.
+# - On the source, after the dump. $1 holds the counters that `activity` read before the dump. If the row counter has
+#   since grown by 10, the dump may lack up to 10 rows of any table.
 # - On a restored server. $1 is empty.
-# If the server is idle and runs no scheduled events, each table also gets a checksum. The dump contains checksums too,
-# but those are compared during the load, so they cannot detect a change after the load.
+# If the server is idle and runs no scheduled events, each table also gets a checksum. This catches data that changes
+# after the dump is loaded. The checksums inside the dump cannot, because they are checked during the load.
 values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
 if [ -n "$1" ]; then
   activity

@@ -7,8 +7,8 @@ case $log_bin:$version:$settings in
   1:[!5]*'|ON|'*) attempts='idle idle idle idle idle locked locked plain' ;;
   *) attempts=plain ;;
 esac
-# begin_snapshot ATTEMPT: prints the SQL statements that start the transaction. Those statements either print one line
-# or fail.
+# begin_snapshot ATTEMPT: prints the SQL that starts the dump's transaction. When run, that SQL outputs the snapshot's
+# position as "gtids=..." or "unknown". It raises an error if the attempt fails.
 begin_snapshot() {
   start='START TRANSACTION WITH CONSISTENT SNAPSHOT;'
   measured="SET @before = @@global.gtid_executed; $start SET @committing = @@global.gtid_owned; SET @after = @@global.gtid_executed;"

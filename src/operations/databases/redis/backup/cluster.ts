@@ -67,8 +67,8 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
 }
 
 /**
- * Lists what the backup omits, such as ACL users, which can differ from server to server. The backup's regular survey
- * has already reported this for the first master, so only the other masters' additional items are returned.
+ * Lists what the backup omits, such as ACL users. This can differ between masters, but save-cluster.ts asks only the
+ * first one. This function returns the additional omissions on the other masters.
  */
 async function missingOnOthers(access: ClusterAccess, masters: readonly Node[]) {
   const surveys = await Promise.all(masters.map(({ name }) => access.text(name, redisBackup.survey!)));

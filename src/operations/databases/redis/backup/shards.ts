@@ -18,7 +18,7 @@ function hasDiverged({ identity: own, keys, linkUp, offset }: Node, { identity }
   return own.id !== identity.id && !(own.id === identity.parent?.id && offset <= identity.parent.until);
 }
 
-/** Why copies of these masters would not add up to the cluster's data. */
+/** Returns why a backup of the masters could miss some of the cluster's data, or undefined if it would be complete. */
 export function whyNotWhole(nodes: readonly Node[]): string | undefined {
   const masters = mastersIn(nodes);
   const [migrating] = nodes.flatMap((node) => whyMigrating(node) ?? []);
@@ -70,8 +70,8 @@ export function whyChanged(before: readonly Node[], after: readonly Node[]): str
 }
 
 /**
- * The shard of the restored member at this position. The first members become the masters, and the others are assigned
- * to them as replicas, round-robin.
+ * Assigns a restored member to a shard. `position` is its index in the list of members. With three shards, members 0 to
+ * 2 are the masters, member 3 replicates member 0, and so on.
  */
 export const shardOf = (position: number, { shards }: Index): number => position % shards.length;
 

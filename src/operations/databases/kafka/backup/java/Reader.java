@@ -29,8 +29,9 @@ final class Reader {
   }
 
   /**
-   * Reads all records before the offset `end`. In a compacted topic, a newer record may replace one of those records
-   * during the read, and its key would be lost. Pass `catchesUp` to prevent that by reading on to the end of the log.
+   * Reads all records before the offset `end`. With `catchesUp`, continues to the end of the log. Compacted topics need
+   * that: if a key is written again after `end`, compaction may delete its old record before we read it. Stopping at
+   * `end` would then miss the key altogether.
    */
   void read(TopicPartition partition, long end, boolean catchesUp, Sink sink) throws Exception {
     if (end == 0) return;
