@@ -14,7 +14,10 @@ export function placeOf(path: string): string | null {
   return info === undefined ? null : `${info.dev}:${info.ino}:${isWindows ? 0 : info.birthtimeNs}`;
 }
 
-/** The directory in which a cluster last started, and the instance ID from which its networks and cgroups are named. */
+/**
+ * A cluster's identity at its last start. `path` is the data directory, and `place` is its ID from `placeOf`. The
+ * cluster's networks and cgroups are named after `instance`.
+ */
 export interface Place {
   readonly path: string;
   readonly place: string;
@@ -81,8 +84,8 @@ function rewriteRecords(path: string, from: string): void {
 }
 
 /**
- * Whether the shim (the parent process) of a running container has files open in this directory. Open files follow a
- * move but not a copy, so this tells a moved directory from a copied one.
+ * Whether any running container belongs to this directory. Each container's parent process, the shim, keeps an `exit`
+ * file open. If the directory was moved, that file is here. If it was copied, the file is still in the original.
  */
 function hasPodsOfItsOwn(path: string): boolean {
   return recordsOf(path).some((file) => {

@@ -22,7 +22,7 @@ export interface Backup {
   readonly metadata: { readonly name: string; readonly namespace: string };
   readonly spec: {
     readonly formatVersion?: number;
-    /** The name of the StatefulSet, Deployment or application. */
+    /** The name of the StatefulSet or Deployment, or of an application (several workloads backed up together). */
     readonly statefulSet: string;
     /** The StatefulSet's UID. A different StatefulSet with the same name has separate backups. */
     readonly uid?: string | undefined;
@@ -43,8 +43,8 @@ export interface Backup {
 }
 
 /**
- * The inherited `bytes` and `sha256` describe the `data` file. In a volume or application backup, which has no such
- * file, they are the total length and a combined checksum of the volumes or parts.
+ * `bytes` and `sha256` (from `Measured`) normally describe the `data` file. Volume and application backups have no such
+ * file. For them, the two fields are the total length and combined checksum of `volumes` or `parts`.
  */
 export interface BackupStatus extends Measured {
   /** The backup holds every write that the leader had acknowledged by this time. */
@@ -86,8 +86,8 @@ export interface BackupStatus extends Measured {
   /** A sentence from the backup driver that says which parts of the data are consistent with each other. */
   readonly guarantee?: string;
   /**
-   * True if the source database had lost data, or might have. Retention does not treat such a backup as a replacement
-   * for the backups from before the loss.
+   * True if the source database may have lost data before this backup was taken. Older backups could still hold that
+   * data, so retention does not let this backup replace them.
    */
   readonly mayLackData?: true;
   /**

@@ -34,8 +34,8 @@ export interface ListedVolume {
   readonly size: string;
   /**
    * - `Orphaned`: a scale-down removed the claim's member.
-   * - `Kept`: an operation has taken the claim out of service and kept it.
-   * - `Filling`: an operation is filling the claim.
+   * - `Kept`: the claim holds old data that an operation, such as a restore, has replaced.
+   * - `Filling`: an operation is preparing the volume, and has not put it into service yet.
    * - `Released`: the volume's claim is gone.
    */
   readonly state:

@@ -28,11 +28,14 @@ export interface Change {
   readonly operation: string;
   /** The command line that runs this change. Messages about an unfinished change quote it. */
   readonly command: string;
-  /** The change repairs a broken member, so it does not wait for a member that an interrupted change left down. */
+  /**
+   * True if the change repairs a broken member. If an earlier change was interrupted while restarting a member, the
+   * next change normally waits until that member is healthy. A repair skips that wait.
+   */
   readonly isRepair?: boolean;
   /**
-   * True if this command can be used to undo an interrupted change. A run counts as an undo if its command line differs
-   * from that of the interrupted change. Like a repair, an undo does not wait for a member that was left down.
+   * True if the command can undo an interrupted change, as an upgrade back to the old image does. It is then treated
+   * like a repair, unless it just repeats the interrupted command line.
    */
   readonly mayUndo?: boolean;
   /** True if `plan` refuses a database with an unhealthy member. Such a member gets a few seconds to recover first. */

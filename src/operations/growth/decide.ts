@@ -27,8 +27,8 @@ const STEP = 1.5;
  * The expected ratio of a file system's size to its claim's capacity. Outside this range, usage figures are ignored,
  * because they probably describe a shared file system such as the node's disk.
  *
- * A shared file system may be in the range by chance. It does not grow with the claim, though, so a single expansion of
- * the claim by the factor STEP takes the ratio out of the range.
+ * A shared file system that is in range by chance causes at most one needless expansion. The claim grows by STEP while
+ * the file system does not, so the ratio drops below `least`.
  */
 const OWN_SIZE = { least: 0.72, most: 1.05 };
 const STALLED_MS = 5 * 60_000;

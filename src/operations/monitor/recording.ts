@@ -157,8 +157,8 @@ export class Recording {
   }
 
   /**
-   * Drops the samples before `horizonMs`. The sample that is in effect at that time is kept, unless it is null or a
-   * note.
+   * Drops the samples before `horizonMs`. Each series keeps the last such sample unless it is null, because that value
+   * still applies. The `note/` series keep none, because they record one-time events such as warnings.
    */
   #forgetBefore(horizonMs: number): boolean {
     let hasForgotten = false;

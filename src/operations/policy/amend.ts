@@ -88,17 +88,17 @@ const isOnDelete = ({ spec }: KubeObject): boolean => spec?.updateStrategy?.type
 function withoutOwnership({ next }: SetUpdate): Amendment {
   const { managedFields = [] } = next.metadata;
   const value = managedFields.filter(({ manager }) => manager !== PARTITION_MANAGER);
-  // The last entry cannot be removed this way, because the API server treats an empty `managedFields` as "unchanged".
+  // If ours is the only entry, it has to stay: the API server treats an empty `managedFields` as "unchanged".
   if (value.length === managedFields.length || value.length === 0) return UNCHANGED;
   return { changes: [{ section: 'metadata', field: 'managedFields', value }], warnings: [] };
 }
 
 /**
- * Adds a `Reconciling` condition to the StatefulSet until all its pods are updated.
+ * Keeps a `Reconciling` condition on the StatefulSet until all its pods are updated.
  *
- * The policy holds pods back with the partition, so a rollout looks complete as soon as `observedGeneration` is
- * current. The condition keeps clients that use kstatus (Helm 4, Flux) waiting. It must be added in the same write that
- * updates `observedGeneration`, or a client could stop waiting between the two writes.
+ * Clients that use kstatus (Helm 4, Flux) do not wait for pods below the partition. The policy holds pods back with the
+ * partition, so these clients would stop waiting as soon as `observedGeneration` is current. The condition keeps them
+ * waiting. To avoid a race, it is added in the same write that updates `observedGeneration`.
  */
 function withRolloutCondition({ old, next, now }: SetUpdate): Amendment {
   const isOurs = ({ type, reason }: Condition): boolean => type === RECONCILING.type && reason === RECONCILING.reason;

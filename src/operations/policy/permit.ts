@@ -22,9 +22,11 @@ export type PermitState = { readonly events: readonly Statement[] } & (
 const RELEASED: PermitState = { events: [] };
 
 /**
- * Decides whether to release the permit, which allows one member to be disrupted. That member must have been healthy
- * again for the soak time, or have been removed for good. If other members were already down when the permit was
- * granted (`beside`), the permit then passes to each of them in turn, so that the policy waits for their recovery too.
+ * Decides whether to release the permit. A disrupted member holds the permit until it has been healthy again for the
+ * soak time, or has been removed for good.
+ *
+ * `permit.beside` lists other members that were already down when the permit was granted. They hold it next, one at a
+ * time, so that the policy waits for their recovery too.
  */
 export function checkPermit(snapshot: PolicySnapshot): PermitState {
   const { status } = snapshot;
@@ -85,8 +87,8 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
 function isStillValid({ member: name, reason, since }: Permit, { facts, now }: PolicySnapshot): boolean {
   const isRecent = now - parseTime(since) <= APPROVAL_EXPIRES_MS;
   if (reason === 'Stop' || (reason === 'LetGo' && isRecent)) return isRecent;
-  // Any other permit stays valid only if this member is about to be updated. So the permit expires, and the member must
-  // pass the safety checks again, in these cases:
+  // From here on, the permit is for a rollout, a scale-down or an old override (`LetGo`). It stays valid only if this
+  // member is the next to be updated. The member must therefore pass the safety checks again in these cases:
   // - The scale-down was cancelled, or the update was undone.
   // - The policy controller stopped before lowering the partition.
   // - Other members now come first.

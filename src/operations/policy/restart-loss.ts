@@ -9,8 +9,8 @@ import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /**
- * Whether the files in this directory of the database container outlive the pod. Null if the answer depends on the
- * image's VOLUME declarations, and we do not know this exact image.
+ * Whether a directory in the database container survives the pod's deletion. Returns null if the image may declare a
+ * VOLUME that keeps the files off the claim, but we cannot tell for this image.
  */
 function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnapshot): boolean | null {
   const container = containerFor(facts.set, profile, pod.spec.containers);

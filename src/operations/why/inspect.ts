@@ -107,7 +107,8 @@ export async function inspect(client: InspectClient, subject: Subject, clock: Cl
   // template to find the Secrets to mask.
   const workloads = pods.length > troubled.length ? others.filter(isWorkload) : [];
   const mounting = [...troubled, ...roots.flatMap((root) => podsOfSubject(root, world))];
-  // Findings can quote the termination message of a pod that is omitted from the evidence, so its Secrets are read too.
+  // Read the Secrets of the `omitted` pods too. Their logs are not shown, but a finding may quote their termination
+  // messages, and secret values in those must be masked.
   const referring = [...roots, ...workloads, ...omitted].flatMap((each) => world.find(each) ?? []);
   const reachesKubelets = client.logs !== undefined;
   const parts = await Promise.all([

@@ -5,7 +5,10 @@ import { SECTOR_BYTES } from './sector.ts';
 
 /** `PRDF`, the first bytes of every frame. */
 const MAGIC = 0x50524446;
-/** Frame header size: magic, checksum, previous frame's checksum and payload length, then the batch's revision. */
+/**
+ * The header has four 4-byte fields: magic, checksum, the previous frame's checksum, and payload length. The batch's
+ * 8-byte revision follows.
+ */
 const HEADER = 16 + 8;
 /** The size of a record's header, which holds the record's length and revision. */
 const RECORD_HEADER = 4 + 8;

@@ -215,7 +215,8 @@ export class SimulatedDisk {
 
   /**
    * Randomly picks what each unsynced sector holds after a crash: its old content, its new content, or a damaged
-   * version. `sectors` has the old content. The new content comes from `newer`, or else from the page cache.
+   * version. `sectors` has the old content, and the page cache normally has the new. If a sector was written again
+   * during a sync, `newer` returns the version that was being synced.
    */
   #settle(sectors: ReadonlyMap<number, Buffer>, newer: (sector: number) => Buffer | undefined): [number, Buffer][] {
     const fates = sectorFates(this.#random, sectors.size, this.faults.bitFlipChance);

@@ -26,7 +26,7 @@ export const EPOCH_MS = 1_767_225_600_000;
  */
 const { nextTick } = process;
 
-/** If a delay exceeds a whole number of microseconds by less than this, the excess is treated as a rounding error. */
+/** The tolerance for floating-point error in `wholeUs`, so that 3.00000001 µs is not rounded up to 4. */
 const ROUNDING_US = 1e-4;
 
 /**

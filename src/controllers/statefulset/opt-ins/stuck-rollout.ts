@@ -23,9 +23,9 @@ export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): bo
   if (ready === undefined) return true;
   if (isReady(pod) || lostReadiness(pod)) return false;
   const { startTime } = pod.status as { readonly startTime?: string };
-  // A kubelet sets startTime just after the first conditions, so the condition may be up to one second older. A larger
-  // gap means that the clock jumped. In that case, or if a timestamp is missing, nothing is proved and the result is
-  // false.
+  // Check that the condition still dates from the kubelet's first report. The kubelet stamps the conditions just before
+  // startTime, so the difference is then 0 or 1 second. A larger difference means that the clock jumped, and proves
+  // nothing. A missing timestamp also gives false.
   const stampedBefore = parseTime(startTime) - parseTime(ready.lastTransitionTime);
   return stampedBefore >= 0 && stampedBefore <= 1000;
 }

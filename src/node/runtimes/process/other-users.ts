@@ -26,9 +26,10 @@ export function numbersOf(text: string, name: string | undefined, uid: number): 
 }
 
 /**
- * Builds the lines of an ID map (user_namespaces(7)). The UID or GID that the container runs as (`own`) maps to
- * Perdure's own (`self`), so the container always owns its volumes. Any other ID n maps to the subordinate ID at index
- * n, and so means the same host ID in every container.
+ * Builds the lines of a UID or GID map (user_namespaces(7)).
+ * - `own` is the ID that the container runs as. It maps to `self`, Perdure's ID on the host, so the container always
+ *   owns its volumes.
+ * - Any other ID n maps to the subordinate ID at index n. That is the same host ID for every container.
  */
 export function linesOf(own: number, self: number, given: readonly IdRange[]): number[][] {
   const lines = [[own, self, 1]];
@@ -65,7 +66,7 @@ export function outside(n: number, given: readonly IdRange[]): number | null {
   return null;
 }
 
-/** Returns the UID and GID to give a file in a container. An ID with no subordinate ID to map to becomes 0 (root). */
+/** Returns the UID and GID to give a file in a container. An ID that is too high to be mapped becomes 0 (root). */
 export const ownerAmong = ({ users, groups }: OtherUsers, [uid, gid]: readonly [number, number]): [number, number] => [
   outside(uid, users) === null ? 0 : uid,
   outside(gid, groups) === null ? 0 : gid,

@@ -76,10 +76,9 @@ export class Sandboxes {
   }
 
   /**
-   * Repairs an adopted pod's network. Two things can disappear while the pod keeps running:
-   * - the hub, which is the network namespace that holds the pod bridge;
-   * - the entry in /run/netns that names the pod's network namespace. The entry is a mount, so it is lost with the
-   *   mount namespace in which it was created.
+   * Repairs the network of a pod that an earlier Perdure process started. Two things may have disappeared since then:
+   * - The hub, the network namespace that holds the pod bridge.
+   * - The pod's entry in /run/netns. It is a mount, so it is gone if the earlier process's mount namespace is gone.
    */
   async restoreNetwork(uid: string, pid: number): Promise<void> {
     const record = this.#records.get(uid);

@@ -95,11 +95,11 @@ function quantity(text: string | undefined, read: (text: string) => number): num
 }
 
 /**
- * Reads the behaviour of a container from its pod's annotations: `start-delay`, `ready-after`, `never-ready`,
- * `exit-after`, `exit-code`, `crash-loop` (exit-after 0 with code 1), `stop-delay`, `ignore-sigterm`, `recovery`,
- * `needs`, `memory`, `cpu`, `liveness-fail-after`, `image-error`, `honor-probes`, `honor-hooks`; for init containers
- * `init-duration` and `init-exit-code`. Durations are Go durations or seconds, and flags are "true". `exit-after:
- * never` keeps the container running.
+ * Reads a container's behaviour from its pod's annotations. Most are named after a field of `Behaviour`, such as
+ * `ready-after` for `readyAfter`. Durations are Go durations or seconds, and flags are "true". Special cases:
+ * - `crash-loop` makes the container exit at once with code 1.
+ * - `exit-after: never` keeps the container running.
+ * - Init containers use `init-duration` and `init-exit-code`.
  */
 export function behaviourOf(pod: PodView, container: string, init: boolean): Behaviour {
   const annotations: Readonly<Record<string, string>> | undefined = pod.metadata.annotations;

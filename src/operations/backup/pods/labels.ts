@@ -38,9 +38,9 @@ function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
 }
 
 /**
- * Returns label sets for a helper pod, the safest first. Each is derived from the workload's pod labels, changed so
- * that no selector matches. `live` has the namespace's selectors, or is null if they are unknown. Any label might then
- * be selected, so every value is changed.
+ * Returns candidate label sets for a helper pod, the safest first. Each is a copy of the workload's pod labels, changed
+ * so that no selector matches.
+ * @param live the namespace's selectors. Null means that they are unknown, so every label's value is changed.
  */
 export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
   const member = workload.spec.template.metadata?.labels ?? {};
@@ -56,8 +56,8 @@ export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[
   const byValue = keys.filter((key) => used.every((each) => each.key !== key || each.values.length > 0));
   return [
     changing(selected, byValue),
-    // An admission policy may require a label, such as `team`, to keep its value. If a selector uses that label too,
-    // the variant above changes it and is rejected. So also try changing just one label at a time.
+    // The first candidate changes every label that a selector uses. An admission policy may reject that, for example
+    // because it requires a valid `team` label. So also offer candidates that change only one of those labels.
     ...(live === null || selected.length < 2 ? [] : selected.map((key) => changing([key]))),
   ].filter((labels) => !selectors.some((each) => each.matches(labels)));
 }

@@ -117,8 +117,8 @@ function compareValues(recorded: Contents, restored: readonly Counted[], counts:
 }
 
 /**
- * Compares a restored database with the recorded contents of its source. The database must also reach the counts in
- * `promised`, which were found by inspecting the backup's files before the database started.
+ * Compares a restored database with two sets of counts. `recorded` was taken from the source during the backup.
+ * `promised` was read from the backup's files before the restored database started.
  */
 export function compareContents(
   recorded: Contents,

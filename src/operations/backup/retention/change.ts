@@ -35,8 +35,8 @@ function claimChange(newer: Backup, older: Backup, claim: string): Change | unde
 }
 
 /**
- * Detects a different database by its ID. If there is no ID, the database counts as different when a claim of a
- * backed-up member has been replaced.
+ * Detects that two backups are of different databases, by comparing the databases' IDs. If either backup lacks an ID,
+ * compares the UIDs of the claims of the members that were backed up.
  */
 function identityChange(newer: Backup, older: Backup): Change | undefined {
   const [now, before] = [identityOf(newer), identityOf(older)];
@@ -115,7 +115,7 @@ const consistencyChange = (newer: Backup, older: Backup): Change | undefined =>
     ? lacks(`a consistent copy of ${older.spec.statefulSet}`)
     : undefined;
 
-/** The entry in an application's inventory that stands for the Secrets that no pod uses. */
+/** An application's inventory lists all Secrets that no pod uses as one entry with this name. */
 export const OTHER_SECRETS = 'other Secrets';
 
 function secretsChange(newer: Backup, { status: { inventory } }: Backup): Change | undefined {

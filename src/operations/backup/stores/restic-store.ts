@@ -211,8 +211,8 @@ export class ResticStore implements BackupStore, Repository {
       discard: async () => {
         const ids = (await this.#load(0)).filter((each) => each.name === name).map(({ id }) => id);
         let attempts = 0;
-        // If the repository is locked, retry only once instead of waiting, because a mover pod that was just stopped
-        // may have left a stale lock. Retention later deletes any remaining snapshots.
+        // If the repository is locked, retry only once. The lock may belong to a mover pod that was just stopped and
+        // will never release it. Giving up is safe, because retention deletes leftover snapshots later.
         const forget = (): Promise<string> => text(this.#stream(['forget', ...ids]));
         if (ids.length > 0) await this.#whenUnlocked(forget, () => ++attempts < 2);
         this.#listedAt = Number.NEGATIVE_INFINITY;

@@ -13,9 +13,9 @@ elif command -v sha256sum >/dev/null; then checksum() { sha256sum; }
 else report lacks sha256sum; exit 0; fi
 for perdure_program in cat tee wc; do command -v $perdure_program >/dev/null || { report lacks $perdure_program; exit 0; }; done
 
-# Copies stdin to stdout, and reports the data's size and checksum. $1 is a prefix for the names of those two values.
-# tee opens its extra outputs by path, and the container's user may lack permission to open the container runtime's
-# pipes that way. So descriptors 4 and 5 are pipes that this shell creates.
+# Copies stdin to stdout, and reports the data's size and checksum. $1 is a prefix for the names in the report.
+# tee sends extra copies to descriptors 4 and 5, which it must open through /proc. Both are pipes that this shell
+# creates, because the container's user may lack permission to open the container runtime's pipes.
 measure() {
   {
     { { tee /proc/self/fd/4 /proc/self/fd/5 >&3 && report "$1copied"; } 4>&1 | report "$1sha256" "$(checksum)"; } 5>&1 | report "$1size" "$(wc -lc)"

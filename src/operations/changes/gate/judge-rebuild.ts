@@ -68,9 +68,9 @@ function whyUnproven(
   const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
   if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
   if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
-  // Being behind the leader does not prove that the leader has all of this member's data: a leader that lost writes
-  // would soon pass this member's position again with new writes. So require evidence that the leader lost nothing,
-  // either from a healthy third member or from a DataPolicy that has been watching the leader.
+  // This member is not replicating, and may hold writes that the leader has lost. Log positions cannot rule that out,
+  // because new writes would soon put the leader ahead again. So require other evidence that the leader lost nothing: a
+  // healthy third member, or a DataPolicy that has been watching the leader.
   const isConfirmed = allMembers(snapshot).some(
     (each) => ![name, leader.name].includes(each.name) && whyUnhealthy(each, snapshot) === null,
   );

@@ -58,8 +58,8 @@ export async function checkSwap(run: Run, { name, pod }: Member, claims: readonl
 }
 
 /**
- * Puts the volumes in `bindings` into service, and returns the replaced volumes as a kept volume set. `id` identifies
- * the volume set that the bindings come from.
+ * Binds a member's claims to other volumes. `bindings` pairs each claim with its new volume, and `id` names the
+ * `VolumeSet` that those volumes come from. The old volumes are kept, and returned as a new `VolumeSet`.
  */
 export async function swapMember(
   run: Run,
@@ -140,7 +140,7 @@ export async function settleSwap(run: Run): Promise<boolean> {
     await createSet(context, outgoing).catch((error: unknown) =>
       isStatus(error, 'AlreadyExists') ? undefined : Promise.reject(error),
     );
-  // `kept` comes first, so that the old volumes leave the member's claims first and no pod can start on them any more.
+  // Move the old volumes (`kept`) off the member's claims first, so that no pod can start on them any more.
   await rebind(context, namespace, [...kept, ...incoming.bindings], () => freeClaims(run, outgoing));
   await forgetSet(context, incoming);
   const names = [

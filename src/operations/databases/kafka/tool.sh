@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154,SC2086
 # Runs one of Kafka's tools. Arguments: the tool's name, its option for a configuration file, and its other arguments.
-# The tool reads its configuration from a pipe, so that no credential is in an argument or a file. The tool can read
-# this script's standard input from /dev/fd/3.
+# The configuration is piped to the tool's stdin, to keep credentials out of arguments and files. This script's own
+# stdin is therefore passed on as /dev/fd/3.
 name=$1 option=$2
 shift 2
 
@@ -10,8 +10,8 @@ case $home in /*) ;; *) home=$server/cwd/$home ;; esac
 tool=$(PATH=$home/bin:$PATH; command -v "kafka-$name.sh" || command -v "kafka-$name") ||
   { echo "this image has no kafka-$name.sh" >&2; exit 1; }
 
-# Do not pass the server's JVM options to the tool, which would open the JMX, debug and exporter ports again and reserve
-# a second heap. LOG_DIR is set to /tmp, because Kafka's scripts create that directory.
+# Clear the server's JVM options. With them, the tool would try to open the server's JMX, debug and exporter ports, and
+# reserve an equally large heap. Kafka's scripts create LOG_DIR if it is missing, so point it at /tmp.
 unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS
 export LOG_DIR=/tmp KAFKA_HEAP_OPTS='-Xms16m -Xmx256m' KAFKA_JMX_OPTS=-Djava.awt.headless=true
 export KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'

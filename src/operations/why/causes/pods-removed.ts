@@ -51,9 +51,8 @@ export const podsRemoved = causeForKinds([...OTHER_WORKLOAD_KINDS, 'Pod'], {
 });
 
 /**
- * A member's pod has been recreated several times, and the earlier pods had Warning events. Those events are used
- * because the current pod may be absent, or too new to show the problem. Evictions and rejections by a kubelet are left
- * to the cause `evicted-repeatedly`.
+ * A member's pod keeps being recreated. The current pod may be missing or too new to show the problem, so this cause
+ * looks at the Warning events of the earlier pods. `evicted-repeatedly` handles evictions and rejections by a kubelet.
  */
 export const recreatedRepeatedly = cause({
   id: 'recreated-repeatedly',

@@ -16,9 +16,9 @@ import { apply, ensureNamespace } from '../manifests.ts';
 const SERVED_MS = 100;
 
 /**
- * Installs the CRDs and the user's DataProfiles (`own`). Then replaces every profile, including the built-in ones, with
- * a substitute whose requests simulated members can answer. Returns the original profiles, as validated by the API
- * server.
+ * Installs the CRDs and the user's DataProfiles (`own`). Simulated members cannot answer real database queries, so
+ * every profile is then replaced with a simulated version. That includes the built-in profiles. Returns the original
+ * profiles, as validated by the API server.
  */
 export async function installProfiles(world: World, own: readonly Manifest[]): Promise<readonly DataProfile[]> {
   const { client, clock } = world;
@@ -27,11 +27,11 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   for (const profile of own) await apply(world, DATA_PROFILES, profile);
   const all = await profilesIn(client);
   const profiles = all.filter((profile) => all.find(({ name }) => name === profile.name) === profile);
-  // Stored profiles are matched against an image in name order, so a built-in profile could win over a user's profile
-  // for the same image. To prevent that, an image is given to only one profile: the first to list it in the loop below.
+  // Give each image only to the first profile that lists it. Otherwise the profiles' names would decide which one is
+  // used, and a built-in profile could win over the user's.
   const taken = new Set<string>();
-  // A profile and a variant of it may list the same image. Normally the variant's `matches` function decides between
-  // the two, but a function cannot be stored in a DataProfile. Install variants last, so that the main profile gets the
+  // Some built-in profiles share an image, such as those for Redis and Redis Cluster. The more specific one has a
+  // `matches` function, which cannot be stored in a DataProfile. Install it last, so that the general profile gets the
   // image.
   for (const profile of profiles.toSorted((a, b) => Number('matches' in a) - Number('matches' in b))) {
     const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };

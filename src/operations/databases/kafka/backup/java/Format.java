@@ -26,6 +26,8 @@ import org.apache.kafka.common.header.internals.RecordHeader;
  * a list of consumer groups (name, a list of (topic, partition, translated offset, metadata))
  * a list of ACLs (resource type, name, pattern type, principal, host, operation, permission)
  * </pre>
+ *
+ * A restore renumbers each partition's records from 0. A translated offset is a committed offset in that numbering.
  */
 final class Format {
   static final String MAGIC = "perdure-kafka-1";

@@ -7,8 +7,10 @@ import java.io.FileOutputStream;
 import java.util.Properties;
 
 /**
- * Copies records in and out of Kafka, because its console tools are not binary-safe. The client configuration is on standard
- * input. Data uses descriptors 3 and 4, because the JVM may log to standard output. Arguments: the report's path, and the action.
+ * Copies records in and out of Kafka. Kafka's console tools cannot be used, because they are not binary-safe.
+ *
+ * The arguments are the path to write a report to, and the action. The client configuration is read from stdin. Records
+ * are read from descriptor 3 and written to descriptor 4. Stdout is avoided, because the JVM may log to it.
  */
 public final class Main {
   private static final int BUFFER_BYTES = 1 << 16;

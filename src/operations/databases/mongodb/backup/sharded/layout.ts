@@ -29,8 +29,8 @@ export interface Index {
   /** Whether the routers accepted the profile's login. */
   readonly logsIn: boolean;
   /**
-   * `needsUser` is true if the user that Perdure logs in as also existed directly on that shard. A restore then creates
-   * the user there too.
+   * The cluster's replica sets. `needsUser` is true if Perdure's login also existed as a shard-local user. A restore
+   * then recreates that user on the shard.
    */
   readonly parts: readonly (Part & { readonly needsUser: boolean })[];
   /** The names of the routers' StatefulSets. */
@@ -52,7 +52,7 @@ export const partsOf = ({ config, shards }: Topology): readonly RunningPart[] =>
   });
 
 /**
- * Returns the answer of a replica set's primary.
+ * Finds a replica set's primary, and returns the state that it reported.
  * @throws OperationError if the replica set cannot serve a snapshot, or if a restore could not recreate it
  */
 export function primaryOf({ shard, statefulSet, replicaSet, hosts }: RunningPart, all: readonly Answer[]): Answer {
