@@ -5,7 +5,7 @@ import type { KubeObject } from '../schema/object.ts';
 import type { LeaseTerms } from './heartbeats.ts';
 import type { Runtime } from './runtimes/runtime.ts';
 
-/** The default time for which one renewal of the node's Lease lets stateful pods run. */
+/** By default, stateful pods may run for this long after each renewal of the node's Lease. */
 const LEASE_MS = 40_000;
 /** After the Lease expires, stateful pods get this fraction of its duration to stop. The runtime then kills them. */
 const STOP_PART = 0.25;
@@ -47,8 +47,8 @@ export class SelfFencing implements LeaseTerms {
   #stopped: Promise<void> = Promise.resolve();
   #yielded = false;
   /**
-   * The revision at which the node acknowledged being fenced. Pods last written up to this revision may have been
-   * replaced.
+   * The resourceVersion of the Lease renewal in which the node acknowledged being fenced. A stateful pod with an older
+   * resourceVersion may already have a replacement on another node.
    */
   acknowledged = 0;
 

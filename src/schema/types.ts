@@ -1,6 +1,6 @@
 /**
- * In-memory descriptions of API types. The facts (names, order, omitempty, protobuf numbers, merge keys, list types) are generated into
- * `src/api/generated/`; this file defines only their types. See src/schema/structure-notation.ts.
+ * The interfaces that describe the structure of an API type: field names and order, omitempty, protobuf numbers, merge
+ * keys and list types. The data itself is in `src/api/generated/`. See structure-notation.ts for its format.
  */
 export type Scalar =
   | 'string'

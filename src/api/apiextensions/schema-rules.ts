@@ -38,7 +38,7 @@ function validateTexts(rule: Json, schema: Schema, field: string, errors: FieldE
   if (typeof followPath(fieldPath, schema) === 'string') errors.invalid(at, fieldPath, 'must be a valid path');
 }
 
-/** Validates the CEL rules of one schema node as far as possible without compiling them. */
+/** Validates the fields of one schema node's CEL rules. The expressions are compiled later, in `validateRules`. */
 export function validateRuleTexts(schema: Json, field: string, errors: FieldErrors): void {
   for (const [i, rule] of (schema['x-kubernetes-validations'] ?? []).entries()) {
     validateTexts(rule, schema, `${field}.x-kubernetes-validations[${i}]`, errors);

@@ -6,8 +6,8 @@ import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 /** Matches a backup's name, which is the name of a workload or application followed by a timestamp. */
 export const NAME = /^(.+)-\d{8}t\d{6}z$/;
 /**
- * Matches the name of a backup, or of one workload's part of an application backup, such as
- * `shop-20260115t123000z.sts.db`. It captures `shop`, the year, month and day, and the suffix `.sts.db`.
+ * Like NAME, but also matches one workload's part of an application backup. For `shop-20260115t123000z.sts.db`, the
+ * groups are `shop`, `2026`, `01`, `15` and `.sts.db`.
  */
 export const ENTRY = /^(.+)-(\d{4})(\d\d)(\d\d)t\d{6}z(\.(?:sts|deploy)\..+)?$/;
 
@@ -25,8 +25,8 @@ export const isReadable = (backup: Backup): boolean => formatVersionOf(backup) <
 export const storedName = ({ spec }: Backup, file: string): string => (spec.encryption ? `${file}.age` : file);
 
 /**
- * Returns a backup's compression method. Before backup format 3, log pieces were gzipped, but their descriptions did
- * not say so.
+ * Returns the compression method of a backup, or of an archived piece of a transaction log (`log.*`). Before format 3,
+ * those pieces were gzipped without setting `spec.compression`.
  */
 export const compressionOf = (backup: Backup): Compression | undefined =>
   formatVersionOf(backup) < 3 && backup.metadata.name.startsWith('log.') && !NAME.test(backup.metadata.name)

@@ -9,13 +9,16 @@ import type { DataProfile } from './profile.ts';
 /** The values that replace placeholder arguments such as `{name}` in a command. */
 type Values = Readonly<Record<string, string | number>>;
 
-/** What `count` prints for one object, as in docs/backup-profiles.md: `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. */
+/**
+ * The count for one database object, such as a table: `NAME [COUNT [AT-LEAST [exact|unread [CHECKSUM]]]]`. The fields
+ * are explained under "Count" in docs/backup-profiles.md.
+ */
 export type CountRow = readonly string[];
 
 /** Access to the running members. Unlike in a `Session`, commands have no time limit. */
 export interface ClusterAccess {
   readonly set: StatefulSet;
-  /** The cluster's other StatefulSets, if the backup has `spansSets`. Their members follow those of `set` in every list. */
+  /** The database's other StatefulSets (see `spansSets`). In every list of members, those of `set` come first. */
   readonly partners: readonly StatefulSet[];
   /**
    * Opens a `Session` with the pods that are running now, so that a backup driver can reuse the profile's query code.
@@ -39,7 +42,7 @@ export interface SaveAccess extends ClusterAccess {
   readonly name: string;
   /** What the members reported just before the backup. */
   readonly data: SetDataFacts;
-  /** The name of the metadata store's StatefulSet, if the backup has its manifests. */
+  /** The name of the StatefulSet that runs the `MetadataStore`. Set only if the backup includes that StatefulSet. */
   readonly metadataStore?: string | undefined;
   /** `counts` is false with `--no-counts`. `checksums` is true if checksums are wanted even where they are costly. */
   readonly wants: { readonly counts: boolean; readonly checksums: boolean };
@@ -49,8 +52,8 @@ export interface SaveAccess extends ClusterAccess {
    */
   save(file: string, member: string, command: Command, values?: Values): Promise<void>;
   /**
-   * Registers a clean-up that runs after `save`, even if the backup fails or is cancelled. Clean-ups run in reverse
-   * order of registration.
+   * Registers a clean-up that runs when `BackupDriver.save` ends, even if it fails or is cancelled. Clean-ups run in
+   * reverse order of registration.
    */
   defer(what: string, cleanUp: (access: ClusterAccess) => Promise<unknown>): void;
 }
@@ -170,7 +173,10 @@ export interface ClusterBackup
   readonly partial?: PartialScope;
 }
 
-/** The backup of a sharded cluster whose StatefulSets have the same profile as an unsharded database. */
+/**
+ * Describes how a sharded cluster is backed up. The same profile matches a database with or without sharding, so
+ * `isSharded` decides whether this backup applies.
+ */
 export interface ShardedBackup extends ClusterBackup {
   /** Whether the session's members run as a part of a sharded cluster. False if no member can be asked. */
   isSharded(session: Session): Promise<boolean>;

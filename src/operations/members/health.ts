@@ -73,8 +73,8 @@ export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: n
   whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
 
 /**
- * Detects split brain: several leaders in the same shard. If the database judges its members' health itself
- * (`verdicts`), a leader counts only if its report includes the `identity` fact, which says which data it holds.
+ * Detects split brain: several leaders in the same shard. For a profile with `verdicts`, leaders that report no data ID
+ * (`identity`) are ignored.
  */
 export function whySplit(data: SetDataFacts): Reason | null {
   for (const shard of new Set(data.members.map((each) => each.shard))) {

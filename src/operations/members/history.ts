@@ -1,4 +1,4 @@
-// Notices a leader that comes back empty or rewound, by comparing it with what the DataPolicy recorded.
+// Detects a leader that has lost data, by comparing its report with the history in the DataPolicy's status.
 
 import { sha256Hex } from '../../base/hash.ts';
 import { rfc3339 } from '../../base/time.ts';
@@ -78,16 +78,16 @@ function recordAfter(
       const { run: lastRun, ...lost } = known.lost;
       if (lastRun === undefined) return known;
       if (loss !== null) return { ...known, lost: { ...lost, run } };
-      // A loss was recorded earlier, and the leader no longer looks behind. Lost data can come back only with a
-      // restart. If there was none, new writes have merely moved the position forward, so keep reporting the loss.
+      // The leader lost data earlier, but its position has now caught up. Recovering the data would have taken a
+      // restart. If `run` is unchanged, there was no restart, and only new writes moved the position. Keep the loss.
       if (lastRun === run) return { ...known, lost };
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
   }
   const { id, position, items } = identity;
   return {
-    // Keep the list of members that still have the lost data. A member that is down or scaled away may come back on the
-    // same claim.
+    // Carry over `survivors` (see `withLossAccepted`). Keep even the members that are down or scaled away, because they
+    // may come back on the same claim.
     ...(known?.survivors && { survivors: known.survivors }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
     setUid: sets.filter((set) => ordinalIn(set, member) >= 0).map(lastingUid)[0] ?? '',
@@ -133,8 +133,9 @@ export function withLossAccepted(
     history.filter(({ lost }) => lost === undefined),
     sets,
   );
-  // Followers may still have the data that the leader lost. In most databases, such a follower has a different data ID
-  // than the leader. In MySQL, all servers have different IDs anyway, so list the followers in `survivors`.
+  // Followers may still have the data that the leader lost, so they need protecting. Usually they are recognized by a
+  // data ID that differs from the leader's. That does not work for MySQL, where every server has its own ID. So record
+  // the followers by name, in `survivors`.
   const isPerServer = data.members.some(({ identity }) => identity?.known && identity.value.of === 'server');
   if (!isPerServer || !history.some(({ lost }) => lost)) return accepted;
   if (accepted.history === undefined) return { ...data, history };

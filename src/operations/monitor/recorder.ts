@@ -10,18 +10,15 @@ import type { Recording } from './recording.ts';
 import type { SetState } from './set-state.ts';
 import type { Note } from './types.ts';
 
-/**
- * A sample of the series `pod/NAME`. The other series are `leader/NAME` (true), `lag/NAME`, `replicas`, `unit` and
- * `note/ID`.
- */
+/** A sample of the series `pod/NAME`. See `recordSet` for the other series. */
 export interface PodSample {
   readonly state: MemberState | 'unknown';
   readonly node: string;
   readonly uid: string;
   readonly revision: string;
   /**
-   * When the pod became Ready, according to its condition. This is stored so that the pod's state before recording
-   * began can be inferred even after the pod is deleted.
+   * When the pod became Ready, which may be before recording began. The history view uses this time to fill in that
+   * earlier period. It is stored in the sample because the pod may be deleted later.
    */
   readonly readySinceMs?: number;
 }

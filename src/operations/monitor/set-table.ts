@@ -26,7 +26,10 @@ interface Entry {
 const isSettled = ({ health, ready, replicas }: SetRow): boolean =>
   ready === replicas && health !== 'blocked' && health !== 'waiting' && health !== 'warned';
 
-/** What `perdure why` would observe, with the volume usage and the members' answers that are known. */
+/**
+ * Builds the same input that `perdure why` collects, but from the monitor's caches. Volume usage and member reports are
+ * included only if they have already been fetched.
+ */
 export function observedIn(namespaces: readonly string[], { cache, fill, answers }: Sources): Observed {
   const observed = cache.observed(namespaces);
   const volumeUsage = observed.claims.flatMap(
@@ -172,9 +175,9 @@ export class SetTable {
   }
 
   /**
-   * Builds the World (the snapshot that diagnoses read) for a namespace. The checks keep a reference to the World in a
-   * WeakMap keyed by StatefulSet object. The cluster cache's long-lived StatefulSets would therefore keep the World
-   * from being garbage-collected, so the World is built from copies of them.
+   * Builds the snapshot of a namespace that diagnoses read. The StatefulSets are copied to avoid a memory leak. A
+   * WeakMap in check/target.ts keeps a World alive for as long as its StatefulSet objects live, and the originals stay
+   * in the cluster cache.
    */
   #worldOf(namespace: string): World {
     const observed = observedIn([namespace], this.#sources);

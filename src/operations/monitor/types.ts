@@ -70,7 +70,7 @@ export interface SetRow extends SetName {
   }[];
   /** A profile matches the StatefulSet, so it may have a leader. */
   readonly isDatabase: boolean;
-  /** Empty only if every running member reports that it is not the leader. */
+  /** The leaders' names, or undefined if unknown. An empty list means that every running member denies being leader. */
   readonly leaders?: readonly string[] | undefined;
   /** Two members claim to lead the same data. */
   readonly splitBrain: boolean;

@@ -49,8 +49,8 @@ export interface Switchover {
   /** The database's own ID for the candidate, if it reports one. */
   readonly id?: string;
   /**
-   * True if some follower is unfit to take over. The switchover must then not fall back to letting the database choose
-   * the new leader.
+   * If true, only `to` may become the leader. There is no fallback to letting the database choose, because it might
+   * pick a follower that is unfit to take over.
    */
   readonly exact?: true;
 }
@@ -81,8 +81,8 @@ export const permitFor = (
 });
 
 /**
- * Ends a permit (the approval to disrupt one member) that was not used. If the pod is still down from an earlier
- * disruption, returns a `Stop` permit for it, which makes the other members wait until the pod has recovered.
+ * Returns what replaces an unused permit to disrupt a member. If the pod is Ready, the permit is simply dropped. If the
+ * pod is still down from an earlier disruption, it gets a `Stop` permit, so that the other members wait for it.
  */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
@@ -145,11 +145,12 @@ export const isStale = (
 
 /**
  * Handles a pod that was approved for deletion but still exists. That happens because the StatefulSet controller does
- * not delete a pod that is not Ready (kubernetes#67250), and backs off after a refused attempt.
- *
- * After one observation interval, returns `remove`, so that the policy controller deletes the pod itself. If a gate has
- * closed since the approval, returns `{}` (keep waiting) until the permit is too old for the admission webhook to
- * honour, and then null, which revokes the permit.
+ * not delete a pod that is not Ready (kubernetes#67250), and backs off after a refused attempt. Returns:
+ * - `remove`, if one observation interval has passed and the gates still pass or were overridden. The policy controller
+ *   then deletes the pod itself.
+ * - null, if two intervals have passed and a gate fails. This revokes the permit. By then, the admission webhook no
+ *   longer honours it.
+ * - `{}` otherwise, to keep waiting.
  */
 export function overdue(
   permit: Permit,

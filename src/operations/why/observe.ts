@@ -89,7 +89,7 @@ export const readErrorText = (error: unknown, permission: string): string =>
     ? `forbidden (needs get on ${permission})`
     : (error as Error).message;
 
-/** Extends an observation with further results, including what could not be read. */
+/** Adds the fields of `parts` to an observation. The `unseen` maps are merged, and other fields are replaced. */
 export const extended = (observed: Observed, ...parts: readonly Partial<Observed>[]): Observed =>
   Object.assign({}, observed, ...parts, {
     unseen: Object.assign({}, observed.unseen, ...parts.map(({ unseen }) => unseen)),
@@ -160,7 +160,10 @@ async function operatorLeases(client: Client): Promise<readonly Lease[]> {
   return items as readonly Lease[];
 }
 
-/** Lists the objects for `Observed.beside`. They are optional, and only add detail about backups and settings. */
+/**
+ * Lists extra objects that tell the checks about backups and settings, such as CronJobs and ConfigMaps. A failed list
+ * is reported only for CronJobs and BackupSchedules.
+ */
 export async function listForChecks(client: Client, namespace: string): Promise<Pick<Observed, 'beside' | 'unseen'>> {
   const list = (resource: ResourceId) =>
     tryList(client, 'statefulSets', namespace === '' ? resource : { ...resource, namespace });

@@ -21,9 +21,9 @@ export interface View {
   readonly pass: Pass;
   /** Ordinals in range, ascending. */
   readonly members: readonly Member[];
-  /** Claimed pods out of range, highest ordinal first. */
+  /** The set's pods whose ordinals are out of range, highest ordinal first. */
   readonly condemned: readonly Member[];
-  /** All claimed pods. */
+  /** All pods that the set owns, or adopts in this pass. */
   readonly pods: readonly PodState[];
 }
 

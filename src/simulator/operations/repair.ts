@@ -42,7 +42,7 @@ export const DRAIN_OVER = 'drain-over';
 export async function repair(world: World): Promise<void> {
   const names = [...world.machines.keys()];
   const drained = names[world.history.revision % names.length]!;
-  /** By pod UID, the number of rounds in which the pod was scheduled but had an unbound PVC. */
+  /** Counts the rounds that each scheduled pod has spent waiting for an unbound PVC. The key is the pod's UID. */
   const waiting = new Map<string, number>();
   for (const { metadata } of present(world, 'batch/cronjobs')) {
     // Suspend the CronJob, because the cluster cannot reach a steady state while new Jobs keep appearing.
@@ -214,8 +214,8 @@ function isInTheWay(world: World, pod: KubeObject): boolean {
   // If an OrderedReady set has several failed surplus pods, a user must delete them.
   const set = owner(world, pod);
   if (pod.status?.phase === 'Failed' && (set?.status?.replicas ?? 0) > (set?.spec.replicas ?? 1)) return true;
-  // A foreign pod that took a member's name and was adopted lacks the set's volumes, and volumes cannot be added to a
-  // pod.
+  // The last two tests catch a foreign pod that the set has adopted. Such a pod lacks the set's volumes. It has to be
+  // deleted, because volumes cannot be added to a pod.
   return hasFailureAnnotation(pod) || pod.metadata.labels?.[REVISION] === undefined || !hasVolumes(world, pod);
 }
 

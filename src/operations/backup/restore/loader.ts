@@ -87,7 +87,8 @@ function loaderContainer({ set, profile, storage }: Loading): object {
  * - With `storage.loadsInMember`, it is the member's own pod, which the workload's controller adopts later. An extra
  *   init container keeps the database from starting while the backup is loaded.
  *
- * If `group` is given, the loader pods of those StatefulSets are spread across the nodes like their members.
+ * `group` lists the StatefulSets that are restored together. If it is given, the loader pods are spread across the
+ * nodes by the same rules as the members.
  */
 export function loaderPod(target: Loading, group?: readonly StatefulSet[]): KubeObject {
   const { set, storage } = target;
@@ -121,8 +122,8 @@ export function loaderPod(target: Loading, group?: readonly StatefulSet[]): Kube
     metadata: {
       name,
       annotations: metadata?.annotations,
-      // Label a Deployment's pod at creation. The ReplicaSet controller then has the labels in its cache before it
-      // counts its pods, and does not start a second pod.
+      // Label a Deployment's pod at creation, to avoid a race. If the labels were added later, the ReplicaSet
+      // controller could count its pods before it saw them, and start a second pod.
       ...(isDeployment(set) && { labels: memberLabels(set) }),
     },
     spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },

@@ -124,8 +124,8 @@ export async function discardStaged(
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
   for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set);
   const id = state.swap?.kept;
-  // A volume set is stored as a record and a Secret. The Secret is created first and deleted last, so an interruption
-  // can leave a Secret without a record. Delete such a Secret.
+  // Delete any orphaned Secret. `createSet` stores a volume set in a ConfigMap and, if needed, a Secret. The Secret is
+  // created first and deleted last, so an interruption can leave it behind.
   if (id && !sets.some((each) => each.id === id))
     await context.client
       .delete({ ...SECRETS, namespace }, recordName({ id, workload: { metadata: { name: workload } } as KubeObject }))
@@ -136,8 +136,9 @@ export async function discardStaged(
 /**
  * Switches back to the old volumes after a failed restore. If `stays` is true, it only warns, and leaves the workload
  * on the restored data.
- * @returns `used` if the old volumes may lack data that the database held, such as in memory. The caller must then
- * restore the safety copy, the backup that was taken before the database was stopped.
+ *
+ * The old volumes may not be enough, for example if the database kept data in memory. In that case, the result is
+ * 'used' (see `Run.undoes`). The caller must then restore the backup that was taken before the database stopped.
  */
 export async function abortSwap({ context, target, journal }: Run, stays: boolean): Promise<Run['undoes']> {
   const { namespace, set } = target;

@@ -34,8 +34,8 @@ restore() {
   if grep -Eq 'Save\(<lock/|unable to create lock' /mover/errors; then
     restic restore --no-lock --quiet "$@" 2>/mover/errors && return
   fi
-  # The user sees only the end of stderr, but restic names a damaged pack in its first errors. The later errors are just
-  # consequences, so print only the first lines and the last line.
+  # Print only the first four lines and the last line, because the user is shown just the end of stderr. If a pack file
+  # is damaged, restic's first errors say which one. The later errors are only consequences.
   { head -n 4 /mover/errors; tail -n 1 /mover/errors; } | cut -c 1-350 >&2
   return 1
 }

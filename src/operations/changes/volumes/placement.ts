@@ -82,8 +82,8 @@ export function placedLike(
  * Finds a hard topology spread constraint that keeps a member from running at the destination, and returns its topology
  * key. `others` are the namespace's other pods.
  *
- * Scheduling a mover there would not reveal the conflict, because a mover lacks the members' labels and so does not
- * count towards the skew.
+ * Most placement conflicts show up when the mover cannot be scheduled (see `placedLike`). This one would not: the mover
+ * lacks the members' labels, so it does not count towards the skew.
  */
 export function spreadAgainst(
   { spec: { template } }: StatefulSet,
@@ -120,9 +120,8 @@ export function spreadAgainst(
 }
 
 /**
- * Whether required pod anti-affinity excludes a member from every node of the destination. `others` holds only the
- * other pods of this namespace. Terms that name namespaces or label keys are not evaluated here, and are left to the
- * scheduler.
+ * Whether required pod anti-affinity excludes a member from every node of the destination. `others` are the namespace's
+ * other pods. Terms with extra fields, such as `namespaces` or `matchLabelKeys`, are left to the scheduler.
  */
 export function isKeptApart(
   { spec: { template } }: StatefulSet,

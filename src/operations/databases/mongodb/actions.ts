@@ -78,7 +78,7 @@ export function beforeStop(observed: Observed, task: Task): Plan {
   if (member == null || set.members.length === 1) return DONE;
   // Record the pod's UID, because `afterStart` unfreezes the member only if the pod has not been replaced.
   const state = member.peer?.pod.metadata.uid ?? '';
-  // A primary without a successor is not stepped down. In that case, `mayStop` blocks the restart unless downtime is
+  // Skip the step-down if no member can take over. `mayStop` in reports.ts then blocks the restart, unless downtime is
   // allowed.
   if (member === set.primary) return successors(set).length === 0 ? DONE : { ...stepDown(set), state };
   const wouldTakeOver = member.current && member.config.priority > set.primary.config.priority;

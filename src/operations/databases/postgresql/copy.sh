@@ -72,7 +72,7 @@ case $1 in
     wal $PERDURE_SEGMENTS ;;
   rest)
     # restic has copied the data files, so print only the empty directories, the backup label and the WAL. $2 is the
-    # output of hold.sql. PG_VERSION is included too, because load.sh gives all restored files the owner of that file.
+    # output of hold.sql. Add PG_VERSION too: load.sh looks up its owner, and chowns all restored files to match.
     PERDURE_LABEL=$(printf '%s.' "${2#*|}" | tr '|' '\n')
     PERDURE_LABEL=${PERDURE_LABEL%.}
     for name in $EMPTY; do entry "$name/" 5 700 0; done

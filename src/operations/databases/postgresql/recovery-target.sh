@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# When PostgreSQL recovers to a time, it replays the WAL up to the first commit after that time. But dropping a database
-# or tablespace deletes the files before the commit. So recovery could delete the files of a database that still existed
-# at the target time. Stopping at the last commit before the target avoids this.
+# When PostgreSQL recovers to a time, it replays the WAL until it meets a commit after that time. That can be too far.
+# DROP DATABASE and DROP TABLESPACE delete their files first, and commit afterwards. If a DROP follows the target time,
+# recovery may delete the files and only then stop. Stopping at the last commit before the target avoids this.
 # last_commit_by TIMELINE TIME: prints the WAL position of the last commit up to TIME. Prints nothing if the WAL drops
 # no database or tablespace.
 last_commit_by() {

@@ -1,4 +1,4 @@
-// The safety facts of PostgreSQL, from the row of observe.sql.
+// Derives a PostgreSQL member's replication state, writability and hazards from the output of observe.sql.
 import { type Commit, type Link, soleCopiesOf, unless, type Writes } from '../../base/member-facts.ts';
 import { reasons } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';

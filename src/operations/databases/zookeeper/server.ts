@@ -49,7 +49,7 @@ const votersIn = (config: string): number => entriesIn(config).filter(({ votes }
  * Reads the membership from the configuration file and the /zookeeper/config znode. The larger of their voter counts is
  * used, because either may be wrong:
  * - The file may have changed since the server started.
- * - The znode may date from the last snapshot, if the server has been the leader ever since startup.
+ * - The znode may be stale. A server that has led ever since it started may still have the value from its snapshot.
  */
 const membershipIn = (file: string, znode = ''): Partial<Server> => ({
   ensemble: entriesIn(file),

@@ -11,7 +11,10 @@ import type { History, Note, Period, TimeRange } from '../types.ts';
 import type { ViewContext } from './context.ts';
 
 const MAX_NOTES = 200;
-/** A time range is divided into this many steps. The range advances, and lag is drawn, in whole steps. */
+/**
+ * A chart's time range is divided into this many steps. The chart scrolls one step at a time. A step is also the
+ * resolution of the lag graph.
+ */
 const STEPS = 300;
 const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
 
