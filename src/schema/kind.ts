@@ -69,11 +69,7 @@ export interface RowCondition {
 
 /** How one endpoint (the main resource, status or another subresource) prepares and validates an update. */
 export interface UpdateStrategy {
-  /**
-   * The metadata checks that this endpoint runs a second time, after the checks that all kinds share: `change` for the
-   * update rules, and `itself` for the create rules. The default is `['change']` for the status endpoint, and the
-   * kind's `metadataOnUpdate` for other endpoints.
-   */
+  /** Overrides `KindDefinition.metadataOnUpdate` for this endpoint. For `/status`, the default is `['change']`. */
   readonly metadataOnUpdate?: KindDefinition['metadataOnUpdate'];
   /**
    * Restores from `old` the fields that this endpoint is not allowed to change. Also increments the generation if the
@@ -136,9 +132,9 @@ export interface KindDefinition {
   readonly unconditionalUpdate?: boolean;
   readonly createOnUpdate?: boolean;
   /**
-   * The metadata checks that run a second time on update, after the checks that all kinds share. `change` repeats the
-   * rules for updates, and `itself` repeats the rules for creates. By default both are repeated, which is right for a
-   * kind whose update validation includes its create validation.
+   * Upstream validates an update's metadata in generic code, and most kinds then validate it again. To report the same
+   * errors, list the checks that this kind repeats: `change` for the update rules, and `itself` for the create rules.
+   * The default is both, which fits a kind whose update validation calls its create validation.
    */
   readonly metadataOnUpdate?: readonly ('change' | 'itself')[];
   /** If true, finalizer names need no domain prefix, as on custom resources. */
@@ -175,9 +171,8 @@ export interface KindDefinition {
   /** The field selector keys besides metadata.name and metadata.namespace, with their accessors. */
   readonly selectableFields?: Readonly<Record<string, (object: KubeObject) => string>>;
   /**
-   * For each endpoint, the paths that a write through it never claims in managedFields, such as `['status']` or
-   * `['metadata', 'labels']`. By default, a write to the main resource never claims status, and a write to `/status`
-   * never claims spec.
+   * The paths to leave out of a writer's managedFields entry, keyed by endpoint. An example of a path is `['metadata',
+   * 'labels']`. By default, the main resource leaves out status, and `/status` leaves out spec.
    */
   readonly resetFields?: Readonly<Record<string, readonly (readonly string[])[]>>;
   readonly secondVersion?: SecondVersion;

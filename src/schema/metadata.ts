@@ -234,9 +234,8 @@ function suspicious(object: KubeObject, old: KubeObject, kind: MetadataRules): b
 /**
  * Validates updated metadata against the stored object. The resourceVersion is checked later, at commit.
  *
- * All kinds first go through the same create and update checks. `metadataOnUpdate` lists the checks that then run a
- * second time: `itself` for the create checks, and `change` for the update checks. An error can therefore be found more
- * than once. The Status message shows it once, but the causes list every occurrence.
+ * Some checks deliberately run more than once, as they do upstream (see `KindDefinition.metadataOnUpdate`). A repeated
+ * error appears once in the Status message, but the causes list every occurrence.
  */
 export function validateMetadataUpdate(
   object: KubeObject,

@@ -28,8 +28,8 @@ const SLICE_MS = 5;
  */
 const LEAP_MS = 2;
 /**
- * If the process is too slow for the requested speed, a sped-up clock falls behind. It later makes up for at most this
- * many real milliseconds of that delay.
+ * Limits how much a sped-up clock catches up after the process has been too slow. Any backlog beyond this many real
+ * milliseconds is dropped.
  */
 const MOST_BEHIND_MS = 50;
 /**

@@ -184,8 +184,8 @@ function validateCsi(source: Json, field: string, errors: FieldErrors): void {
 }
 
 /**
- * Validates the pull policy of an image volume, which has already been defaulted. The image reference is not required
- * here, because a pod template may omit it.
+ * Validates an image volume's pull policy, after defaulting. `validateVolume` checks the image reference, because a pod
+ * needs one but a pod template does not.
  */
 function validateImage(source: Json, field: string, errors: FieldErrors): void {
   const policy: string = source.pullPolicy ?? '';

@@ -55,7 +55,8 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
     .map((object) => (from === to ? object : { ...object, metadata: movedTo(to, object.metadata) }))
     .map((object) => {
       if (object.kind === 'Service' && test) return unpublished(object);
-      // Make the object mutable, because the restore test may have to remove addresses from it later.
+      // Make the ConfigMap or Secret mutable. restore/offline.ts may edit it later, to cut the test off from the
+      // source.
       if (object.immutable && test) return { ...object, immutable: false };
       const needsVariable = isWorkload(object) && namespaceVariable !== undefined && shares.size === 0;
       return needsVariable ? withNamespaceIn(namespaceVariable, object, profile) : object;

@@ -160,8 +160,8 @@ export async function writeBackup(
     const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
-    // The description is stored in plain text, so someone without the key could edit it to match other data. An
-    // encrypted backup therefore keeps a second copy among its encrypted manifests, and a restore compares the two.
+    // backup.yaml is never encrypted, so someone without the key could edit it to match other data. To detect that, an
+    // encrypted backup keeps a copy of it among the encrypted manifests. A restore compares the two.
     const stored = await (early ?? storeManifests(recipients === null ? manifests : [backup, ...manifests], isRead));
     const readable: Backup =
       recipients === null

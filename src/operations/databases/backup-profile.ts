@@ -16,7 +16,10 @@ export interface FileBackup {
   readonly hold: Command;
   /** Prints the rest of the backup: what `load` needs besides the files. `{state}` is the STATE from `hold`. */
   readonly rest: Command;
-  /** The roles of the data locations that the `rest` command saves, and that restic therefore skips. */
+  /**
+   * The data locations that restic skips, because the `rest` command saves them. `survey` labels each location with a
+   * role, such as `wal`, and this list holds those labels.
+   */
   readonly exceptRoles: readonly string[];
   /** The top-level entries to skip in each location, keyed by the location's role. */
   readonly exclude: Readonly<Record<string, readonly string[]>>;
@@ -25,7 +28,7 @@ export interface FileBackup {
 }
 
 export interface LogCommands {
-  /** Writes a timestamp to the log, and prints its position as JSON. */
+  /** Writes a timestamped record to the database's transaction log, and prints the record's position as JSON. */
   readonly mark: Command;
   /** Prints the log from position `{from}` in term `{fromTerm}` to position `{to}` in term `{term}`. */
   readonly save: Command;
@@ -68,11 +71,14 @@ export interface BackupProfile {
    * pod names, and `{token}` identifies the restore.
    */
   readonly loadsEveryMember?: boolean;
-  /** True if `load` looks up the member's own DNS name, although cluster DNS has no such record during the load. */
+  /**
+   * Set this if `load` needs to resolve the member's own DNS name. Cluster DNS has no such record yet, so the loader
+   * pod gets a `hostAliases` entry for it.
+   */
   readonly resolvesOwnName?: boolean;
   /**
-   * Replays the loaded log before any member runs. It follows the term `{term}`, stops at the time `{at}`, and prints
-   * the result as JSON.
+   * Replays the loaded log up to the time `{at}`, and prints the result as JSON. Runs before any member starts.
+   * `{term}` selects the branch of the log to replay, such as a PostgreSQL timeline.
    */
   readonly recover?: Command;
   /** Removes the files that only the first start needed. */

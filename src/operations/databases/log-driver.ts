@@ -20,12 +20,14 @@ export class LogBroken extends Error {}
 
 /** The end of the leader's log. */
 export interface LogEnd {
-  /** The database's ID, in letters and digits. A log never continues a log with a different ID. */
+  /** The database's ID, in letters and digits. Archived log pieces apply only to a backup with the same ID. */
   readonly database: string;
   /** The log up to `cursor` has every write that was acknowledged by this time. */
   readonly time: string;
   readonly cursor: Cursor;
-  /** Those of the `earlier` cursors passed to `LogDriver.end` that are not part of the leader's history. */
+  /**
+   * The cursors that are not in the leader's history. This is a subset of the `earlier` argument of `LogDriver.end`.
+   */
   readonly diverged: readonly Cursor[];
   /**
    * Yields the log after `from`, which is one of the `earlier` cursors passed to `LogDriver.end`. Returns the cursor at
@@ -54,7 +56,8 @@ export interface ReplayAccess {
 
 export interface Replayed {
   /**
-   * The time to use instead of the requested time `at`, if the log's timestamps are too coarse to stop exactly at `at`.
+   * The time up to which the log was actually replayed. It can differ from the requested time if the log's timestamps
+   * are coarse.
    */
   readonly until?: string | undefined;
   readonly notes?: readonly string[];

@@ -112,8 +112,8 @@ export function prepare(pod: Pod | null, snapshot: PolicySnapshot, base: Decisio
 }
 
 /**
- * Whether a leaving member must go through a `drain` action. `afterLeave` can start only as the successor of a drain.
- * So a profile that defines `afterLeave` but no `drain` still needs a drain, which then does nothing.
+ * Whether a leaving member must go through a `drain` action. A profile that defines only `afterLeave` gets a no-op
+ * drain, because `afterLeave` starts only after a drain has finished.
  */
 const drains = ({ profile }: PolicySnapshot): boolean =>
   hasAction(profile, 'drain') || hasAction(profile, 'afterLeave');
@@ -135,8 +135,9 @@ export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase
 }
 
 /**
- * Why the pod of a member that is being scaled away must not be deleted yet. While the policy is paused, the user must
- * drain the member.
+ * Returns why a scale-down must not delete this member's pod yet. The database must agree that the member may leave,
+ * and the policy's `drain` action must be done. A paused policy skips the second check, and leaves draining to the
+ * user.
  */
 export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const { spec, facts, status } = snapshot;

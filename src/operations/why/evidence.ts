@@ -49,7 +49,7 @@ const UNINFORMATIVE =
 const hasRestarted = (pod: Pod, world: World): boolean =>
   containersOf(pod).some(({ status }) => status !== undefined && sinceRestart(status, world) !== undefined);
 
-/** Whether a pod is in trouble. A failed pod that its controller has replaced stops counting after a while. */
+/** Whether a pod is in trouble. A Failed pod counts only until it has been unready for RECENT_MS. */
 function isTroubled(pod: Pod, world: World): boolean {
   if (pod.status.phase === 'Succeeded') return false;
   if (pod.status.phase === 'Failed') return !(unreadyFor(pod, world) > RECENT_MS);
@@ -86,9 +86,11 @@ function troubledPods(subject: Subject, world: World): readonly Subject[] {
 }
 
 /**
- * Selects the objects whose status, events and logs are quoted. An object is selected if it appears in a finding that
- * is more severe than a risk or a note. The troubled pods of `roots`, the objects being explained, are selected even
- * without a finding. Pods beyond the limits are returned in `omitted`.
+ * Selects the objects whose status, events and logs are quoted:
+ * - The objects named in `findings`. Findings with the severity `risk` or `note` are ignored.
+ * - The troubled pods of the objects being explained (`roots`), even if no finding names them.
+ *
+ * Pods beyond the limits are returned in `omitted`.
  */
 export function evidenceSubjects(roots: readonly Subject[], findings: readonly Finding[], world: World) {
   const named = subjectsIn(findings.filter((finding) => isUnsolved(finding) || finding.severity === 'warning'));
@@ -109,7 +111,7 @@ export function evidenceSubjects(roots: readonly Subject[], findings: readonly F
   };
 }
 
-/** The runs of a pod's containers whose logs are worth reading. */
+/** Chooses which container logs to read. `previous` means the same as in `kubectl logs --previous`. */
 export function runsToRead(
   pod: Pod,
   world: World,
@@ -201,7 +203,10 @@ function statusEvidence(subject: Subject, { status }: KubeObject, world: World):
   );
 }
 
-/** Recent Warning events, oldest first. Identical ones are merged, also across the pods that had this name. */
+/**
+ * Returns the subject's recent Warning events, oldest first. Identical events are merged, even if some belong to an
+ * earlier pod with the same name.
+ */
 function eventEvidence(subject: Subject, object: KubeObject | undefined, world: World): readonly Evidence[] {
   const all = world
     .events(subject.kind, subject.namespace, subject.name)

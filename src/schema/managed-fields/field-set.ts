@@ -92,7 +92,7 @@ function unionNodes(a: FieldSet, b: FieldSet, root: boolean): FieldSet {
   return children === 0 ? LEAF : sorted(out);
 }
 
-/** Whether node `a` has every key of node `b`. If `b` includes its own path (see `isMember`), so must `a`. */
+/** Whether node `a` has every key of node `b`, and is a member if `b` is one. Deeper levels are not compared. */
 function containsAll(a: FieldSet, b: FieldSet, root: boolean): boolean {
   for (const key in b) if (!(key in a)) return false;
   return root || isMember(a) || !isMember(b);

@@ -111,7 +111,7 @@ export class Execution {
     const { target, journal, ownsNamespace } = this.#run;
     const context = uncancellable(this.#run.context);
     if (journal.state.created.length > 0) this.#announce(CLEAN_UP);
-    // An in-place restore deletes only the pods that it created. The next attempt needs the Services and configuration.
+    // After an in-place restore, clean up only pods. Keep the Services and configuration for the next attempt.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
     // If the replaced data was backed up (the safety copy), keep the journal, so that the next run can find that

@@ -22,9 +22,11 @@ import type { Target } from './target.ts';
 const STOP_MS = 30 * 60_000;
 
 /**
- * Returns the state that a new restore takes over from an interrupted one, so that a rollback stays possible: the
- * record of the replaced workload, and the backup of its data (the safety copy). If the workload was recreated and the
- * interruption was long ago, clients may have written data that the safety copy lacks, so nothing is taken over.
+ * Returns the rollback state that a new restore inherits from an interrupted one. `replaced` describes the original
+ * workload, and `safetyCopy` is the backup of its data.
+ *
+ * Nothing is inherited if the workload was recreated and the interruption was long ago. Clients may since have written
+ * data that the safety copy lacks.
  */
 export async function inheritedFrom(
   context: Context,
@@ -40,8 +42,8 @@ export async function inheritedFrom(
 }
 
 /**
- * Records the workload's UID and replica count in the journal before the workload is stopped. If an interrupted run has
- * already recorded and stopped the workload, that record is kept, unless the same workload has been scaled up again.
+ * Records the workload's UID and replica count in the journal, before the workload is stopped. An interrupted run may
+ * have left such a record. It is overwritten only if the original workload is scaled above zero.
  */
 async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const { context, journal, undoes } = run;
@@ -109,8 +111,8 @@ export async function stopAndCopy(run: Run): Promise<void> {
 }
 
 /**
- * Deletes the workload and empties its claims. Archived logs are kept per workload UID. The recreated workload has a
- * new UID, so it never appends to the archived log of the replaced data.
+ * Deletes the workload and empties its claims. The workload is recreated later, with a new UID. Transaction logs are
+ * archived by UID, so the restored database starts a new archive instead of appending to the old one.
  */
 export async function clearPlace(run: Run): Promise<void> {
   const { context, target, stored } = run;

@@ -65,9 +65,12 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
 /**
  * Restores a workload or an application from a backup, and checks its data. Existing data is replaced only with
  * `inPlace`.
- * If the restore fails or is cancelled before the workload starts, the objects that it created are deleted. If that
- * happens later, the objects are kept, and repeating the call resumes the restore. A restore that crashed is resumed in
- * the same way.
+ *
+ * What a failure or cancellation leaves behind depends on its timing:
+ * - Before the workload starts, the restore deletes the objects that it created.
+ * - After the workload starts, the objects are kept. Repeat the call to resume.
+ *
+ * Repeating the call also resumes a restore that crashed.
  * @example const { verified, checks } = await restore({ backup: 's3://backups/shop/db', test: true }, { client });
  * @throws OperationError; CheckFailed if the restored data is wrong
  */
@@ -136,8 +139,8 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     // Start a metadata store, such as Kafka's ZooKeeper, first. The database's members exit if they cannot reach it.
     for (const [index, { run }] of plans.entries())
       if (isMetadataStore(run.stored.backup)) await executions[index]!.advance('finish');
-    // If a database spans several StatefulSets, the restore of the set that the backup is named after waits for the
-    // members of the other sets (the partners). So start the partners first.
+    // A database can span several StatefulSets: a main set and its partners. Start the partners first, because the main
+    // set's restore waits for their members.
     for (const [index, { run }] of plans.entries())
       if (isPartner(run.stored.backup)) await executions[index]!.advance('check');
     for (const before of ['check', undefined]) for (const each of executions) await each.advance(before);

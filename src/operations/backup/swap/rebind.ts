@@ -110,8 +110,9 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
     ));
   if (volume === undefined) return true;
   const live = await client.get<KubeObject>(PERSISTENT_VOLUMES, volume.name);
-  // Between `reserve` and the deletion of the old claim of the same name, Kubernetes may have bound the volume to that
-  // claim again. Clear the deleted claim's UID from the volume, so that the new claim can bind.
+  // Recover from a race. `reserve` reserves the volume by claim name, while an old claim with that name may still
+  // exist. Kubernetes can then bind the volume to the old claim again. Clear that stale UID, so that the new claim can
+  // bind.
   if (![undefined, holder.metadata.uid].includes(live.spec.claimRef?.uid))
     await client.patch(PERSISTENT_VOLUMES, volume.name, 'merge', { spec: { claimRef: { uid: null } } });
   return areBound(holder, live) && [holder, live].every(({ status }) => status?.phase === 'Bound');

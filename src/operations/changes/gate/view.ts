@@ -39,8 +39,8 @@ function withLogin(policy: DataPolicy, login: ChangeState['login']): DataPolicy 
 }
 
 /**
- * Reads the database's current state. `member` names the pod whose claims are checked. If `query` is false, the members
- * are not queried.
+ * Reads the database's current state. If `member` is given, also checks whether that pod's claims are being deleted. If
+ * `query` is false, the members are not queried.
  */
 export async function look(run: Run, { member = '', query = true } = {}): Promise<View> {
   const { context, options, journal } = run;

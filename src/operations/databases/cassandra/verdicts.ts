@@ -31,8 +31,8 @@ const nameAt = (address: string, { members }: Cluster): string =>
 const releaseOf = ({ version }: Node): string | null => /^\d+\.\d+/.exec(version ?? '')?.[0] ?? null;
 
 /**
- * Whether the member's schema version lacks a majority among the nodes that run the same Cassandra release. Other nodes
- * are ignored, because different releases compute different versions for the same schema.
+ * Whether at least half of the nodes disagree with the member's schema version. Only nodes on the member's Cassandra
+ * release are counted, because different releases compute different versions for the same schema.
  */
 function hasOddSchema(member: Member, cluster: Cluster): boolean {
   const versions = cluster.members

@@ -1,7 +1,10 @@
--- One row, on a primary or a standby. "received" is the end of the WAL, and "applied" is what queries see.
--- A primary's timeline comes from its current WAL file, because the control file is updated only at the next checkpoint.
--- The block finds what would keep the server from starting again in its role, if the user may read it. pg_file_settings
--- also has an error for a valid value that needs a restart, and marks that as pending while it is read.
+-- Returns one row, on a primary or a standby. "received" is the end of the WAL, and "applied" is what queries see.
+-- A primary's timeline comes from its current WAL file, because the control file is updated only at the next
+-- checkpoint.
+-- The DO block looks for a configuration error that would keep the server from restarting in its current role. The
+-- check is skipped if the user lacks the privileges.
+-- pg_file_settings also reports an error for a valid value that merely needs a restart. Reading that view sets
+-- pending_restart for such a value, so the block uses that flag to ignore it.
 do $block$ begin
   perform set_config('perdure.bad_setting', place, true) from (
     select concat(sourcefile, ' line ', sourceline) as place from pg_file_settings f where error not like '%without restarting%'

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Prints pages of pg_wal, with each range of pages preceded by a line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS".
-# Copying pages instead of whole segments needs no forced segment switch, so an idle database writes almost nothing.
+# Archiving whole segments would mean forcing a segment switch each time. With pages, an idle database writes almost
+# nothing.
 # After a timeline switch, the WAL continues in a new segment file, which begins with a copy of the old timeline's last
 # segment. The new file is sent from its start, including that copied part.
 had=$1 at=$2 term=$3 to=$4

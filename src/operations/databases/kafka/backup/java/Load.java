@@ -48,7 +48,8 @@ final class Load {
     this.cluster = cluster;
     this.in = in;
     reader = new Reader(cluster);
-    // Send one request at a time. Otherwise a new partition could reject the first batch and accept the second.
+    // Send one request at a time, to keep the records in order. With two in flight, a newly created partition could
+    // reject the first batch and accept the second.
     var settings = Map.of(
         "enable.idempotence", "true",
         "max.in.flight.requests.per.connection", "1",
@@ -62,7 +63,7 @@ final class Load {
     producer = new KafkaProducer<>(cluster.with(settings), new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /** In a test, retention and compaction stay off, so that every record can be compared. */
+  /** Loads the backup. A restore test leaves retention and compaction off, so that it can compare every record. */
   void run(boolean isTest) throws Exception {
     if (!Format.readText(in).equals(Format.MAGIC)) throw new Refusal("the backup has an unknown format");
     var defaults = Format.readSettings(in);
