@@ -16,7 +16,7 @@ export interface Queued {
   /** The filters that rejected the pod in its last attempt. Empty if the attempt failed with an error. */
   plugins: ReadonlySet<string>;
   readyAt: number;
-  /** The end of the pod's backoff. The pod is retried earlier only if no other pod is waiting. */
+  /** When the pod's backoff ends. `pop` may cut the backoff short if there are no active pods. */
   backoffUntil: number;
 }
 
@@ -28,8 +28,8 @@ const before = (a: Queued, b: Queued): boolean =>
       : a.order < b.order;
 
 /**
- * A binary heap of the pods that are ready to be tried. A pod that leaves the queue stays in the heap, and
- * `SchedulingQueue.pop` skips it.
+ * A binary heap of the pods that are ready to be tried. Deletion is lazy: removing a pod from the queue leaves a stale
+ * entry here, which `SchedulingQueue.pop` skips.
  */
 class ActiveHeap {
   readonly #items: Queued[] = [];

@@ -4,8 +4,10 @@ import type { KubeObject } from '../../schema/object.ts';
  * The annotation for self-fencing. A self-fencing node that cannot renew its Lease stops its own stateful pods, called
  * "fenced pods", so that they can be replaced safely. The annotation has two uses:
  * - On a Node, the value `true` turns self-fencing on.
- * - On the node's Lease, it is a deadline set by the node's agent (Perdure's kubelet): the fenced pods will have
- *   stopped this many seconds after the last renewal. The control plane acts on this value, not on the Node's.
+ * - On the node's Lease, the value is a number of seconds. The node's agent (Perdure's kubelet) promises that the
+ *   fenced pods will have stopped this long after the last renewal.
+ *
+ * The control plane acts only on the Lease's annotation.
  */
 export const SELF_FENCING = 'perdure.dev/self-fencing';
 /**

@@ -124,8 +124,8 @@ export class Resources {
 
   /** Deletes all objects that match the query, and returns them (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    // A list with a limit and no resourceVersionMatch is read at exactly the given resourceVersion. Upstream's
-    // deletecollection always lists with a limit, so always pass a limit here too, to select the same objects.
+    // Always list with a limit, as upstream's deletecollection does. That affects which objects are selected: a list
+    // with a limit and no resourceVersionMatch is read at exactly the given resourceVersion.
     const listing = await this.listConverted(call.kind, call.namespace, {
       ...query,
       limit: query.limit || Number.MAX_SAFE_INTEGER,

@@ -16,7 +16,7 @@ export interface Endpoint {
   readonly hosts: readonly string[];
   /** True if the client runs inside `member`. Such a client must write to that member only. */
   readonly isBeside: boolean;
-  /** The member that the client runs in. For a client pod, this is the member whose settings the pod copied. */
+  /** The member that the client runs in. A client in a separate pod uses this member's settings instead. */
   readonly member: Peer;
   readonly login: Login;
 }

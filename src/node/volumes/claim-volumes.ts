@@ -42,8 +42,9 @@ export class ClaimVolumes implements VolumeManager {
   readonly #claims: PodClaims;
   /** The pods whose claims are being fetched from the API. */
   readonly #fetching = new Set<string>();
-  /** The UIDs of pods waiting for attachment. `#claimRecreated` holds those whose claim was recreated while they waited. */
+  /** The UIDs of the pods that are waiting for attachment. */
   readonly #waiting = new Set<string>();
+  /** The UIDs of the pods whose claim was recreated while they waited for attachment. */
   readonly #claimRecreated = new Set<string>();
   /** The pods that use claims, with those claims, by UID. */
   readonly #users = new Map<string, { readonly pod: KubeObject; readonly claims: readonly ClaimOfPod[] }>();

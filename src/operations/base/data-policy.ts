@@ -128,8 +128,8 @@ export interface ActionStatus {
   readonly id?: string;
   readonly since: string;
   /**
-   * Used only for `beforeStop`. This is the last time that a rollout, eviction or deletion of the member passed the
-   * safety checks.
+   * For `beforeStop`: when a rollout or client last requested the member's restart and passed the safety checks. The
+   * action is undone if this time is not renewed (see `PREPARATION_EXPIRES_MS`).
    */
   readonly wantedAt?: string;
   /** This field and those below hold the result of the last step. */

@@ -91,7 +91,7 @@ export interface Disruption {
  */
 export interface ChangeState extends JournalState {
   readonly command: string;
-  /** The facts about the data that a DataPolicy would keep in its status. */
+  /** Earlier observations of the database, for the safety checks. They stand in for a DataPolicy's status. */
   readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
   readonly disruption?: Disruption | undefined;
   /** Present while the volumes of the stopped member are being swapped. */

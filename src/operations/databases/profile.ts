@@ -58,7 +58,10 @@ export interface Request {
 
 /** A query to a member, and the facts to extract from its response. */
 interface Observation extends Request {
-  /** `any`: a question to the cluster, which any member can answer. `{member}` is the pod that the facts are about. */
+  /**
+   * By default, each member is queried about itself. With `any`, the query goes to any member that responds. In the
+   * request, `{member}` is replaced by the name of the pod that the facts are about.
+   */
   readonly sendTo?: 'member' | 'any';
   /** Sent only to a member that an earlier query found to be the leader. */
   readonly leaderOnly?: boolean;
@@ -100,7 +103,10 @@ export interface DataProfile {
   readonly observe: readonly Observation[];
   /** Built-in profiles only: replaces `observe`. */
   readonly driver?: Driver;
-  /** Built-in profiles only: adds the facts that `observe` cannot extract. It gets the members that answered the first query. */
+  /**
+   * Built-in profiles only: computes the facts about a member that `observe` cannot extract. `own` has that member's
+   * responses. `all` has the responses of every member that answered the first query in `observe`.
+   */
   readonly derive?: (own: Responses, all: readonly Responses[]) => Report;
   /**
    * Built-in profiles only: the safety facts that `driver` or `derive` reports. A listed fact that is missing from a
@@ -123,7 +129,10 @@ export interface DataProfile {
    * without this function always matches.
    */
   readonly matches?: (container: Container, set: StatefulSet) => boolean;
-  /** Built-in profiles only: runs beside `observe`, and names the profile to use instead, if any. It must not reject. */
+  /**
+   * Built-in profiles only: returns the name of another profile if that one fits the running database better. This
+   * function runs concurrently with `observe`, and must catch its own errors.
+   */
   readonly detect?: (session: Session) => Promise<string | undefined>;
   /**
    * Selects the source of the verdicts `healthy`, `mayStop` and `mayLeave`:

@@ -38,7 +38,10 @@ export const referenceOf = (of: Pick<MemberFacts, 'shard'>, data: SetDataFacts):
 const isPartOf = ({ id, of, position = Number.POSITIVE_INFINITY }: Identity, whole: Identity): boolean =>
   of === 'server' || id === whole.id || (id === whole.parent?.id && position <= whole.parent.until);
 
-/** Why a member's position cannot be compared with its leader's. Null if it can, or the profile reports no identity. */
+/**
+ * Returns a reason if a member's log position cannot be compared with its leader's, for example because their data has
+ * different identities. Identities are checked only if the profile reports them.
+ */
 function whyIncomparable(member: MemberFacts, data: SetDataFacts): Reason | null {
   const { name, identity, ahead } = member;
   if (identity?.known === false) return factUnknown(member, 'identity', identity);
@@ -70,8 +73,8 @@ const NO_LAGS: Lags = { received: null, applied: null };
 /**
  * Returns how far a member is behind the leader. An unknown lag is null.
  *
- * Without a leader, the lag is measured against the longest log of the latest term. That is less reliable, because a
- * follower that was queried later than the others can have the longest log for that reason alone.
+ * Without a leader, the lag is measured against the longest log of the latest term. That is less reliable: a follower
+ * may appear to be ahead only because it was queried last.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;

@@ -39,8 +39,8 @@ const WORKERS = 8;
  * When a node dies, many reconciliations wait for a query to time out, and could occupy all workers. So a
  * reconciliation that takes longer than `afterMs` frees its worker, and continues in the background.
  *
- * At most `limit` reconciliations run in the background. Otherwise a slow API server would send all of them there, and
- * they would use up the connection pool, which the Lease renewal needs too.
+ * `limit` caps the background reconciliations. If the API server is slow, every reconciliation exceeds `afterMs`.
+ * Without a cap, they would use up the connection pool and block the operator's Lease renewal.
  */
 const SLOW_POLICIES = { afterMs: 500, limit: 24 };
 const MAX_BACKOFF_MS = 30_000;
@@ -293,8 +293,8 @@ const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration
   observedGeneration > 0 && observedGeneration !== generation;
 
 /**
- * Whether an update to a policy needs a reconciliation. Most status changes are the controller's own, and are ignored.
- * But the admission webhook writes `permit` and `action` too, so those count if they now refer to another pod.
+ * Whether an update to a policy needs a reconciliation. Status changes normally do not, because the controller made
+ * them itself. A changed pod UID in `permit` or `action` does, because it may come from the admission webhook.
  */
 const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||

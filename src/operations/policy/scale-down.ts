@@ -72,8 +72,8 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
 /**
  * Returns two counts for deciding whether `name` is still a voter:
  * - `voters`: the number of voters that the remaining members report.
- * - `others`: the number of other pods that could be voters. A pod that is also being scaled away counts only if it
- *   responds, because otherwise it may already be out of the membership.
+ * - `others`: the number of other pods that could be voters. This excludes unresponsive pods that are also being scaled
+ *   away, because they may already have left the membership.
  */
 function votersOf(name: string, snapshot: PolicySnapshot) {
   const { facts, data, profile } = snapshot;
@@ -92,9 +92,10 @@ export function isVoter(name: string, snapshot: PolicySnapshot): boolean {
 }
 
 /**
- * Removes a voter from the database's membership before its pod is deleted. Otherwise it would count towards the quorum
- * forever. During the removal the permit has no pod UID, so it does not yet allow the pod's deletion. Returns null once
- * the voter is removed, or if the members do not vote.
+ * Removes a voter from the database's membership. Returns null once that is done, or if the members do not vote.
+ *
+ * The pod must not be deleted first, or the voter would count towards the quorum forever. So the permit that is issued
+ * here has no pod UID, and does not yet allow the deletion.
  */
 function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision): Decision | null {
   const found = votersOf(name, snapshot);
@@ -123,9 +124,9 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
 }
 
 /**
- * Rechecks a removal that was approved earlier. Once a pod is out of the database's membership, it may be deleted
- * whatever the state of the other members. But a pod that restarts may rejoin through its start script, and the check
- * then fails.
+ * Checks that an approved removal is still safe. Once a pod has left the database's membership, it may be deleted
+ * whatever the state of the other members. But if the pod restarts, its start script may make it rejoin. The removal is
+ * then blocked.
  */
 export function recheckRemoval(pod: Pod, snapshot: PolicySnapshot): GateResult {
   const objection = databaseGate(snapshot) ?? leaveGate(pod.metadata.name ?? '', snapshot);

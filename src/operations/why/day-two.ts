@@ -52,9 +52,9 @@ export function recreateSet(set: StatefulSet, spec: object, world: World): reado
 }
 
 /**
- * Returns the `perdure resize` command that grows a member's claim and the matching claims of the other members. The
- * StorageClass must allow expansion before the command is run. Returns undefined if the command might do more than
- * that, such as shrink a larger claim.
+ * Returns the `perdure resize` command that grows a member's claim and the matching claims of the other members.
+ * Returns undefined if the command might have side effects, such as shrinking a larger claim. This function does not
+ * check that the StorageClass allows expansion, although the command needs that.
  */
 export function resizeCommand(claim: PersistentVolumeClaim, size: string, world: World): string | undefined {
   const { namespace = '', name = '' } = claim.metadata;
@@ -93,9 +93,9 @@ function canSwapVolumes(set: StatefulSet, member: string, world: World): boolean
   const pod = facts.members.find(({ name }) => name === member)?.pod;
   const claims = claimsOfMember(facts, member, world);
   const data = reportsOf(set, world);
-  // If a member other than the first is the leader, the members might not keep their roles across a restart, and
-  // `perdure move` or `perdure rebuild` may require --trust-roles. Offer no fix in that case. Quorum-based databases
-  // are exempt.
+  // Offer no fix if the leader is not the first member. Startup scripts often make the first member the leader, so a
+  // restart could leave two leaders, and the command may require --trust-roles (see `whyRolesMayRevert`). Quorum-based
+  // databases elect their leader, and are exempt.
   const keepsRoles =
     data?.votes ||
     !data?.members.some(

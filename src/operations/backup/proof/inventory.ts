@@ -17,8 +17,8 @@ interface Source {
   /** Where the database reports that it keeps its files. Null if the profile has no `survey` command. */
   readonly survey: Survey | null;
   /**
-   * Has an entry for each volume that was to be copied. The value says why some of its claims were not copied, or is
-   * null if all were copied.
+   * The outcome for each volume that was to be copied, by volume name: null if all its claims were copied, or the
+   * reason why some were not.
    */
   readonly copied?: ReadonlyMap<string, string | null>;
   readonly withSecrets: boolean;

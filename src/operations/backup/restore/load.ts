@@ -71,14 +71,18 @@ export async function provideOtherClaims(run: Run): Promise<void> {
   }
 }
 
-/** The cluster's StatefulSets, if their placement rules refer to each other. Their loader pods must then run together. */
+/**
+ * A database may span several StatefulSets. Returns all of them if a placement rule of one selects the pods of another.
+ * Their loader pods must then run at the same time, so that the scheduler can apply that rule.
+ */
 const jointSets = ({ cluster = [] }: Run): Run['cluster'] => (arePlacedJointly(cluster) ? cluster : undefined);
 
 /**
  * Whether the loader pods must be spread across nodes like the members. They normally must, because each volume is
- * provisioned where its loader runs. The exceptions are:
- * - a restore that loads only one member,
- * - an in-place restore that reuses the volumes, or puts each new volume beside its running member.
+ * provisioned where its loader runs. Spreading is not needed in these cases:
+ * - Only one member is loaded.
+ * - An in-place restore reuses the existing volumes.
+ * - An in-place restore creates each new volume where its member already runs.
  */
 function placesMembers(run: DatabaseRun): boolean {
   const { target, staging } = run;

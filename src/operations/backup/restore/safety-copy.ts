@@ -32,7 +32,7 @@ import type { Run } from './run.ts';
 import type { Replaced } from './state.ts';
 
 interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
-  /** The address of the database's backup. It is present only if the claims alone cannot bring the data back. */
+  /** The path or URL of the database's backup. Present only if the claims alone cannot bring the data back. */
   readonly address?: string | undefined;
   /** The UID of the pod that was backed up. */
   readonly pod?: string | undefined;

@@ -44,8 +44,8 @@ export async function planRetention(
       status: {
         ...{ holdsUntil, position: null, version: null, format: null, readBack: true, ...totalsOf([]) },
         ...(inventory && { inventory }),
-        // A real new backup would come after every archived log piece. Give this placeholder the highest possible term,
-        // so that it also sorts after them.
+        // Place this imaginary backup after the end of the archived log, where a real new backup would be. Log
+        // positions are compared by term first (`isAfter`), so the highest possible term achieves that.
         ...(log && { log: { ...log, term: Number.MAX_SAFE_INTEGER } }),
       },
     };

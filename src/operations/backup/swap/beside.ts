@@ -20,7 +20,7 @@ export interface Surroundings {
   readonly standIns: ReadonlyMap<string, string>;
   /** The claims that the helper pod cannot use, because they stay in service and only one node can mount them. */
   readonly unavailable: readonly string[];
-  /** Where each new volume may be placed, keyed by the name that its claim will have once the workload uses it. */
+  /** Where each new volume may be placed. The key is the claim's final name, not its temporary name. */
   readonly sites: ReadonlyMap<string, Site>;
   /** The DNS names of the running members. */
   readonly hostnames: readonly string[];

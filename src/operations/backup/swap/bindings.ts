@@ -87,10 +87,9 @@ export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: s
   templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
 
 /**
- * Returns the bindings that the swap takes out of service. These are the bindings recorded in `outgoing`, plus those of
- * any claims that have acquired a volume since the record was made.
- * @throws OperationError if `outgoing` and `incoming` each record a volume for a claim, but the claim is now bound to a
- * third volume
+ * Returns the bindings that the swap takes out of service: those recorded in `outgoing`, plus any claims that have been
+ * bound since then.
+ * @throws OperationError if a claim was to be switched from volume A to volume B, but is now bound to volume C
  */
 export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly Binding[]): readonly Binding[] {
   const byName = ({ bindings }: VolumeSet) => new Map(bindings.map((each) => [nameOf(each.claim), each]));

@@ -36,8 +36,8 @@ export async function release(run: Run): Promise<void> {
 }
 
 /**
- * Whether the pod's containers have exited. A grace period of zero is not proof: the kubelet sets zero after the
- * containers exit, but a forced deletion sets zero while they still run.
+ * Whether the pod's containers have exited. The kubelet signals that by setting the grace period to zero. A forced
+ * deletion does the same while the containers still run, so their statuses are checked too.
  */
 const hasStopped = (pod: Pod): boolean =>
   pod.metadata.deletionGracePeriodSeconds === 0 &&

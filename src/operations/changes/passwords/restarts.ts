@@ -18,8 +18,8 @@ import { readSources } from './sources.ts';
 import { expectInSecret } from './steps.ts';
 
 /**
- * A DataPolicy refuses evictions with these reason codes while it cannot log in to a member. The rotation may override
- * them, because it runs the same safety checks itself with the new password.
+ * The reason codes with which a DataPolicy refuses an eviction when it cannot log in to a member. The rotation runs the
+ * same safety checks with the new password, so it may override these refusals.
  */
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 

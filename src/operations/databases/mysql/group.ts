@@ -13,7 +13,7 @@ import type { GroupMember } from './server.ts';
 export interface Group {
   /** The membership as seen by a member of the majority, preferably the primary. */
   readonly view: readonly GroupMember[];
-  /** The members that answered, and that are ONLINE both in `view` and according to themselves. */
+  /** The members that report themselves as ONLINE, and that `view` also lists as ONLINE. */
   readonly online: readonly Sample[];
   readonly singlePrimary: boolean;
 }

@@ -1,9 +1,9 @@
 # shellcheck shell=sh disable=SC2154
 # Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new GTID
 # history, so that the members can replicate from each other.
-# The restored data is in no binary log, so an empty replica that joins later would silently lack it. To prevent that,
-# the new history consists of one transaction that is marked as purged. An empty replica cannot fetch that transaction,
-# so it gets an error.
+# The new history is a single transaction, marked as purged. It stands for the restored data, which is in no binary log.
+# If an empty replica joins later, it asks for that transaction and gets an error. With an empty history, the replica
+# would appear to be in sync while missing all the restored data.
 : >"$work/results"
 case $version in
   *MariaDB*)

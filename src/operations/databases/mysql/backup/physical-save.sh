@@ -31,8 +31,9 @@ case $version in
     sql -e "CLONE LOCAL DATA DIRECTORY = '$scratch/data'"
     tar -C "$scratch/data" -cf - . ;;
 esac
-# Report whether point-in-time recovery can start from this backup. A MEMORY table rules that out: it is restored empty,
-# so replaying its logged changes would fail. MySQL also logs the emptying of the table, which uses up a GTID that the
-# replay needs.
+# Report whether point-in-time recovery can start from this backup. A MEMORY table is restored empty, which prevents
+# that in two ways:
+# - Replaying the table's logged changes would fail.
+# - MySQL logs the emptying as a new transaction, and gives it a GTID that a replayed transaction needs.
 memory=$(sql -e "SELECT CONCAT('it lacks the rows of MEMORY table ', $table) $tables AND engine = 'MEMORY' LIMIT 1")
 echo "perdure-log-base: ${memory:-ok}" >&2

@@ -16,7 +16,7 @@ interface Monitored {
   readonly epoch: number;
   /** The number of replicas that this Sentinel can reach. */
   readonly replicas: number;
-  /** The other Sentinels that this Sentinel has ever seen since its last reset. */
+  /** The other Sentinels that this Sentinel knows. It remembers even those that are gone, until it is reset. */
   readonly peers: readonly { readonly id: string; readonly down: boolean }[];
 }
 
