@@ -135,12 +135,12 @@ export class WorkQueue {
       }
     };
     // Call `run` asynchronously, so that all watch events of one store commit are queued first and handled in one pass.
-    // - With a real-time clock (one that has `isTurnOver`), yield to the event loop. Under load, this batches several
-    //   commits.
-    // - With a simulated clock, use a microtask, but yield to the event loop after KEYS_PER_TURN keys. Otherwise a
-    //   queue that never empties would starve the process.
     //
-    // For the microtask, a resolved promise is cheaper than `queueMicrotask`, which creates an async resource per call.
+    // A real-time clock has `isTurnOver`. With such a clock, wait for the next turn of the event loop. Under load, that
+    // batches several commits.
+    //
+    // With a simulated clock, use a microtask. A resolved promise is cheaper than `queueMicrotask`, which creates an
+    // async resource per call. Endless microtasks would starve the event loop, so yield after KEYS_PER_TURN keys.
     if (this.#begun < KEYS_PER_TURN && clock.isTurnOver === undefined) void SETTLED.then(run);
     else clock.defer(run);
   }

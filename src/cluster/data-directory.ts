@@ -154,8 +154,9 @@ export class DataDirectory {
    * Locks the directory and returns its database, which stores the API objects. To release the lock, close the database
    * and call `unlock`. Throws if another process holds the lock.
    *
-   * There are two locks, and the caller must win both. The lock file names a PID, which means nothing in another
-   * container. The database has an exclusive lock that does work across containers, so it is opened before any change.
+   * Two locks are taken:
+   * 1. The database's exclusive lock. It works across containers, so it is taken before any file is changed.
+   * 2. The lock file. It names a PID, which means nothing in another container.
    */
   async lock(): Promise<Backend> {
     this.admit();

@@ -142,10 +142,7 @@ export class SchedulerCache implements World {
     if (info.pods.size === 0) this.#nodes.delete(name);
   }
 
-  /**
-   * Records a pod that the API server reports as bound. If the scheduler had assumed the pod onto that node, the
-   * assumption is confirmed. If the pod is already cached, its entry is updated.
-   */
+  /** Adds or updates a pod that the API server reports as bound. From then on, the pod is no longer "assumed". */
   setPod(pod: KubeObject): void {
     const key = podKey(pod);
     const known = this.#placed.get(key);

@@ -55,8 +55,8 @@ export class Compacted extends Error {
 }
 
 /**
- * A batch was not written at all, for example because the disk is full, but later batches may succeed. Any other
- * backend failure is permanent.
+ * Thrown when a commit fails for a temporary reason, such as a full disk. Nothing of the batch was written, and later
+ * commits may succeed. Any other backend error is permanent.
  */
 export class NotStored extends Error {
   constructor(message: string, options?: ErrorOptions) {
@@ -153,9 +153,7 @@ export interface BackendState {
   /** Highest revision ever committed. */
   readonly revision: number;
   readonly entries: Iterable<BackendEntry>;
-  /**
-   * Every write after `oldest`, in order. If the backend provides no history, a watch cannot start before `revision`.
-   */
+  /** Every write after revision `oldest`, in order. Without it, watches cannot replay writes from before the load. */
   readonly history?: { readonly oldest: number; readonly events: readonly BackendEvent[] };
 }
 

@@ -67,9 +67,8 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // Record usage even for a new limit in `spec.hard`, although the limit is not enforced until the quota controller
-  // copies it to `status.hard`. The controller may already be counting the existing objects, in which case its total
-  // will miss the object that is being admitted.
+  // A new limit in `spec.hard` is not enforced until the quota controller copies it to `status.hard`. Record its usage
+  // anyway, to avoid a race: the controller may already have counted the existing objects, and would miss this one.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -111,9 +111,9 @@ export async function copyOtherClaims(
 }
 
 /**
- * Chooses the compression, which must be the same for all files of a backup. The destination has fallen back to gzip if
- * this Node.js is too old to write zstd. It is switched back to zstd if every file comes from the member's container,
- * and that container can run zstd.
+ * Switches from gzip to zstd where possible. An old Node.js cannot write zstd, so the destination may have fallen back
+ * to gzip. But the member's container can do the compressing if it has zstd. All files of a backup must use the same
+ * compression, so this works only if they all come from that container.
  */
 async function destinationFor(
   { set, member, container, survey }: Surveyed,

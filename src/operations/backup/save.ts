@@ -41,19 +41,19 @@ export interface SaveOrder {
   readonly holdsUntil: string;
   readonly options: SaveOptions;
   /**
-   * The API objects in which the members recorded their leader before they stopped. These objects are saved with the
-   * manifests. Otherwise a stale member that starts first after a restore could be elected.
+   * The API objects that record which member was the leader before the database stopped. They are saved with the
+   * manifests. If a restore lacked them, a stale member could start first and be elected.
    */
   readonly leaderRecords?: readonly KubeObject[];
   /**
-   * The old claims and objects that a restore took out of service but kept. If given, they are saved instead of the
-   * workload's current claims and objects. The restore renamed the old claims, so `claims` maps each one's present name
-   * to its original name.
+   * Set when backing up the data that a restore has replaced. These old claims and objects are then saved instead of
+   * the workload's current ones. The restore renamed the old claims, so `claims` maps their new names to their original
+   * names.
    */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /**
-   * An application backup has one part per workload. This map has the claims that other parts have saved, by name. Each
-   * value says why some of the claim's files are missing, or is null if none is missing.
+   * An application is backed up in parts, one per workload. This map has the outcome for each claim that another part
+   * has already saved: null if all its files were saved, or the reason why some were not.
    */
   readonly savedClaims?: ReadonlyMap<string, string | null>;
 }

@@ -53,7 +53,7 @@ function isNextUpdate(name: string | undefined, snapshot: PolicySnapshot): boole
   );
 }
 
-/** Builds the action that follows this action, and passes on the saved state. */
+/** Builds the follow-up action `name`, which inherits the previous action's member and saved state. */
 function successor(
   name: ActionName,
   { profile, member, id, state }: ActionStatus,

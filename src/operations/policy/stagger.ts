@@ -4,8 +4,8 @@
  */
 const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 /**
- * The number of policies at which their queries are spread over the whole query interval. Fewer policies use a
- * proportional part: 100 policies are spread over a tenth of the interval.
+ * With this many policies or more, the queries are spread over the whole query interval. With a tenth as many, they are
+ * spread over a tenth of the interval.
  */
 const MANY_POLICIES = 1000;
 

@@ -140,8 +140,10 @@ function withCondition(
 }
 
 /**
- * Sets the `Guarded` condition to False if admission webhook configurations are missing, and removes it if none is.
- * `missing` is undefined if the configurations were not read, which leaves the condition unchanged.
+ * Updates the `Guarded` condition from the list of missing admission webhook configurations:
+ * - If the list has entries, the condition is set to False.
+ * - If the list is empty, the condition is removed.
+ * - If the list is undefined, the configurations were not read, and the condition is unchanged.
  */
 export function withWebhooks(status: PolicyStatus, missing: readonly string[] | undefined, now: number): PolicyStatus {
   if (missing === undefined) return status;

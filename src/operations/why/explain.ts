@@ -15,8 +15,8 @@ import { isPrecaution, withDataEffects } from './fix-effect.ts';
 import { headline } from './headline.ts';
 
 /**
- * The maximum number of objects in a chain of causes. The longest chain, in which each object is explained by the next,
- * is CronJob ← Job ← pod ← claim ← node ← budget ← pod.
+ * The maximum number of objects in a chain of causes. From symptom to root cause, the longest chain is: CronJob, Job,
+ * pod, claim, node, PodDisruptionBudget, another pod.
  */
 const MAX_DEPTH = 7;
 const MAX_TIMELINE_ENTRIES = 8;
@@ -36,9 +36,9 @@ export function findingsOf(subject: Subject, world: World, trail: readonly Subje
 
 /**
  * Evaluates the causes in three rounds:
- * 1. Ordinary causes.
- * 2. Causes marked `fallback`, if nothing has explained the object yet.
- * 3. Causes marked `suspect`, which offer a possible reason, if a finding shows that the object is blocked or waiting.
+ * 1. Ordinary causes always run.
+ * 2. `fallback` causes run only if nothing has explained the object yet.
+ * 3. `suspect` causes are guesses. They run only if the object was found to be blocked or waiting.
  */
 function evaluate(
   causes: readonly Cause[],
@@ -132,8 +132,8 @@ function withReadOnlyFixes(finding: Finding): Finding {
 }
 
 /**
- * Returns the findings about an object that the user asked about. They also cover related objects and the data of the
- * object's StatefulSet.
+ * Returns the findings about the object that the user asked about. Unlike `findingsOf`, this function also examines
+ * related objects (`SUBJECT_CAUSES`) and the health of the database (`DATA_CAUSES`).
  */
 export function findingsOfRoot(subject: Subject, world: World): readonly Finding[] {
   const findings = findingsOf(subject, world);

@@ -162,8 +162,8 @@ async function startOf(
       (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
   const { safetyCopy, replaced } =
     target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
-  // An in-place restore normally swaps in new volumes, to preserve the old ones. That is pointless if an earlier run
-  // has begun to overwrite the old volumes, so overwrite them again in that case.
+  // An in-place restore normally swaps in new volumes, to preserve the old data. If an earlier run has begun to
+  // overwrite that data, there is nothing left to preserve, so this run overwrites too.
   const overwrites =
     options.overwrite ||
     (replaced ?? safetyCopy) !== undefined ||

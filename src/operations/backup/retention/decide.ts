@@ -1,6 +1,6 @@
-// This is the only place that decides which backups retention deletes. An old backup is deleted only if the new backup
-// is good. The new backup must also replace the old one, which means that it covers the same data, unless the user has
-// accepted the difference.
+// This is the only place that decides which backups retention deletes. An old backup is deleted only if both hold:
+// - The new backup is good.
+// - The new backup "replaces" the old one: it covers the same data, or the user has accepted the difference.
 import { compareText } from '../../../base/json.ts';
 import { parseTime } from '../../../base/time.ts';
 import { ENTRY, isReadable } from '../description.ts';
@@ -137,7 +137,7 @@ export function suspensionOf(facts: RetentionFacts): Suspension | undefined {
   );
 }
 
-/** Maps each good backup that is kept, newest first, to the kept backups that replace it. */
+/** The good backups that are kept, newest first. Each maps to the newer survivors that replace it. */
 type Survivors = Map<Candidate, ReadonlySet<Candidate>>;
 
 /**
@@ -196,9 +196,8 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
 type Reasons = ReadonlyMap<string, RetentionReason>;
 
 /**
- * Retention keeps no archived log for backups with these verdicts, because newer backups replace them. That includes
- * `LastVerified` and `ForeignFiles` backups, although they are not deleted: they may stay in the store indefinitely, so
- * their log would grow without limit.
+ * Backups with these verdicts need no archived log, because newer backups replace them. A `LastVerified` or
+ * `ForeignFiles` backup may stay in the store indefinitely. If its log were kept too, the log would grow without limit.
  */
 const WITHOUT_LOG: readonly (RetentionReason | undefined)[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
 
@@ -222,9 +221,9 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
     const owner = name.slice(0, name.length - part.length);
     if (subject !== taken.backup.spec.statefulSet) return false;
     if (listing.get(owner)?.includes(DESCRIPTION)) return part !== '' && reasons.get(owner) === 'Outdated';
-    // The backup has no description, so it looks unfinished, and its entries are deleted after `ABANDONED_MS`. The
-    // exception is the top-level entry in a store other than restic. Such a store cleans up unfinished backups by
-    // itself, so a top-level entry that remains may belong to the user.
+    // A backup without a description is unfinished. After `ABANDONED_MS`, delete its parts. Delete its top-level entry
+    // only in a restic store. Other stores clean up unfinished backups themselves, so a top-level entry that is still
+    // there may belong to the user.
     return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
   });
   return [...ofBackups, ...markersIn(listing).flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];

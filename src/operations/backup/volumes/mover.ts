@@ -21,8 +21,9 @@ export const PENDING_MS = 40_000;
 
 export interface MoverOptions {
   /**
-   * The image of the mover pods, which must have `sh`. If pods can reach a restic repository, the image needs restic
-   * (default: `restic/restic`). Otherwise it needs GNU tar (default: `debian:12-slim`).
+   * The image of the mover pods. It needs `sh` and the program that copies the files:
+   * - restic, if the backup store is a restic repository that pods can reach. Default: `restic/restic`.
+   * - GNU tar, for any other store. Default: `debian:12-slim`.
    */
   readonly moverImage?: string | undefined;
   /** How long to wait for a pod that is stuck on scheduling, its image or a volume. Default: 40 s. */

@@ -48,8 +48,8 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
 }
 
 /**
- * Waits until a member is healthy. If the member's volumes were swapped earlier and the old ones were kept, marks the
- * old volumes as outdated, because they lack the writes that the member accepts from now on.
+ * Waits until a member is healthy. Then marks any old volumes kept from a swap as outdated, because they will miss the
+ * member's new writes.
  */
 export async function untilHealthy(run: Run, name: string): Promise<void> {
   const { clock } = run.context;
@@ -80,7 +80,7 @@ export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
   if (snapshot.facts.members.some(({ name }) => name === member)) await untilHealthy(run, member);
 }
 
-/** Undoes the preparations for stopping the member that the journal records. */
+/** Undoes the preparations for stopping a member. The journal records which member was prepared, and how. */
 export async function endDisruption(run: Run): Promise<void> {
   const { disruption } = run.journal.state;
   if (disruption === undefined) return;

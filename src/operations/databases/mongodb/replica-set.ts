@@ -24,8 +24,8 @@ export interface ReplicaSet {
 }
 
 /**
- * An idle primary writes a no-op every 10 s, so a delayed member can trail by up to 20 s more than its configured
- * delay.
+ * The lag that is tolerated on top of a member's configured delay. An idle primary only writes a no-op every 10 s, so
+ * the measured lag moves in steps of 10 s. This allows for two such steps.
  */
 const DELAY_SLACK_SECONDS = 20;
 
@@ -127,8 +127,9 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
   const others = writers.filter((each) => each !== member);
   const needed = byCount ?? Math.min(majority, writers.length);
-  // With an arbiter, a majority write may need every data-bearing member, and then none of them could ever restart.
-  // Such replica sets usually write with `w: 1`. If this one does, it is enough that the other members have caught up.
+  // If the default write concern is `w: 1`, never require more members than will be left. This matters for a set with a
+  // primary, a secondary and an arbiter, which usually has that default. A majority write needs both of its
+  // data-bearing members, so neither could ever restart.
   const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
   const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
   const current = others.length - unavailable.length;

@@ -97,8 +97,8 @@ export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Clu
 }
 
 /**
- * Finds an unreachable node that still has queues. If a pod matches no node's name, callers assume that the pod ran
- * this node.
+ * Finds a RabbitMQ node that is unreachable but still has queues. If callers cannot match a pod to a RabbitMQ node by
+ * name, they assume that it is this node.
  */
 export const strayIn = (cluster: Cluster): Broker | undefined =>
   cluster.nodes.find(
@@ -111,9 +111,10 @@ interface Change extends Pick<Group, 'kind' | 'vhost' | 'name'> {
 }
 
 /**
- * Plans the next changes that move a node's replicas away, or explains why that is impossible. A queue first gets new
- * replicas until the remaining nodes hold as many as the queue was declared with. Its replica on the leaving node is
- * deleted once the new replicas are in sync.
+ * Plans the next changes that move a node's replicas away, or explains why that is impossible. For each queue:
+ * 1. Add replicas on the remaining nodes, up to the queue's declared replica count.
+ * 2. Wait until those replicas are in sync.
+ * 3. Delete the replica on the leaving node.
  */
 export function planDrain(
   node: string,

@@ -1,7 +1,8 @@
 # shellcheck shell=sh
-# Counts the keys after the backup, and works out how many of them the backup must contain. $1 is the replication offset
-# from before the backup. Creating a key advances the offset by at least 7 bytes. So if the offset has grown by 70, at
-# most 10 of the current keys can be too new for the backup. On a restored server, $1 is empty.
+# Counts the keys, either on the source after a backup or on a restored server. On the source, $1 is the replication
+# offset from before the backup. On a restored server, $1 is empty.
+# Keys created during the backup may be missing from it, so the script also prints the minimum that it must contain.
+# Creating a key advances the offset by at least 7 bytes. If the offset has grown by 70, at most 10 keys are new.
 before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
 # checksum DATABASE: prints the database's name, the number of keys read, and their checksum. Prints nothing if the Lua
 # script in $CHECKSUM cannot read all keys.
@@ -20,8 +21,8 @@ case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esa
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;
-    # Keys that have expired since the restore are added back to the count. Evicted keys are not, so they show up as
-    # lost. A restored server may evict keys if it has less memory than its source.
+    # A key that has expired since the restore still counts as restored. An evicted key counts as lost. A restored
+    # server may evict keys if it has less memory than its source.
     expired_keys:*) gone=${line#*:} ;;
     rdb_last_load_keys_expired:*) dropped=${line#*:} ;;
     db[0-9]*:keys=*) keyspace="$keyspace $line" ;;

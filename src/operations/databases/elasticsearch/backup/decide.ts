@@ -63,9 +63,8 @@ export function noRepository(registered: readonly string[]): string {
 const NO_CLUSTER = '_na_';
 
 /**
- * A member that has lost its volume may bootstrap a new, empty cluster. A snapshot taken through that member would look
- * complete, but would have none of the data. To rule that out, this function checks that every member reports the same
- * cluster UUID, `cluster`.
+ * Checks that every member reports `cluster` as its cluster UUID. A member that has lost its volume may bootstrap a
+ * new, empty cluster. A snapshot taken through that member would look complete, but would have none of the data.
  */
 export function judgeMembership(
   cluster: string,

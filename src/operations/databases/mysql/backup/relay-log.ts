@@ -28,7 +28,7 @@ const USUAL_DISORDER_MICROSECONDS = 60e6;
 
 export interface Replay {
   readonly pieces: readonly (() => AsyncIterable<Buffer>)[];
-  /** The source's transactions that the backup has. */
+  /** The transactions that are already in the backup, as GTIDs of the source server. */
   readonly restored: GtidSet;
   /** The source's transactions at the end of the last piece. */
   readonly archived: GtidSet;

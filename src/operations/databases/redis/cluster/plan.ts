@@ -40,8 +40,8 @@ function batchOf({ slots, keys, dataBytes }: Node): number {
 const hasRoom = (to: Node, from: Node, slots: number): boolean => to.freeBytes >= (from.dataBytes * slots) / from.slots;
 
 /**
- * Plans what to do about slots that are still migrating. If they all involve `master`, they are taken for an
- * interrupted batch of Perdure's, which is then finished. Any other migration is left alone, and blocks the plan.
+ * Plans what to do about slots that are still migrating. If they are all moving to or from `master`, Perdure assumes
+ * that its own migration was interrupted, and finishes it. Any other migration is left alone, and blocks the plan.
  */
 function openSlots(master: Node | undefined, nodes: readonly Node[]): Move | undefined {
   const migrating = nodes.filter(({ masterId, open }) => masterId === null && open.length > 0);
@@ -88,9 +88,8 @@ function spareIn({ nodes }: Cluster): Node | undefined {
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  // A leaving replica normally needs a replacement. The exception is a cluster that runs without replicas. There, a
-  // leaving master turns into the cluster's only replica when it loses its last slot. No shard has relied on that
-  // replica, so it is not replaced.
+  // A leaving replica needs a replacement, unless the cluster normally runs without replicas. Such a cluster briefly
+  // has one during a scale-down, because Redis turns the leaving master into a replica once its last slot is gone.
   const replicas = master.view.filter(({ masterId }) => masterId !== null);
   const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
   if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
@@ -132,7 +131,10 @@ export function nextToLeave(member: string, cluster: Cluster): Move | undefined 
   return orphan && smallest && replicate(orphan, smallest);
 }
 
-/** What an undo needs: the node IDs of the member's shard, and the node IDs and slot count of every other shard. */
+/**
+ * The slot distribution before a scale-down, saved for an undo. `shard` and `slots` are the node IDs and slot count of
+ * the leaving member's shard. `others` maps the ID of every other master to its slot count.
+ */
 export interface Layout {
   readonly shard: readonly string[];
   readonly slots: number;

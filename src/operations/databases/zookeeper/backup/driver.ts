@@ -44,8 +44,8 @@ esac && echo finished || :`,
 );
 const SAVE_LOG = inServer(`set -e; cd "$log/version-2"\n${LOG}`, '{file}');
 /**
- * Searches the log $1 for the bytes $2. grep cannot match a newline, so newlines in both the log and the pattern are
- * swapped with the letter $3, which does not occur in $2.
+ * Searches the log `{file}` for `{bytes}`. The bytes may include a newline, which grep cannot match. So `tr` first
+ * swaps newlines with `{letter}`, in both the log and the pattern. That letter must not occur in `{bytes}`.
  */
 const FIND = inServer(
   `LC_ALL=C bash -c 'tr "\\n$2" "$2\\n" <"$0" | grep -qaFf <(printf "$1" | tr "\\n" "$2")' "$log/version-2/$1" "$2" "$3" && echo found || :`,
@@ -93,7 +93,7 @@ function idOffsetOf(servers: ReadonlyMap<string, Server | Error>): number | null
  */
 async function untilLogged(access: ClusterAccess, member: string, zxid: bigint): Promise<void> {
   if (counterOf(zxid) === 0) return;
-  // Search for the zxid plus two zero bytes. In a log record, the zxid is followed by a timestamp that starts that way.
+  // In a log record, the 8-byte zxid is followed by a timestamp whose first two bytes are zero. Search for all ten.
   const bytes = Buffer.alloc(10);
   bytes.writeBigUInt64BE(zxid);
   const letter = [...'BCDEFGHIJ'].find((each) => !bytes.includes(each))!;

@@ -1,5 +1,6 @@
-// Loads a backup through a router, in the order of MongoDB's manual: stop the balancer, shard the empty collections, run
-// mongorestore, and start the balancer. A repeated run deletes no document, because clients may have written meanwhile.
+// Loads a backup through a router. The steps follow MongoDB's manual: stop the balancer, shard the empty collections,
+// run mongorestore, and start the balancer. A retry keeps the existing documents, because clients may have written some
+// of them since the first attempt.
 const { spawn } = require('node:child_process');
 const { once } = require('node:events');
 const { pipeline } = require('node:stream/promises');
