@@ -54,9 +54,11 @@ export function admitDirectory(path: string): void {
 }
 
 /**
- * Writes the marker file, and returns what it records: the directory's location, and the instance ID from which host
- * networks and cgroups are named. `dataDir` is the directory's path at the last start, if known. When there is no
- * marker yet, that path reveals whether the directory was moved or copied.
+ * Writes the marker file. Returns the directory's location and the instance ID that is used to name host networks and
+ * cgroups.
+ *
+ * `path` is where the directory is now. `dataDir` is where it was at the last start, if known. If there is no marker
+ * yet, `settle` compares the two to detect a move or a copy.
  */
 export function markDirectory(path: string, dataDir: string | null): Place {
   const before = readIfThere(join(path, MARK));

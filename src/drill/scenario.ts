@@ -10,8 +10,8 @@ import {
 } from '../simulator/what-if/grammar.ts';
 
 /**
- * What a step is aimed at. `name` is the name of a pod, node or zone, or one of `leader`, `follower` and `all`. With
- * the scope `node` or `zone`, naming a member selects the node or zone that the member runs in.
+ * What a step is aimed at. `name` names a pod, node or zone, or is one of `leader`, `follower` and `all`. A member can
+ * stand for its node or zone: `{ scope: 'zone', name: 'leader' }` is the zone that the leader runs in.
  */
 export interface Target {
   readonly scope: 'pod' | 'node' | 'zone';

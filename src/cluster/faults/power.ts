@@ -10,8 +10,8 @@ import { nodeScope, podsIn, runningPods } from './scope.ts';
 import type { Volume } from './volume.ts';
 
 /**
- * The name of a file that tests whether the power cut drops unsynced writes. It is written without a sync just before
- * the cut, while the workload is stopped, and is removed before the workload runs again.
+ * A test file that proves that the power cut drops unsynced writes. It is written without a sync just before the cut,
+ * and its content must be gone afterwards. The workload is stopped throughout, and never sees the file.
  */
 const CANARY = '.perdure-power-cut';
 
@@ -95,7 +95,7 @@ export async function cutPower(
     await loops.remountAfter(volume.path, () => Promise.allSettled([killed]));
     if (await crashes[index]) await checkCanary(volume, attempt);
   });
-  // Remove the packet filter at the end. Once the pods' links are gone, there are no packets left to drop.
+  // Remove the packet filter last. By then the pods' network interfaces are gone, so no FIN or RST can get out.
   await allOf<unknown>([Promise.resolve(silenced), killed, ...remounts]).finally(() => silence.undo());
   await proveGone(host, stopped, attempt);
 }

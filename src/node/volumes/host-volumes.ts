@@ -185,10 +185,11 @@ class HostVolumes implements VolumeManager {
   }
 
   /**
-   * Applies fsGroup once per pod, even across Perdure restarts. A second run would undo modes that the application has
-   * set since. For example, a private key would become group-readable, and many programs refuse such a key.
-   * Memory-backed volumes are the exception: a power loss empties them, so fsGroup is applied again if the volume's
-   * root has the wrong group or mode.
+   * Applies fsGroup once per pod, even across Perdure restarts. Applying it again would overwrite the application's own
+   * file modes. For example, a private key would become group-readable, and many programs refuse such a key.
+   *
+   * A memory-backed volume does not survive a power loss. It therefore gets fsGroup again if its root directory has the
+   * wrong group or mode.
    */
   async #fsGroup(pod: KubeObject, volume: Volume, path: string): Promise<void> {
     const { files, canChangeOwner } = this.#options;
@@ -219,7 +220,8 @@ class HostVolumes implements VolumeManager {
     const owner = gid === undefined || gid === null || !this.#options.canChangeOwner ? null : { gid };
     if ((await files.info(root)) === null) {
       // Use the kubelet's modes: 0777 for a ConfigMap volume, and 1777 for the volumes that the kubelet puts on a
-      // tmpfs. Programs that check permissions, such as ssh, reject both modes, as they do on a real cluster.
+      // tmpfs. Programs such as ssh reject these world-writable directories. That is intended, because it also happens
+      // on a real cluster.
       await files.makeDirectory(root, (volume.configMap ? 0o777 : 0o1777) | (owner === null ? 0 : 0o2000));
       if (owner !== null) await files.setOwner(root, -1, owner.gid);
     }

@@ -156,7 +156,8 @@ export class Journal<State extends JournalState> {
     }
     this.#isHeld = true;
     this.#beat();
-    // Restores and changes each check for the other only after taking their own lock, so at most one proceeds.
+    // A restore and a change may race to start. Each creates its own journal before it looks for the other's, so they
+    // cannot both proceed.
     if (abandoned === undefined)
       await checkNoRival(this.#context, this.#key).catch(async (error: unknown) => {
         await this.release(false);

@@ -57,8 +57,8 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
 };
 
 /**
- * The databases whose members store their peers' addresses in their data. Quorum-based databases need no entry, because
- * `storesPeers` assumes that all of them store such addresses.
+ * The databases that store their members' addresses in their data files. Quorum-based databases do that too, but
+ * `storesPeers` recognizes them without this list.
  */
 const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
 

@@ -72,8 +72,8 @@ export interface Members {
   /** Where the reports are from. Absent if there are none. */
   readonly source?: 'members' | 'policy' | undefined;
   /**
-   * Whether the monitor queries the members, by running commands in their pods, while the UI shows their StatefulSet.
-   * Any value other than `yes` is the reason why not.
+   * While the UI shows a StatefulSet, the monitor can query its members by running commands in their pods. `yes` means
+   * that it does. The other values say why it does not.
    */
   readonly querying: 'yes' | 'disabled' | 'no-profile' | 'needs-secret';
   /** The error from querying the members directly. It is set when the reports come from the DataPolicy instead. */
@@ -106,8 +106,8 @@ export interface Rollout {
   /** The command that overrides the policy's hold once. */
   readonly override?: string | undefined;
   /**
-   * One step for each member, in update order. `partitioned`: below a partition that the user set. `manual`: waits for
-   * the user to delete the pod.
+   * One step for each member, in update order. A `partitioned` member is held back by a partition that the user set. A
+   * `manual` member is updated only when the user deletes its pod.
    */
   readonly steps: readonly {
     readonly name: string;

@@ -49,8 +49,8 @@ export const isDrained = (name: string, action: ActionStatus | undefined): boole
 export function leaveGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const report = reportOf(name, snapshot);
   if (report?.mayLeave !== undefined) return objectionToLeave(report);
-  // A pod that is not running, such as one that was never scheduled, has no report. Allow its removal once its `drain`
-  // action (moving its data off) is done, because that action asked the other members about this pod.
+  // A pod that is not running has no report. It may never have been scheduled, for example. Rely on the `drain` action
+  // instead, which asks the other members about this pod. Once the drain is done, the pod may be removed.
   const { action } = snapshot.status;
   if (report === undefined && hasAction(snapshot.profile, 'drain') && isDrained(name, action)) return null;
   return snapshot.profile?.verdicts === true ? verdicts.LeaveUnknown(errorOf(report)) : null;

@@ -48,7 +48,7 @@ const REST_MS = 5.5 * MINUTE_MS;
  * Once the cluster is steady, the controllers are restarted. They must then make no significant write for this long.
  */
 const IDLE_CHECK_MS = 2 * MINUTE_MS;
-/** Minimum duration after the fault phase, which brings the total to half a virtual hour. */
+/** A run continues for at least this long after the faults end. With FAULT_MS, that makes 30 virtual minutes. */
 const MIN_RECOVERY_MS = 9 * MINUTE_MS;
 const ZONES = ['a', 'b', 'c'];
 const NODES = 5;

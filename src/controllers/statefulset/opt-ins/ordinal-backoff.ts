@@ -8,8 +8,8 @@ import type { StatefulSet } from '../types.ts';
  * `perdure.dev/ordinal-backoff` recreates a repeatedly failing pod with exponential backoff (Kubernetes issue 89067).
  * The backoff starts when the pod fails. Until the backoff expires, the failed pod is kept for inspection.
  *
- * Each replacement pod carries the failure count in an annotation, so the count survives a controller restart. The
- * exception is a restart between the deletion of the failed pod and the creation of its replacement.
+ * Each replacement pod carries the failure count in an annotation. The count is lost only if the controller restarts
+ * after deleting the failed pod and before creating its replacement.
  */
 
 /** Number of consecutive failures at this ordinal before the pod was created. Absent if zero. */

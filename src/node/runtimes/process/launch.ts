@@ -25,9 +25,9 @@ export interface Launch extends KernelView {
   /** The image's layer directories, top first. Null if the container uses the host's files. */
   readonly layers: readonly string[] | null;
   /**
-   * The image's directories whose owner and mode must be set explicitly. Overlayfs takes both from the highest layer
-   * that has the directory. That is wrong if the image specifies them in a lower layer, and the higher layer merely
-   * adds files to the directory.
+   * The image's directories whose owner and mode must be corrected. For example, one layer sets the owner of /data, and
+   * a higher layer only adds /data/file. Overlayfs takes the owner and mode of /data from the higher layer, which never
+   * specified them.
    */
   readonly owners: readonly FolderOwner[];
   /** The files in image-declared volumes that must get a non-root owner. */
@@ -168,8 +168,8 @@ function mountSteps({ spec: { privileged }, writable }: Launch, mounts: readonly
       const place = imagePlace(images.indexOf(mount));
       return [
         ['overlay', place.slice(place.lastIndexOf('.')), place, writable.options, 0, 'drx', layers],
-        // The source path is relative to the shim's working directory, in which the container's new root is `m`.
-        // Symlinks in the image cannot lead out of that root.
+        // `m` is the container's new root, relative to the shim's working directory. Symlinks in the image cannot lead
+        // out of that root.
         ['bind', `m${place}`, hostPath, containerPath, 'rd'],
       ];
     }
@@ -196,8 +196,8 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .filter((path) => isUnder(path, absent))
     .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const own = new Set(spec.mounts.map((mount) => mount.containerPath));
-  // readOnlyRootFilesystem makes the pod's generated files read-only, except /etc/hosts. That matches Kubernetes, where
-  // the setting covers the files that the container runtime mounts, but the kubelet mounts /etc/hosts.
+  // readOnlyRootFilesystem also makes the pod's generated files read-only. /etc/hosts stays writable, as in Kubernetes.
+  // There, the setting covers only the container runtime's mounts, and /etc/hosts is a mount of the kubelet.
   const pod = what.podMounts
     .filter((mount) => !own.has(mount.containerPath))
     .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));

@@ -241,8 +241,8 @@ export class ProcessRuntime implements Runtime {
       throw error instanceof RuntimeError ? error : new RuntimeError('CreateContainerError', (error as Error).message);
     }
     await container.started();
-    // Kill the container if the node was powered off while it started. Do the same for a pod that is subject to fencing
-    // if the node's Lease expired in that time.
+    // Kill the container if its start raced with a power-off or with the fencing watchdog. The watchdog fires when the
+    // node's Lease expires, and affects only pods that are subject to fencing (`sandbox.member`).
     if (this.#off || (this.#watchdog.expired && sandbox.member === true)) await container.stop('SIGKILL', 0);
     const { state } = container;
     if (state.reason === 'StartError') {

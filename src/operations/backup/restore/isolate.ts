@@ -28,10 +28,11 @@ async function reportedEnforcement({ client }: Context): Promise<Enforcement | u
 }
 
 /**
- * Finds out whether the test's NetworkPolicy blocks traffic, from the nodes' report or else by trying a connection.
- * Policies are additive, so another egress policy can allow the blocked traffic. The user may have created one, and
- * some controllers add one to each namespace. If there is such a policy, a connection is tried whatever the nodes
- * report.
+ * Finds out whether the test's NetworkPolicy blocks traffic. If the nodes report whether they enforce policies, their
+ * answer is used. Otherwise a connection is tried.
+ *
+ * The nodes' answer is not enough if the namespace has another egress policy, from the user or from a controller.
+ * Policies are additive, so that policy could let the traffic through. A connection is then always tried.
  */
 async function enforcementFor(run: Run): Promise<Enforcement> {
   const { context, target } = run;

@@ -28,7 +28,7 @@ function distribute(parts: readonly (readonly KubeObject[])[], others: readonly 
   const isForEach = ({ kind = '' }: KubeObject): boolean =>
     ['DataProfile', 'DataPolicy', 'StorageClass', 'PersistentVolumeClaim'].includes(kind);
   const own = parts.map((objects) => objects.filter((object) => isNew(object) || isForEach(object)));
-  // Objects that belong to no part are created first, because any workload may need them to start.
+  // Restore the remaining objects with the first part, because any workload may need them to start.
   own[0]!.push(...others.filter(isNew));
   return own;
 }

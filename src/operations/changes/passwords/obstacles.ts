@@ -91,9 +91,11 @@ export function whyServersObject(
 }
 
 /**
- * Whether a pod must restart to use the new password. Any container that is given the password needs a restart, because
- * it may read the value only at startup. The exception is the database's container, named by `server`, if it gets the
- * password from a file that the kubelet updates: the server stores its accounts itself, and can keep running.
+ * Whether a pod must restart to use the new password. It must if any container is given the password, because the
+ * container may read it only at startup.
+ *
+ * The database's container (`server`) is exempt if its password is in a file that the kubelet updates. The database
+ * stores its accounts itself, so it can keep running.
  */
 export function needsRestart(
   spec: Pod['spec'],

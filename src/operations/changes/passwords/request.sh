@@ -17,9 +17,9 @@ as_admin() {
   sign_in
 }
 
-# routes ROUTE...: tries the old and then the new password on each route to the server, such as its socket or the pod's
-# address. Prints one line per route, for example "login accepted rejected". A route that also accepts a wrong password
-# is skipped. Each database's script defines `try ROUTE PASSWORD`, which prints accepted, rejected or unknown.
+# routes ROUTE...: tries both passwords on each route to the server, such as its socket or the pod's address. Prints
+# "login OLD_RESULT NEW_RESULT" for each route. A route that even accepts a wrong password proves nothing, and is
+# skipped. Each database's script defines `try ROUTE PASSWORD`, which prints accepted, rejected or unknown.
 routes() {
   for route; do
     outcome="$(try "$route" "$old") $(try "$route" "$new")"

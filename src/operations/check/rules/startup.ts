@@ -94,8 +94,8 @@ export const readOnlyRoot = check({
     const { database, main, image, set, world } = target;
     if (database === null || !main.securityContext?.readOnlyRootFilesystem) return null;
     const settings = settingsOf(main, set, world);
-    // The server writes to some directories only to create a configuration file. If that file is already mounted, the
-    // directory need not be writable, so it counts as mounted too.
+    // A directory is fine if it is on a volume. It is also fine if a configuration file is mounted inside it, because
+    // the server would write there only to create that file.
     const isMounted = (path: string) =>
       mountHolding(path, main) !== undefined ||
       main.volumeMounts?.some(

@@ -57,9 +57,9 @@ export function parseNode(name: string, text: string): Node {
   if (value('wsrep_on') !== 'ON') throw new Error('wsrep_on is off, so its writes are not replicated');
   const status = value('wsrep_cluster_status');
   const isPrimary = status === 'Primary';
-  // Outside a primary component, ignore the reported position in two cases:
-  // - The member is disconnected, so it may have been voted out as inconsistent.
-  // - The member's receive queue is not empty, so it holds more transactions than it has committed.
+  // Outside a primary component, the reported seqno cannot be trusted in two cases:
+  // - The member is disconnected. The others may have expelled it because its data is inconsistent.
+  // - The member's receive queue is not empty. The seqno does not include the queued transactions.
   const hasPosition = isPrimary || (status === 'non-Primary' && number('wsrep_local_recv_queue') === 0);
   return {
     name,

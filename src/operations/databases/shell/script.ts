@@ -24,8 +24,9 @@ export const assign = (name: string, text: string): string => `${name}='${text.r
  * The runtime kills only the first process of an exec command, and PID 1 adopts that process's children. PID 1 may be
  * PostgreSQL, which starts crash recovery if any child dies from a signal or exits with a status above 1.
  *
- * The wrapper ensures that PID 1 can adopt only one harmless process: a subshell that outlives the script, writes
- * nothing, and exits with 0 or 1. Do not put `||` after the subshell, because that would disable `set -e` inside it.
+ * So the script runs in two nested subshells, and PID 1 can adopt only the outer one. That subshell is harmless: it
+ * outlives the script, writes nothing, and exits with 0 or 1. Do not put `||` after either subshell, because that would
+ * disable `set -e` in the script.
  */
 const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 

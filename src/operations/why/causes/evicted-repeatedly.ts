@@ -9,8 +9,8 @@ import type { TimedEvent, World } from '../../base/world.ts';
 import { removalReason } from '../messages.ts';
 
 /**
- * An eviction loop counts as over only after at least this long without an eviction. A kubelet can take this long to
- * measure a new pod's disk usage, and so to evict it.
+ * The minimum time without an eviction before an eviction loop counts as over. A kubelet can take this long to notice
+ * that a new pod uses too much disk space.
  */
 const MIN_QUIET_MS = 180_000;
 

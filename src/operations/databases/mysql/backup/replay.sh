@@ -24,8 +24,9 @@ case $version in
 esac
 read -r relay <"$work/relay.index"
 mv "$work/archived" "$relay"
-# Run everything in one session. After the statement in $begin, this script may be unable to log in again, but an open
-# session keeps its privileges. Only the SQL thread is started, so the server never connects to a replication source.
+# Run everything in one session. $begin drops the temporary account (MariaDB) or turns authentication on (MySQL). A new
+# login may then fail, but an open session keeps its privileges.
+# Only the SQL thread is started, so the server never connects to a replication source.
 sql <<SQL
 SET sql_log_bin = 0;
 CHANGE $source TO RELAY_LOG_FILE = '${relay##*/}', RELAY_LOG_POS = 4;
