@@ -25,8 +25,10 @@ interface Entry {
   failures: number;
   deleted: boolean;
   /**
-   * When an external client deletes the pod, the agent waits `DELETE_CONFIRM_DELAY_MS` before it confirms the deletion.
-   * The value is `asked` until that wait starts, and `staying` during the wait.
+   * Tracks the delay before a deleted pod is removed from the API (see `DELETE_CONFIRM_DELAY_MS`):
+   * - `asked`: an external client has requested the deletion, and the delay has not started.
+   * - `staying`: the delay is running.
+   * - `none`: no delay is needed, or it is over.
    */
   stay: 'none' | 'asked' | 'staying';
 }

@@ -251,8 +251,8 @@ class JobController {
   }
 
   /**
-   * Returns how long a status write may be delayed, which is 0 unless `status.ready` is the only change. In a short
-   * Job, most pods finish during the delay, so the write that reports them as ready is never needed.
+   * Returns how long a status write may be delayed. Only a write that changes nothing but `status.ready` is delayed.
+   * That often saves the write, because short-lived pods finish before it is due.
    */
   #mayWaitMs({ metadata: { uid = '' }, status: before }: Job, status: JobStatus, now: number): number {
     const { ready } = status;

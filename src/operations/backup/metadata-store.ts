@@ -26,9 +26,10 @@ interface Surroundings {
 }
 
 /**
- * Whether a restore into another namespace can rewrite a host name such as `zookeeper.shop`. A restore can edit the
- * saved manifests, but not a value that is built into the image. The manifests must therefore contain both the host
- * name and the setting that names the metadata store. A host name such as `zookeeper.$(NAMESPACE)` counts too.
+ * Whether a restore can change the namespace in the metadata store's host name, such as `shop` in `zookeeper.shop`. A
+ * restore can edit only the saved manifests, not the image. So the manifests must contain both:
+ * - the host name, with the namespace written out or as a variable (`zookeeper.$(NAMESPACE)`)
+ * - the setting that points the database at its metadata store
  */
 function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
   const lines = settingsOf(manifests).map(({ line }) => line);

@@ -91,8 +91,8 @@ function checkPath(snapshot: PolicySnapshot, { image, version }: Rollout['to'], 
     seriesOf(version, rules) ??
     refuse(`the release series of ${image} is not known. Use a more exact tag, or pass --to-version`);
   const reports = reportsOf(snapshot);
-  // An arbiter reports no data format, so borrow the format of another member. Any member will do: such a database
-  // changes its format only when an upgrade is finalized, so all members have the same format.
+  // An arbiter reports no data format, so use that of any other member. In a database with arbiters, all members have
+  // the same format, because it changes only when an upgrade is finalized.
   const shared = reports.find(({ format }) => format !== null)?.format ?? null;
   const [why] = reports.flatMap(
     (report) => whyNoPath({ ...report, format: report.format ?? shared }, version, rules) ?? [],

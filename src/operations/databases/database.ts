@@ -17,8 +17,8 @@ export interface Database {
   /** The database needs a majority of its members. */
   readonly votes: boolean;
   /**
-   * Returns the parts of a container's role that differ from the database's default role. `settings` is the container's
-   * configuration as text: its variables (one per line), its command line and its configuration files.
+   * Detects a special role, such as an arbiter. Returns only the `Role` fields that differ from the database's
+   * defaults. `settings` is the text of the container's variables (one per line), command line and configuration files.
    */
   readonly role?: (container: Container, settings: string, setName: string) => Partial<Role>;
   /** Some images ship a second database. Returns that second database if it is the one that the container runs. */

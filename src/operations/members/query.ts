@@ -75,7 +75,7 @@ async function withAhead(reports: Reports, driver: Driver, session: Session): Pr
  */
 const END_OF_LOG = 2 ** 40;
 
-/** Gives positions to members that report only a lag, for example in seconds. */
+/** Makes up log positions for a database that reports only lags. Each member is put at END_OF_LOG minus its lag. */
 function withPositions(members: readonly MemberFacts[], profile: DataProfile) {
   const hasOnlyLag = declares(profile, 'lag') && members.every(({ received }) => received === null);
   if (profile.verdicts === true || !hasOnlyLag) return members;

@@ -146,11 +146,11 @@ export class Executor {
 }
 
 /**
- * Whether the policy still has to take over the StatefulSet by writing its partition. True in any of these cases:
+ * Whether `writePartition` must run to adopt the StatefulSet, even if the partition is already correct. True if:
  * - The set lacks the partition annotation.
  * - The set is annotated as belonging to another policy.
- * - `managedFields` still lists our controller as an owner of the partition, as after an upgrade of Perdure.
- *   `writePartition` removes that entry.
+ * - Our controller still owns the partition in `managedFields`, as after an upgrade of Perdure. `writePartition` gives
+ *   up that ownership, so that a user's server-side apply does not conflict.
  */
 function needsAdoption(facts: SetFacts, policy = facts.name): boolean {
   const set = objectOf(facts);

@@ -38,7 +38,7 @@ export interface Gate {
   readonly message?: string | undefined;
 }
 
-/** For each gate, the pattern of the reason codes that a policy's status shows when that gate is closed. */
+/** Tells which gate a reason code in a policy's status belongs to. */
 const KINDS: Readonly<Partial<Record<Gate['kind'], RegExp>>> = {
   lag: /^MemberLagging$/,
   format: /^(Image|Template)/,
@@ -105,8 +105,8 @@ function memberGates(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
 }
 
 /**
- * Fills in an `unknown` gate if the policy's status says that this gate holds back `next`. The policy controller, which
- * wrote the status, may have reached members that the caller could not query.
+ * Uses the policy's status to resolve a gate whose state is `unknown`. The policy controller may have reached members
+ * that the caller could not. If the status says that the gate blocks `next`, the gate gets that reason.
  */
 function withStatus(gates: readonly Gate[], next: Member, status: PolicyStatus): readonly Gate[] {
   const { phase, subject, reason = '', message = '', params: { lag, unit } = {} } = status;

@@ -165,10 +165,10 @@ export class PolicyReader {
   }
 
   /**
-   * Prevents needless Conflicts when a decision is stored. While a client retries an eviction, the admission guard
-   * keeps renewing the timestamp `status.action.wantedAt`. After a slow query of the members, our copy of the policy
-   * would therefore always be outdated. This method reads the policy again, and uses the new copy if that timestamp is
-   * the only difference.
+   * Reads the policy again, and uses the new copy if only `status.action.wantedAt` has changed.
+   *
+   * The admission guard keeps renewing that timestamp while a client retries an eviction. After a slow query of the
+   * members, our copy of the policy would always be stale, and storing a decision would fail with a Conflict.
    */
   async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
     const { metadata, status } = target.policy;

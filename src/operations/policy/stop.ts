@@ -73,7 +73,10 @@ function imagesOf(revision: string, snapshot: ObjectSnapshot): readonly string[]
   return image === undefined ? (snapshot.status.formats ?? []).map((each) => each.image) : [image];
 }
 
-/** The images that a pod's replacement could get without passing the update gates. Empty if it comes back unchanged. */
+/**
+ * Returns the database images that this pod could come back with if it were deleted now. Such an image change would
+ * bypass the update gates. The result is empty if the pod would come back at the same revision.
+ */
 function replacementImages(pod: Pod, snapshot: ObjectSnapshot): readonly string[] {
   const { facts } = snapshot;
   const { currentRevision, updateRevision } = facts;
@@ -156,8 +159,9 @@ export function judgeWithoutQuery(
   const own = permitOf(pod, snapshot);
   if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
   const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
-  // If the policy controller has just granted the permit, it has also just queried the members, so no new query is
-  // needed. This does not apply to a permit that was granted for an eviction: each retry is judged again.
+  // Allow the stop if the policy controller has just granted this pod the permit, because the controller has already
+  // queried the members. A `Stop` permit is not enough. It comes from an earlier eviction attempt, and each attempt
+  // must be judged again.
   if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {
@@ -225,8 +229,8 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
 }
 
 /**
- * Converts the result of a gate into a verdict. Updates and removals must pass the policy's gates whichever client
- * deletes the pod, even while the policy is paused.
+ * Converts the result of a gate into a verdict. A closed gate blocks an update or removal no matter which client
+ * deletes the pod, and even while the policy is paused.
  */
 function verdictOf(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
   if (closed === null) return allow(pod, snapshot);

@@ -79,7 +79,7 @@ export function commandOf(
     ...[...option('snapshots', backup.snapshots), ...option('selector', spec.target?.selector)],
     ...[...option('keep', retention?.count), ...option('keep-for', retention?.age)],
     ...(retention?.acceptChanges ?? []).flatMap((each) => option('accept-change', each)),
-    // Keep retention from deleting the backup that a running restore test reads: the newest one when the test began.
+    // A running restore test reads the backup that was newest when the test began. Protect that backup from deletion.
     ...[...option('keep-since', retention && status?.tasks?.test?.active?.dueAt), ...source],
   ];
 }

@@ -234,8 +234,8 @@ function checkCombinations(value: unknown, schema: Schema, path: string, errors:
 }
 
 /**
- * Returns the `X` in upstream's error `must be of type FORMAT: "X"`, given the value's actual type. Upstream prints the
- * Go type of a number, and an empty string for any other value.
+ * Names a value's actual type for an error such as `must be of type date: "int64"`. Upstream prints the Go type for a
+ * number, and an empty string for any other value.
  */
 const formOf = (type: string): string => (type === 'integer' ? 'int64' : type === 'number' ? 'float64' : '');
 

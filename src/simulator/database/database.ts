@@ -336,8 +336,8 @@ export class Database {
   }
 
   /**
-   * Called when a member's process exits. The member's log ends at its current position. In-sync members keep
-   * everything written so far, but receive nothing more from the member that exited.
+   * Called when a member's process exits. Freezes its log at the current position. The other members keep the entries
+   * that they have already received.
    */
   ended(member: string, podUid: string): void {
     const copy = this.#copyOf(member);

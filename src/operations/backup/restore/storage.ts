@@ -13,21 +13,24 @@ import type { PlacedVolume } from './choose-volumes.ts';
 /** The volumes of a restore. */
 export interface Storage {
   /**
-   * Claims that must not exist yet: the first member's claims, and any claim in the pod template that holds data the
-   * member needs.
+   * The claims that the restore creates for the first member. They come from the volumeClaimTemplates, or are named in
+   * the pod template and hold data to restore. `checkPlace` refuses the restore if one already exists.
    */
   readonly newClaims: readonly KubeObject[];
   /** Other claims that the pod template names. They are created empty unless they exist. */
   readonly otherClaims: readonly KubeObject[];
-  /** The other members' claims that differ from their volumeClaimTemplate. */
+  /**
+   * Claims of the other members that need a size or metadata from the backup. The StatefulSet controller would use only
+   * the volumeClaimTemplate, so `startOthers` creates these claims before it scales up.
+   */
   readonly laterClaims: readonly KubeObject[];
   /** Names of the volumes that start empty, and that the loader may write to. */
   readonly writable: readonly string[];
   /** The paths that the loader writes to, if the backup records them. */
   readonly dataPaths: readonly string[];
   /**
-   * True if the data is loaded in the first member's own pod. That is needed if the data's volume is deleted with the
-   * pod, or if the workload is a Deployment.
+   * True if the data is loaded in the first member's pod instead of in a separate loader pod. This is needed for a
+   * Deployment, and for data on a volume that is deleted with its pod, such as an emptyDir.
    */
   readonly loadsInMember: boolean;
   /** The member that is being loaded, if it is not the first member. */

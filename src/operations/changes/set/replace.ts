@@ -133,8 +133,8 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
     options: { namespace, name },
     journal,
   } = run;
-  // Wait for any rollout to finish first. The recreated StatefulSet knows only one revision, so it would recreate any
-  // outdated pod with the new template.
+  // Wait for any rollout to finish first. The new StatefulSet knows only the latest revision, so a pod that has not
+  // been updated yet could not be restarted on its old revision.
   await waitUntil(
     run,
     `sts/${name} is idle`,

@@ -1,5 +1,7 @@
-# One TCP connection between two movers. Arguments: listen or connect, the listener's address and port, and a file for the data's CRC.
-# The side that connects sends stdin, and the other prints it. Each first proves that it knows its half of PERDURE_LINK_KEY.
+# Streams data from one mover pod to another over TCP. The connecting side sends its stdin, and the listening side
+# writes the data to stdout.
+# Arguments: listen or connect, the listener's address and port, and a file for the data's CRC.
+# PERDURE_LINK_KEY is SENDER_KEY:RECEIVER_KEY. Each side first authenticates by sending its own key.
 use strict;
 use IO::Socket::IP;
 my ($role, $address, $port, $sum_file) = @ARGV;

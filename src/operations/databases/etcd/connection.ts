@@ -17,8 +17,8 @@ function settingOf(container: Container, flag: string): string | undefined {
 const urlsOf = (container: Container, flag: string): readonly string[] => settingOf(container, flag)?.split(',') ?? [];
 
 /**
- * Whether the container's settings require clients to use TLS. False if etcd also serves plain HTTP on a non-loopback
- * address, because the `etcd` profile can use that listener.
+ * Whether clients must use TLS, in which case Perdure needs the `etcd-secure` profile. False if etcd also serves plain
+ * HTTP on a non-loopback address, because the ordinary `etcd` profile can connect there.
  */
 export function needsTls(container: Container): boolean {
   const listening = urlsOf(container, 'listen-client-urls');

@@ -12,8 +12,8 @@ const setting = (name: string, container: Container): string | undefined =>
  * Returns a reason if a change to the container would make Redis start without its data. For example, if the change
  * turns appendonly on, Redis looks for an append-only file that does not exist yet, and starts empty.
  *
- * The data is lost only if a master restarts as a master. So there is no objection for a replica, or for a master that
- * is switched over first, either by Sentinel or to its replica in a Redis Cluster.
+ * Only a master that restarts as a master is at risk, because a replica copies the data again. With Sentinel, or with a
+ * replica in a Redis Cluster, a switchover demotes the master before the restart.
  */
 export function whyUnreadable(
   { role, term, appends, soleCopies }: MemberFacts,

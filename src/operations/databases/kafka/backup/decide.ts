@@ -12,7 +12,10 @@ export interface Index {
    * cluster ID cannot show that, because a restored copy gets the same cluster ID from the manifests.
    */
   readonly topicIds: readonly string[];
-  /** The source's cluster ID, if ZooKeeper generated it. A broker with this cluster ID uses the source's ZooKeeper. */
+  /**
+   * The source's cluster ID, if the source uses ZooKeeper. A new ZooKeeper generates a new ID, so a restored broker
+   * that reports this one is wrongly connected to the source's ZooKeeper.
+   */
   readonly zooKeeperCluster?: string;
   readonly replicationFactor: number;
   /** The partitions whose offsets change in a restore. */
@@ -140,9 +143,10 @@ export const whyUnfit = ({ replicationFactor }: Index, _: StatefulSet, members: 
   replicationFactor > members.length ? `the backup's topics need at least ${replicationFactor} brokers` : null;
 
 /**
- * Returns the record count of each partition. After a real restore, retention and compaction are on (`isCleaned`), and
- * may already have deleted records. The count is then the partition's end offset, which equals the number of records
- * that the restore wrote.
+ * Returns the record count of each partition.
+ *
+ * `isCleaned` is true after a restore that is not a test. Retention and compaction may then have deleted records
+ * already, so the partition's end offset is used as the count. It equals the number of records restored.
  */
 export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [
   ...rows(report, 'partition').map(([name = '', count = '', checksum = '', end = '']) =>

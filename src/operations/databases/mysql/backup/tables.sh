@@ -7,7 +7,7 @@ external="UPPER(IFNULL(engine, '')) IN ('MRG_MYISAM', 'FEDERATED', 'CONNECT', 'O
 table="CONCAT(table_schema, '.', table_name)"
 quoted='CONCAT(CHAR(96), REPLACE(table_schema, CHAR(96), CHAR(96, 96)), CHAR(96, 46, 96), REPLACE(table_name, CHAR(96), CHAR(96, 96)), CHAR(96))'
 column='CONCAT(CHAR(96), REPLACE(column_name, CHAR(96), CHAR(96, 96)), CHAR(96))'
-# DISTINCT makes the server list the tables only once.
+# DISTINCT is there for speed: it makes the server run the subquery only once.
 columns="FROM information_schema.columns JOIN (SELECT DISTINCT HEX($quoted) AS id, engine $tables AND NOT $external) AS listed ON id = HEX($quoted)"
 # This condition excludes generated columns, whose values are not in a dump.
 dumped="IFNULL(generation_expression, '') = ''"
