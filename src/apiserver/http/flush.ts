@@ -5,9 +5,9 @@ export interface Flushable {
 }
 
 /**
- * Operators read from an informer cache. If the response to a write arrived before the watch event, an operator might
- * not find its change in the cache, and would repeat the write. Events are therefore sent before the response, as long
- * as at most this many watchers need them.
+ * Up to this number of watchers, a write's watch events are sent before its response. The order matters to an operator
+ * that reads from an informer cache. If the response came first, the operator might not find its change in the cache,
+ * and would repeat the write.
  */
 const FEW = 32;
 /**

@@ -293,9 +293,9 @@ class GarbageCollector implements Controller {
   }
 
   /**
-   * Removes the owner's reference from dependents that the caches do not show yet. A dependent that kept the reference
-   * would be deleted, instead of orphaned, once the owner is gone. To find these dependents, this method asks the API
-   * server for every resource whose cache has not caught up with the owner's deletion.
+   * Orphans the dependents that are not in the informer caches yet. They would otherwise keep their owner reference,
+   * and be deleted once the owner is gone. If a resource's cache is older than the owner's deletion, its objects are
+   * listed directly from the API server.
    */
   async #orphanUncached({ entry }: Monitor, { metadata }: KubeObject): Promise<void> {
     const { uid, namespace, resourceVersion } = metadata;

@@ -134,8 +134,8 @@ export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): bo
   if (whyDiverged(member, data) || whyRestartDiscards(member, data) || whyCommitsNeed(name, data, 'restart'))
     return null;
   if (whyStateIsKept(member) !== null) return member.link?.known ? false : null;
-  // The result is unknown if any member's data identity is unknown. A member that does not answer could be a second
-  // leader, or could hold different data.
+  // Return null if any member failed to report which data it holds (`identity`). That member could be a second leader,
+  // or could hold different data.
   if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
   if (!data.votes && received === null && data.members.length > 1) return null;
   if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;

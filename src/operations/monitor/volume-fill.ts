@@ -14,8 +14,8 @@ import type { ClusterCache } from './cluster-cache.ts';
 import type { Fill } from './types.ts';
 
 /**
- * These limits keep the requests to all kubelets together at 4 per second or fewer. Faster polling would gain little,
- * because a kubelet measures volume usage only once a minute.
+ * Limits on polling. At most 4 kubelets are queried per second. Faster polling would gain little, because a kubelet
+ * measures volume usage only once a minute.
  */
 const EVERY_MS = 10_000;
 const NODES_PER_SECOND = 4;
@@ -110,8 +110,8 @@ export class VolumeFill {
       if (!isStatus(failure, 'Forbidden')) return;
       this.refusal = error;
       this.#round = [];
-      // Back off after a 403, unless earlier requests were allowed. In that case the 403 may be temporary: an API
-      // server that has just restarted refuses every client for a moment.
+      // Back off only if no earlier request succeeded. A 403 after a success may be temporary, because an API server
+      // that has just restarted refuses every client for a moment.
       if (!wasAllowed) this.#nextRoundMs = askedMs + AFTER_REFUSAL_MS;
     } finally {
       this.#pending--;

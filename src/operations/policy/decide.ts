@@ -59,8 +59,8 @@ export function decide(snapshot: PolicySnapshot): Decision {
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
-  // A permit allows one member to be disrupted. Its `beside` field lists other members that are still down. To keep
-  // track of them, carry that list over to the decision's permit, or create a permit if the decision has none.
+  // After a user's override, several members can be down at once. The permit names one, and lists the others in
+  // `beside`. Copy that list to the next permit. If there is no next permit, give one to the first member in the list.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
   const { permit } = decision;

@@ -50,8 +50,8 @@ const BEFORE_FIRST_APPLY = 'before-first-apply';
 const KUBECTL = 'kubectl';
 
 /**
- * Whether the value is a well-formed managedFields list, which an apply patch must not contain. Upstream's check for
- * such a list treats a malformed one as absent, and leaves it for a later step to reject.
+ * Whether the value is a well-formed managedFields list. As in upstream, only a well-formed list in a patch gets the
+ * error "managedFields must be nil". A later step rejects a malformed one.
  */
 function isEntryList(value: unknown): boolean {
   const struct = structOf('io.k8s.apimachinery.pkg.apis.meta.v1.ManagedFieldsEntry');

@@ -62,8 +62,8 @@ export class ClaimGrower {
   }
 
   /**
-   * Performs the next step in expanding the set's PVCs. Returns a retry delay if the step failed, and null otherwise. A
-   * failure holds up only the PVCs that are expanded later, not the rest of the controller's work.
+   * Performs the next step in expanding the set's PVCs, from the highest ordinal down. Returns a retry delay if the
+   * step failed, and null otherwise. It never throws, so a failure does not hold up the controller's other work.
    *
    * An offline expansion needs a pod restart. The restart waits until `idle` is true, which means that all pods are
    * available and the controller's pass changed nothing.

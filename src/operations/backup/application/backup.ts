@@ -69,9 +69,10 @@ export async function findApplication(context: Context, options: ApplicationOpti
 const partnersIn = ({ status }: Backup): readonly string[] => (status.partners ?? []).map(({ name }) => `sts/${name}`);
 
 /**
- * Saves each workload. A database row can refer to a file in another workload, such as an upload. Databases are
- * therefore saved first, so that the files that the saved rows refer to already exist when the other workloads are
- * copied. A restore starts the workloads in the same order.
+ * Saves each workload, databases first. A restore starts them in the same order.
+ *
+ * A database row can refer to a file in another workload, such as an upload. If the files were copied first, the backup
+ * could have the row of a new upload but not its file.
  */
 async function saveParts(
   context: Context,

@@ -1,4 +1,5 @@
-// Isolates a restore test where NetworkPolicies are not enforced, by removing the addresses it could connect to.
+// Isolates a restore test on a cluster that does not enforce NetworkPolicies. Outside addresses are removed from the
+// restored workload's configuration instead.
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { DataProfile } from '../../members/index.ts';

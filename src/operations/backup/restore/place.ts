@@ -47,9 +47,12 @@ const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed
   target.namespace === undefined || (SHARED.includes(kind) && !(test && kind === 'NetworkPolicy'));
 
 /**
- * Refuses the restore if it finds an existing StatefulSet, a claim that would be mistaken for restored data, or a pod
- * that would be mistaken for a member. `isLeftOver` identifies the objects of an abandoned restore, which are removed
- * first.
+ * Refuses the restore if the namespace already has any of these:
+ * - a workload of the same name
+ * - a claim that would be mistaken for restored data
+ * - a pod that would be mistaken for a member
+ *
+ * Objects that match `isLeftOver` are ignored. They belong to an abandoned restore, and will be removed first.
  */
 export async function checkPlace(
   context: Context,
@@ -127,7 +130,7 @@ export async function changedObjects(context: Context, target: Target): Promise<
 }
 
 /**
- * Submits the workload and the objects that `prepare` replaces as a dry run.
+ * Uses dry runs to check that the API server would accept the workload and the objects that `prepare` overwrites.
  * @throws OperationError if the API server rejects any of them
  */
 export async function checkAccepted(context: Context, target: Target): Promise<void> {

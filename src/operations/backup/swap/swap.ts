@@ -42,8 +42,8 @@ async function displacedBy(context: Context, incoming: VolumeSet): Promise<reado
 }
 
 /**
- * Records the volumes now in service as the volume set that `incoming` replaces. `objects` are the objects that the
- * swap will overwrite.
+ * Creates the record of the outgoing volume set: the volumes that are now in service and that `incoming` will replace.
+ * The record also saves the live version of each of `objects`, because the swap will overwrite them.
  */
 export async function recordOutgoing(
   context: Context,

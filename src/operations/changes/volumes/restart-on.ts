@@ -20,9 +20,10 @@ interface Exchange {
 }
 
 /**
- * The safety checks for restarting a member on its old volumes, after it never became healthy on the new ones.
- * `answers` lists the DataPolicy refusals that may be overridden. Those refusals are doubts about the data on the new
- * volumes, which are kept, so none of that data is lost.
+ * The safety checks for putting a member back on its old volumes, after it never became healthy on the new ones.
+ *
+ * A DataPolicy may refuse that restart to protect the data on the new volumes. Those volumes are kept, so it is safe to
+ * override the refusals listed in `answers`.
  */
 export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>
@@ -39,8 +40,8 @@ export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
 });
 
 /**
- * Puts a member back on its old volumes after its new pod could not be scheduled. This is safe to do automatically
- * because the pod never ran. A member that has run on a copy of its volumes may have accepted writes there.
+ * Puts a member back on its old volumes after its new pod could not be scheduled. This is safe to do automatically: the
+ * pod never ran, so the new volumes have no writes that would be lost.
  */
 const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet): Promise<void> =>
   restart(run, member, { ...gateBackTo(kept), staysBroken: !run.journal.state.disruption?.wasHealthy }, async () => {

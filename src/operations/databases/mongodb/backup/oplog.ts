@@ -1,5 +1,5 @@
-// Reads oplog entries, and turns them into commands for a standalone server. mongorestore is not used for the replay,
-// because it drops or changes an index only on data that it has loaded in the same run.
+// Reads oplog entries, and turns them into commands for a standalone server. mongorestore cannot do this replay: it
+// skips index drops and index changes unless the same mongorestore run also loaded the data.
 import { LogBroken } from '../../log-driver.ts';
 import { recordsIn } from '../../records.ts';
 import { array, document, type Fields, fieldsOf, int32, string, TRUE, textOf, type Value } from './bson.ts';
@@ -26,9 +26,10 @@ async function* afterFirstLine(stream: AsyncIterable<Buffer>): AsyncGenerator<Bu
 }
 
 /**
- * Returns the timestamp of the last oplog entry in a backup. A mongodump archive consists of blocks, each with a header
- * followed by documents. The archive's magic number and the block terminators are recognizable because they are
- * negative when read as a document length.
+ * Returns the timestamp of the last oplog entry in a backup.
+ *
+ * A mongodump archive is a magic number followed by blocks. Each block has a header, documents and a terminator. The
+ * magic number and the terminators are negative when read as a document length, so they become 4-byte records here.
  */
 export async function endOfDump(backup: AsyncIterable<Buffer>): Promise<bigint> {
   let block: 'new' | 'oplog' | 'other' = 'new';
