@@ -73,9 +73,9 @@ export class HttpWatch<T extends KubeObject> {
       const began = this.#clock.monotonic();
       this.#lastWasBookmark = false;
       await this.#request(pathOf(target) + queryOf(query), periodMs);
-      // A request normally runs until its timeout, and the loop then sends the next request. A final bookmark counts as
-      // reaching the timeout, because the server sends a bookmark just before it. If the request ended early, end the
-      // whole watch, so that the caller reconnects with backoff.
+      // Send the next request only if this one ran until its timeout. Otherwise end the watch, so that the caller
+      // reconnects with backoff. The server sends a bookmark just before the timeout, so a request that ended with a
+      // bookmark counts as timed out.
       const ranOut = this.#lastWasBookmark || this.#clock.monotonic() - began >= periodMs - 1000;
       if (!ranOut || this.#resumeAt === null) return;
     }

@@ -190,8 +190,8 @@ function checkVersion(call: Call, draft: Draft, live: KubeObject): void {
 }
 
 /**
- * The error text from `uidMismatch` quotes the object's etcd key as upstream builds it. That key normally contains the
- * plural resource name. This table has the names that upstream uses instead for a few kinds.
+ * The kinds whose etcd keys in upstream do not use the plural resource name. `uidMismatch` needs them, because its
+ * error message quotes the key.
  */
 const REGISTRY_NAMES: Readonly<Record<string, string>> = {
   ReplicationController: 'controllers',

@@ -111,8 +111,11 @@ export const isPartner = ({ spec, status }: Backup): boolean =>
   status.partners?.some(({ name }) => name === spec.statefulSet) === true;
 
 /**
- * Returns the saved DataPolicy whose connection settings a restore uses. The driver of a joint backup must connect as it
- * did during the backup, so it never uses a policy that covers only other StatefulSets, such as one MongoDB shard.
+ * Returns the saved DataPolicy whose connection settings a restore uses. This is the StatefulSet's own policy, with the
+ * first saved policy as a fallback.
+ *
+ * There is no fallback for the StatefulSet that a joint backup is named after. Its restore runs the backup driver,
+ * which must connect as it did during the backup. The policy of one MongoDB shard, for example, would be wrong.
  */
 export function policyOf(backup: Backup, manifests: readonly KubeObject[]): KubeObject | undefined {
   const policies = manifests.filter(({ kind }) => kind === 'DataPolicy');

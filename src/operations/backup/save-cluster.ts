@@ -66,8 +66,8 @@ async function runDriver(
     });
     return { saved, data, files: await Promise.all(writes.values()) };
   } finally {
-    // If one copy fails, wait for the concurrent copies to end before their source and the unfinished backup are
-    // deleted.
+    // After one copy fails, others may still be running. Wait for them, because the cleanup deletes the files that they
+    // are reading and writing.
     await Promise.allSettled(writes.values());
     for (const [what, cleanUp] of cleanUps)
       await cleanUp(clusterAccess(uncancellable(context), set, profile, partners)).catch((error: Error) =>
@@ -120,8 +120,8 @@ async function readSets(context: Context, { set, profile, knownPartners }: Clust
 }
 
 /**
- * Chooses the backup's compression. The destination has fallen back to gzip if this Node.js is too old to write zstd.
- * It is switched back to zstd if the members can run zstd in their own containers.
+ * Switches the backup from gzip to zstd if the members can run zstd in their own containers. This applies only if gzip
+ * was a fallback (`prefersZstd`), chosen because this Node.js is too old to write zstd.
  */
 async function destinationFor(
   context: Context,

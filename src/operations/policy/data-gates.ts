@@ -24,8 +24,8 @@ export function withoutProfile({ facts }: ObjectSnapshot): Reason {
 }
 
 /**
- * Whether the database's container is running. On a lost node, a pod becomes not Ready while its containers keep their
- * last status. So if the pod is not Ready but all its containers are, their status is not trusted.
+ * Whether the database's container is running. Returns false if the pod is not Ready although all its containers are.
+ * That combination is typical of a lost node, whose container statuses are stale.
  */
 export function isRunning(pod: Pod, { facts, profile }: ObjectSnapshot): boolean {
   const { containerStatuses = [] } = pod.status;
@@ -181,9 +181,8 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
 }
 
 /**
- * Before `pod` is removed, checks the other members that the same scale-down will remove, because one of them could be
- * a second leader. If each member were checked only at its own turn, the second leader might be the only replica left
- * by the time it was noticed.
+ * Checks the other members that this scale-down will remove, in case one of them is a second leader. That must be
+ * noticed before `pod` is removed. By the time it is the second leader's turn, all real replicas might be gone.
  */
 function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {

@@ -139,8 +139,8 @@ function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
     if (outdated.length === 0 || spec.allowDowntime || data?.votes === true) return null;
     return gate.SwitchoverUnsupported({ outdated: outdated.map(({ name }) => name), profile: profile?.name ?? '' });
   }
-  // While other members are outdated, switch over to the lowest ordinal, because it is updated last. When that member
-  // is the only one left to update, switch over to an updated member.
+  // Switch over to the outdated member with the lowest ordinal, because it is updated last. If the leader is the only
+  // outdated member left, switch over to an updated member.
   const candidates = outdated.length > 0 ? outdated.slice(0, 1) : others.toReversed();
   const { handOvers: attempts = 0 } = status;
   if (attempts >= MAX_SWITCHOVERS) return gate.SwitchoverLimitReached({ attempts, candidate: candidates[0]!.name });

@@ -262,9 +262,11 @@ export class ImageStore {
   }
 
   /**
-   * Returns a directory with copies of the layer's files whose owner in the image is not root. Each copy belongs to the
-   * subordinate ID that stands for its owner in a rootless container. The directory is created on first use. Returns
-   * null if the layer has no such files, or was stored by a Perdure release that did not record owners.
+   * Returns a directory that gives a layer's files their correct owners in a rootless container. It holds a copy of
+   * each file that the image assigns to a non-root user. The copy belongs to that user's subordinate ID on the host.
+   *
+   * The directory is created on first use. Returns null if the layer has no such files, or was stored by a Perdure
+   * release that did not record owners.
    */
   async owned(layer: string, others: OtherUsers): Promise<string | null> {
     const path = this.#ownedPath(layer);

@@ -27,8 +27,8 @@ export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {
 }
 
 /**
- * Returns the settings with which mover pods, the helpers that fill claims, reach the backup's restic repository.
- * Returns null if the backup has no restic snapshots.
+ * Returns the settings that a mover pod needs to read the backup's restic repository. Returns null if the backup has no
+ * restic snapshots.
  * @throws OperationError if pods cannot reach the repository
  */
 export async function accessFor({ stored }: Pick<Run, 'stored'>) {

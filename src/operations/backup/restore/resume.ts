@@ -70,8 +70,8 @@ export function decideOnSwap(
     if (isCurrent && incoming.isUnused && !isServing) return { resumes: true };
     return { resumes: false, back: incoming.isUnused ? outgoing : incoming };
   }
-  // Once the restored data has been in service for a while, repeating the command starts a new restore instead of
-  // resuming.
+  // No swap is in progress. If the workload exists, resume only within TRUSTED_MS. After that, the restored data has
+  // been in service for a while, so a repeated command is taken as a request for a new restore.
   if (current === null ? isCurrent && state.reached !== 'started' : isSame && silentMs <= TRUSTED_MS)
     return { resumes: true };
   return { resumes: false, back: current === null || state?.swap?.isUndoing ? kept : undefined };

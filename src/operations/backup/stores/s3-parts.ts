@@ -7,9 +7,11 @@ const GROWTH_MIB = 16;
 const PARTS_PER_STEP = 120;
 
 /**
- * Chooses the size of each part of a multipart upload. Some stores, such as R2, need parts of equal size, so one size
- * is chosen from the expected length plus a margin. A much longer upload would run out of parts at that size, so the
- * parts after the first `EQUAL_PARTS` may grow. Any upload of up to 1.7 TB then fits into `MAX_PARTS`.
+ * Returns a function that gives the size of each part of a multipart upload.
+ *
+ * Some stores, such as R2, need parts of equal size. The first `EQUAL_PARTS` parts therefore share one size, chosen so
+ * that they hold `expectedBytes` plus a margin. If the upload is much longer than expected, the later parts grow. Any
+ * upload of up to 1.7 TB then fits into `MAX_PARTS`.
  */
 export function partSizes(expectedBytes = 0): (index: number) => number {
   const wantedMib = Math.ceil((1.5 * expectedBytes) / EQUAL_PARTS / MIB) || 0;

@@ -16,8 +16,8 @@ export interface Node {
   readonly joinsQuorum: boolean;
   readonly epoch: number | null;
   /**
-   * The active controller appends a record to the metadata log at a fixed interval. If that record is overdue on this
-   * node, the value is the number of seconds since the node's log last grew. Otherwise it is null.
+   * The number of seconds for which this node's metadata log has been stalled, or null if it is not stalled. A healthy
+   * log grows even in an idle cluster, because the active controller appends a record at a fixed interval.
    */
   readonly stalledSeconds: number | null;
   readonly version: string | null;

@@ -1,5 +1,6 @@
--- Runs after the copy; :before is the transaction snapshot from before it. A row that is visible now and was written before that
--- snapshot existed during the whole copy, so a restore must have it, whatever else was written meanwhile.
+-- Counts the rows that a restore must contain. This script runs after the backup has copied the data.
+-- The variable :before holds a transaction snapshot taken before the copy began. If a row is older than that snapshot
+-- and is still visible, it existed during the whole copy. It must then be in the backup, despite concurrent writes.
 set lock_timeout = '5s';
 set max_parallel_workers_per_gather = 0;
 select case :'before' when '' then 'true' else format(
@@ -11,7 +12,8 @@ select format('select coalesce(array_agg(c.oid), ''{}'') as tables from pg_class
   where datname = current_database() and c.oid >= 16384 and relkind in (''r'', ''m'') and relpersistence = ''p'' and relispopulated
   and %s and %s and %s', format(:'old', 'c'), format(:'old', 'n'), format(:'old', 'd')) as listing \gset
 :listing \gset
--- The checksum covers the same rows, as text. It is left out if a change of the catalog may have changed how they print.
+-- The checksum hashes the text form of the rows that are older than :before. It is omitted if a catalog change, such as
+-- a renamed enum value, may have changed that text.
 set timezone = 'UTC'; set datestyle = 'ISO'; set intervalstyle = 'postgres'; set extra_float_digits = 3; set bytea_output = 'hex'; set lc_monetary = 'C';
 select array(select typrelid from pg_type, unnest(array[oid, typarray]) used where :'checksums' = 'true' and typrelid <> 0
   and used in (select refobjid from pg_depend where deptype = 'n')) as composites \gset
