@@ -45,7 +45,7 @@ function isLongOver({ pod, records, verdict }: PodState): boolean {
 /**
  * Writes pod status to the API. A pod's changes within one event loop turn become one write, and each pod has at most
  * one write in flight. Once a deleted pod is cleaned up, this class confirms the deletion by deleting the pod with a
- * grace period of 0 (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go).
+ * grace period of 0 (syncPod in pkg/kubelet/status/status_manager.go).
  */
 export class StatusWriter {
   readonly #client: Client;

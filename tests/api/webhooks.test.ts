@@ -145,6 +145,27 @@ describe('mutating webhooks', () => {
     expect(asked.map(({ path }) => path.split('?')[0])).toEqual(['/a-counts', '/b-adds', '/a-counts']);
   });
 
+  it('are not called in the second round if they were skipped in the first', async () => {
+    const matchConditions = [{ name: 'has-b', expression: "'b' in object.data" }];
+    await install('mutating', 'a-skipped', { reinvocationPolicy: 'IfNeeded', matchConditions });
+    await install('mutating', 'b-idle', {});
+    await install('mutating', 'c-adds', {});
+    answers.set('/c-adds', () => patch([{ op: 'add', path: '/data/b', value: '2' }]));
+    await client.create(CONFIG_MAPS, configMap('skipped'));
+    expect(asked.map(({ path }) => path.split('?')[0])).toEqual(['/b-idle', '/c-adds']);
+  });
+
+  it("can inject a sidecar, which gets the ServiceAccount's token", async () => {
+    await install('mutating', 'injects', { rules: [rule('pods', ['CREATE'])] });
+    answers.set('/injects', () => patch([{ op: 'add', path: '/spec/containers/-', value: { name: 's', image: 'i' } }]));
+    const pod = { metadata: { name: 'injected' }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+    const { spec } = await client.create(core('pods'), pod);
+    expect(spec.volumes).toHaveLength(1);
+    expect(spec.tolerations).toHaveLength(2);
+    for (const { volumeMounts } of spec.containers)
+      expect(volumeMounts).toMatchObject([{ name: spec.volumes[0].name }]);
+  });
+
   it('give defaults to what they add, and cannot make it invalid', async () => {
     await install('mutating', 'a', { rules: [rule('statefulsets', ['CREATE'], ['apps'])] });
     const set = {

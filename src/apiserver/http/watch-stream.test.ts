@@ -74,3 +74,43 @@ it('disconnects a client that is 16 MiB behind', async () => {
   await create(names.slice(17), 'x'.repeat(1_000_000));
   expect(seen.destroyed).toBe(true);
 });
+
+it('sends no bookmark while an earlier event is at the conversion webhook', async () => {
+  const clock = new ManualClock();
+  let respond = () => {};
+  async function webhookPost(_address: unknown, body: string) {
+    const { request, ...review } = JSON.parse(body);
+    await new Promise<void>((resolve) => {
+      respond = resolve;
+    });
+    const convertedObjects = request.objects.map((each) => ({ ...each, apiVersion: request.desiredAPIVersion }));
+    return JSON.stringify({
+      ...review,
+      response: { uid: request.uid, result: { status: 'Success' }, convertedObjects },
+    });
+  }
+  const { server, client } = await testServer({ clock, webhookPost });
+  const [group, schema] = ['x.example', { openAPIV3Schema: { type: 'object' } }];
+  const webhook = { clientConfig: { url: 'https://127.0.0.1:1' }, conversionReviewVersions: ['v1'] };
+  const spec = {
+    ...{ group, scope: 'Cluster', names: { plural: 'gates', kind: 'Gate' } },
+    versions: ['v1', 'v2'].map((name) => ({ name, served: true, storage: name === 'v1', schema })),
+    conversion: { strategy: 'Webhook', webhook },
+  };
+  const crds = { group: 'apiextensions.k8s.io', version: 'v1', resource: 'customresourcedefinitions' };
+  await client.create(crds, { metadata: { name: `gates.${group}` }, spec });
+  const { core } = server;
+  const kind = core.kinds.find(group, 'v2', 'gates')!;
+  const types: string[] = [];
+  const out = { write: (chunk: Buffer) => types.push(JSON.parse(chunk.toString()).type) > 0, buffered: () => 0 };
+  const start = watchStart(core, kind, { resourceVersion: String(core.store.revision), allowWatchBookmarks: true });
+  const framer = framerOf(kind, negotiate(undefined, true), '', () => 0);
+  new WatchStream(core, { kind, namespace: '', start }, framer, out, new FlushQueue(clock)).open();
+
+  await client.create({ group, version: 'v1', resource: 'gates' }, { metadata: { name: 'g' } });
+  await clock.advance(61_000);
+  respond();
+  await clock.settle();
+  await clock.advance(61_000);
+  expect(types).toEqual(['ADDED', 'BOOKMARK']);
+});

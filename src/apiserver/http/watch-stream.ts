@@ -297,8 +297,9 @@ export class WatchStream implements Flushable {
     const { clock, store } = this.#core;
     this.#timers[1]?.cancel();
     this.#timers[1] = clock.setTimer(delayMs, () => {
-      if (this.#closed || this.#watch === null) return;
-      this.#push(this.#framer.bookmark(String(store.revision), false));
+      if (this.#closed || this.#ending || this.#watch === null) return;
+      // Skip the bookmark while events are being converted. A client that resumed from it would miss those events.
+      if (this.#converting === null) this.#push(this.#framer.bookmark(String(store.revision), false));
       const left = endsAt - clock.now() - BOOKMARK_BEFORE_END_MS;
       this.#bookmarkLater(Math.min(BOOKMARK_EVERY_MS, left), endsAt);
     });

@@ -120,8 +120,8 @@ function refuse({ kind, name, object }: Attributes, { policy, binding }: Bound<S
   });
 }
 
-/** When a policy changes an object, admission runs a second time. This set holds the objects in that second run. */
-const again = new WeakSet<Draft>();
+/** The requests that this plugin has already seen. Admission runs again after a policy or webhook changes an object. */
+const seen = new WeakSet<Attributes>();
 
 /** Applies MutatingAdmissionPolicies (KEP-3962) in sequence. */
 export const mutatingPolicies: AdmissionPlugin = {
@@ -130,6 +130,8 @@ export const mutatingPolicies: AdmissionPlugin = {
   operations: ['CREATE', 'UPDATE'],
   admit(request) {
     if (request.object === null || !anyPolicies('mutatingadmissionpolicies', request)) return;
+    const isRerun = seen.has(request);
+    seen.add(request);
     const attributes = withScale(request);
     const { core } = request;
     const object = attributes.object!;
@@ -137,7 +139,7 @@ export const mutatingPolicies: AdmissionPlugin = {
     if (policies.length === 0) return;
     const before = JSON.stringify(object);
     for (const bound of policies) {
-      if (again.has(object) && bound.spec.reinvocationPolicy !== 'IfNeeded') continue;
+      if (isRerun && bound.spec.reinvocationPolicy !== 'IfNeeded') continue;
       try {
         carryOut(bound, attributes);
       } catch (error) {
@@ -145,10 +147,8 @@ export const mutatingPolicies: AdmissionPlugin = {
         if (bound.spec.failurePolicy !== 'Ignore') refuse(attributes, bound, error.message);
       }
     }
-    if (again.has(object) || JSON.stringify(object) === before) return;
+    if (JSON.stringify(object) === before) return;
     takeScale(request, attributes);
-    if (attributes.as !== undefined) return;
-    again.add(object);
-    core.admission.admit(attributes);
+    if (!isRerun && attributes.as === undefined) core.admission.admit(request);
   },
 };

@@ -64,14 +64,14 @@ export class Webhooks {
   }
 
   async #mutate(matches: readonly Match[], attributes: Attributes, again: () => void): Promise<void> {
+    const before = JSON.stringify(attributes.object);
     const seen = new Map<Match, string>();
     for (const match of matches) await this.#mutateBy(match, attributes, seen);
     if (attributes.object === null) return;
-    const before = JSON.stringify(attributes.object);
     if ([...seen.values()].every((text) => text === before)) return;
     again();
     for (const match of matches) {
-      const stale = seen.get(match) !== JSON.stringify(attributes.object);
+      const stale = seen.has(match) && seen.get(match) !== JSON.stringify(attributes.object);
       if (match.hook.reinvocationPolicy === 'IfNeeded' && stale) await this.#mutateBy(match, attributes, seen);
     }
   }
