@@ -67,7 +67,10 @@ export class EventCorrelator {
     this.#clock = clock;
   }
 
-  /** Records an event. Returns the key to pass to `next` for its API write, or null if the rate limit drops it. */
+  /**
+   * Records an event and returns its key, or null if the event exceeds the rate limit. Pass the key to `next` to get
+   * the API request to send.
+   */
   observe(draft: EventDraft): { readonly key: string } | null {
     const now = this.#clock.now();
     const o = draft.involvedObject;

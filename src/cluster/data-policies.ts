@@ -23,13 +23,13 @@ export interface DataPoliciesOptions {
 }
 
 /**
- * Runs the DataPolicy controller and its admission guard. The guard slows every write, so neither is loaded until the
+ * Runs the DataPolicy controller and its admission guard. The guard slows every write, so both are loaded only when the
  * cluster has one of these:
  * - a DataPolicy;
  * - a StatefulSet that has opted in to size changes in its volumeClaimTemplates;
  * - a StatefulSet whose rolling update partition was set by a DataPolicy.
  *
- * Resolves once the guard covers the existing policies, with a function that stops the controller and the guard.
+ * Waits until the guard covers the existing policies. Returns a function that stops the controller and the guard.
  */
 export async function followDataPolicies(options: DataPoliciesOptions): Promise<() => void> {
   const { client, informers, clock, events, server, connection, onError } = options;

@@ -7,7 +7,7 @@ export type NetworkMode = 'auto' | 'namespace' | 'loopback';
 
 /** The configuration of a cluster. `perdure up` builds it from its flags. */
 export interface ClusterOptions {
-  /** The absolute path for keys, store, volumes, pods and logs. With `ephemeral`, unused parts are not created. */
+  /** The absolute path for keys, store, volumes, pods and logs. It is needed even if `ephemeral` is set. */
   readonly dataDir: string;
   /** Keep API objects in memory only. */
   readonly ephemeral: boolean;
@@ -42,7 +42,7 @@ export interface ClusterOptions {
   readonly loadBalancers: boolean;
   /** Install the snapshot.storage.k8s.io CRDs. */
   readonly volumeSnapshots: boolean;
-  /** Give every claim its own file system, unless its StorageClass asks for a quota. */
+  /** Give every claim its own loop file system, unless its StorageClass has the parameter `enforce: quota`. */
   readonly loopVolumes: boolean;
   /** The layout of new volumes, unless their StorageClass or claim specifies one. */
   readonly volumeLayout: VolumeLayout;

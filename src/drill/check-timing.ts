@@ -31,8 +31,8 @@ export function longestPause(served: readonly Acknowledged[], during: Span): Spa
 }
 
 /**
- * A period in which one member acted as the leader. To detect this, the drill runs a writer in each member's pod,
- * connected only to that member. A tenure is an unbroken series of acknowledged writes from one such writer.
+ * A period in which one member acted as the leader. The drill runs a writer in each member's pod, which writes only to
+ * that member. A tenure lasts as long as the member keeps acknowledging those writes.
  */
 interface Tenure extends Span {
   readonly member: string;

@@ -86,8 +86,8 @@ function forUser<T>(run: () => T, more: () => string = () => ''): T {
 }
 
 /**
- * Returns the rest of the error message "there is no …". It lists the objects that do exist, or says why they could not
- * be listed.
+ * Returns a hint to append to the error for a missing subject ("there is no …"). The hint lists the existing objects of
+ * that kind, or says why listing them failed.
  */
 function hint(subject: Subject, observed: Observed): string {
   if (subject.kind === 'Namespace') return '. List the namespaces with "kubectl get ns".';

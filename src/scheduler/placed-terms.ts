@@ -2,7 +2,7 @@ import { anchorOf, anchorsOf } from './label-index.ts';
 import type { PodInfo } from './pod-info.ts';
 import { type AffinityTerm, affinityTerms, preferredTerms } from './pod-terms.ts';
 
-/** An affinity term of scheduled pods, with the pods that have it. The replicas of an application share one entry. */
+/** An affinity term, and the scheduled pods that specify it. The replicas of an application share one entry. */
 export interface PlacedTerm {
   readonly term: AffinityTerm;
   /** One of the pods that have the term. All of them are in the same namespace. */
@@ -96,8 +96,8 @@ export class PlacedTerms {
 }
 
 /**
- * Returns the key under which pods share an affinity term. `place` is the term's position in the pod's list. It is part
- * of the key so that a term listed twice counts twice.
+ * Returns the key that groups identical terms of different pods. The key includes the term's index (`place`), so that a
+ * term counts twice if one pod lists it twice.
  */
 const keyOf = (pod: PodInfo, term: AffinityTerm, weight: number, place: number): string =>
   `${pod.namespace}\n${place}\n${weight}\n${JSON.stringify(term)}`;

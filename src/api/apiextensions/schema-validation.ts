@@ -38,9 +38,7 @@ function validateKeywords(schema: Json, field: string, errors: FieldErrors): voi
 interface Around {
   /** Whether the node is, or is inside, the `apiVersion`, `kind` or `metadata` of a resource. */
   readonly inMeta: boolean;
-  /**
-   * Says where defaults are forbidden, for use in the error message. Empty if this node is allowed to have a default.
-   */
+  /** Empty if this node may have a default. Otherwise the end of the error message, such as `in top-level kind`. */
   readonly noDefault: string;
 }
 

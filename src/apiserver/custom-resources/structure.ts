@@ -15,9 +15,8 @@ const DEDUCED: TypeRef = {
 };
 const TEXT: TypeRef = { kind: 'scalar', scalar: 'string', go: 'string' };
 /**
- * The type for string fields whose schema has a `format`. If such a field holds a non-string scalar, such as a number,
- * server-side apply should let it pass, so that validation reports the error. The scalar type is therefore `time`,
- * whatever the format, because server-side apply accepts any scalar for that type.
+ * The type for string fields with any `format`. It borrows the scalar type `time`, because server-side apply accepts
+ * any scalar for that type. A wrong value, such as a number, then gets through to validation, which reports the error.
  */
 const FORMATTED: TypeRef = { kind: 'scalar', scalar: 'time', go: 'string' };
 const SCALARS: Readonly<Record<string, TypeRef>> = {

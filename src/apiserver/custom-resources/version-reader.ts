@@ -52,10 +52,10 @@ export class VersionReader {
   }
 
   trust(object: KubeObject): void {
-    // The object was just written under the current schema, so `read` can return it unchanged. Cache it as that result.
+    // Let `read` return this object unchanged, because it was just written under the current schema.
     //
-    // There is one exception. A write to the main resource drops the status after defaulting, so the object may lack
-    // the schema's default status. Do not cache such an object, so that `read` adds the default, as upstream does.
+    // The exception is an object that lacks the schema's default status. That happens because a write to the main
+    // resource drops the status after defaulting. `read` must then add the default again, as upstream does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

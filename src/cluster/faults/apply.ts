@@ -39,8 +39,8 @@ async function powerOff(application: Application): Promise<void> {
   if (shared[0] !== undefined)
     throw new Refusal('Conflict', `volume ${shared[0].name} is also in use on another node. Include that node.`);
   attempt.requireFree(volumes.map(({ resource }) => resource));
-  // Even if a step of the power cut fails, the nodes end up off. Healing boots a node by removing its failure
-  // annotation, so `failNodes` must set that annotation after an error too.
+  // Annotate the nodes as failed even if `cutPower` throws, because they end up powered off either way. Healing depends
+  // on the annotation: removing it is what boots a node.
   await cutPower(host, network, { nodes, volumes }, attempt).finally(() =>
     failNodes(host, application.failures, { nodes, failure: 'power-off' }, attempt),
   );

@@ -7,10 +7,7 @@ export interface ThrowawayOptions {
   readonly nodes?: number;
   /** Assigned to the nodes round-robin. Default: `a`, `b`, `c`. */
   readonly zones?: readonly string[];
-  /**
-   * A data directory from which the cluster takes its loaded images and its permission to pull. The directory is not
-   * modified.
-   */
+  /** Another cluster's data directory, whose images and `pull` setting are reused. The directory is not modified. */
   readonly imagesFrom?: string;
   /** An images.yaml, as for `perdure up --images`. */
   readonly images?: string;

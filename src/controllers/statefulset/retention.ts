@@ -60,8 +60,8 @@ function wantedOwner(set: StatefulSet, pod: Pod): 'set' | 'pod' | null {
 }
 
 /**
- * Whether the PVC's owner references need no update, normally because they match the retention policy. References are
- * also left alone if one of them points to an earlier set or pod of the same name.
+ * Whether the PVC's owner references match the retention policy. Also returns true if a reference points to an earlier
+ * set or pod of the same name, so that the caller leaves that PVC alone.
  */
 export function claimOwnersMatch(claim: PersistentVolumeClaim, set: StatefulSet, pod: Pod): boolean {
   if (hasStaleRef(claim, set, STATEFUL_SET) || hasStaleRef(claim, pod, POD)) return true;

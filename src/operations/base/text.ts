@@ -11,7 +11,7 @@ export function listed(names: readonly string[], limit = 4): string {
 export const counted = (count: number, what: string, many = `${what}s`): string =>
   `${count} ${count === 1 ? what : many}`;
 
-/** The form that agrees with a count or a list: `plural(names, 'is', 'are')`. */
+/** Chooses the singular or plural word for a count or a list, as in `plural(names, 'is', 'are')`. */
 export const plural = (items: number | readonly unknown[], one: string, many = `${one}s`): string =>
   (typeof items === 'number' ? items : items.length) === 1 ? one : many;
 
@@ -28,8 +28,8 @@ export const namesOf = (objects: readonly { readonly metadata: { readonly name?:
 export const ageText = (ms: number): string => (Number.isNaN(ms) ? 'an unknown time' : humanDuration(Math.max(0, ms)));
 
 /**
- * Shortens a text to one line of at most `limit` characters by cutting off its end. An error message tends to end with
- * its cause, so use `World.quote` for errors instead.
+ * Truncates a text to one line of at most `limit` characters. For error messages, use `World.quote` instead: they often
+ * end with the cause, which this function would cut off.
  */
 export function shortened(text: string, limit = 160): string {
   const line = text.replace(/\s+/g, ' ').trim();

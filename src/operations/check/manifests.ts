@@ -68,8 +68,8 @@ function withoutValues({ apiVersion, kind, metadata, data, stringData }: KubeObj
 }
 
 /**
- * What a cluster would contain if the manifests were applied and every pod became Ready. Nodes, events and bound volumes
- * are marked as unseen.
+ * Returns what a cluster would contain if the manifests were applied and every pod became Ready. Manifests cannot show
+ * nodes, events or bound volumes, so the result lists those kinds in `unseen`.
  * @throws ManifestError for an object that the API server could not decode
  */
 export function observedInManifests(manifests: readonly Manifest[], namespace: string): Observed {

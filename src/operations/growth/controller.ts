@@ -18,8 +18,8 @@ import { REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText, wantsGrowth } from
 
 const POLL_MS = 30_000;
 /**
- * How long a StatefulSet must stay unchanged before it is recreated to update a volumeClaimTemplate. Helm 3's `--wait`
- * fails if it finds the StatefulSet missing, so the delay lets Helm see it become Ready first.
+ * How long a StatefulSet must stay unchanged before the controller deletes and recreates it (see recreate.ts). The
+ * delay lets Helm 3's `--wait` finish first. Helm would fail if it found the StatefulSet missing.
  */
 const QUIET_MS = 20_000;
 /** How often an event is repeated, because events expire after an hour. */
@@ -35,7 +35,7 @@ export interface GrowthOptions extends Pick<OperationContext, 'client' | 'clock'
   readonly onError?: ((key: string, error: unknown) => void) | undefined;
 }
 
-/** Reconciles one StatefulSet. Its in-memory state is used only to delay recreations and events. */
+/** Reconciles one StatefulSet. Between passes, it remembers only what it needs to time QUIET_MS and REPEAT_MS. */
 class SetGrowth {
   readonly #context: GrowthContext;
   readonly #recorder: EventRecorder;

@@ -56,9 +56,9 @@ const problem = (severity: DataProblem['severity'], why: Reason | null, member?:
     : [{ severity, why, ...(member !== undefined && { member }) }];
 
 function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
-  // A missing leader is normally a problem. But a profile that reports each member's health itself (`verdicts`) may
-  // describe a database with no leader, or with its leader in another StatefulSet. For such a profile, report a missing
-  // leader only if the database uses a quorum and all followers report being unhealthy.
+  // Decide whether there should be a leader here. Normally there should. But a database that reports its own health
+  // (`verdicts`) may be leaderless, or have its leader in another StatefulSet. Expect a leader from such a database
+  // only if it uses a quorum and all its followers are unhealthy.
   const followers = members.filter(({ role }) => role === 'follower');
   const needsLeader =
     verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));

@@ -9,8 +9,8 @@ import { governedMembers, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
 /**
- * Limits how often lag is stored. Lag changes with every database write, and each status update is a write to the
- * cluster's store.
+ * How often a member's replication lag is refreshed in the DataPolicy's status. The lag changes constantly, so
+ * recording every change would flood the API server with writes.
  */
 const LAG_REFRESH_MS = 60_000;
 

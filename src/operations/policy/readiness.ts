@@ -9,7 +9,7 @@ import type { progress } from './reasons.ts';
  */
 const STALLED_AFTER_MS = 5 * 60_000;
 
-/** The hold reasons that only a configuration change can resolve. */
+/** The reasons for the `Held` phase that persist until the user changes the configuration. */
 const MISCONFIGURED: ReadonlySet<string> = new Set([
   'OnDeleteStrategy',
   'OutdatedCRD',

@@ -22,15 +22,15 @@ export interface ObjectSnapshot {
    */
   readonly partners?: readonly { readonly facts: SetFacts; readonly governed: boolean }[];
   readonly profile: DataProfile | undefined;
-  /** All known profiles. A member's answer may show that one of these applies instead of `profile`. */
+  /** All known profiles. `queryDatabase` switches to one of these if a member reports that it needs that profile. */
   readonly profiles?: readonly DataProfile[];
-  /** The pod or StatefulSet for which the user has overridden the gates once. */
+  /** The value of the `perdure.dev/let-go` annotation, such as a pod's name. It overrides the safety gates once. */
   readonly override: string | undefined;
-  /** The time of the newest verified backup. Read only if the policy requires one. */
+  /** The time of the newest verified backup. It is looked up only if the policy requires a backup. */
   readonly verifiedUntil?: number | undefined;
   /**
-   * Why a pod's claims could disappear along with the pod, by pod name. Read only for a pod that is to be evicted,
-   * updated or removed.
+   * Maps a pod's name to the reason why deleting the pod could also delete its claims. Only pods that are about to be
+   * evicted, updated or removed are checked.
    */
   readonly claimsAtRisk?: Readonly<Record<string, Reason>>;
   /** Milliseconds since the epoch. */
@@ -46,7 +46,7 @@ export interface PolicySnapshot extends ObjectSnapshot {
    * resize`, which have already made that check while planning.
    */
   readonly acceptsSideEffects?: boolean;
-  /** Changes of leader that this observation found. They are already in the timeline. */
+  /** The leader changes that were detected in `data`. They have already been added to `status.timeline`. */
   readonly changes?: readonly Statement[];
 }
 

@@ -58,8 +58,8 @@ export interface ProtectResult extends ProtectPlan {
   /** Whether the DataPolicy was seen to control the StatefulSet's partition, which is how it holds back rollouts. */
   readonly gatesRollouts: boolean;
   /**
-   * Whether evictions and pod deletions are reviewed: the admission webhook answered a probe, or the cluster has that
-   * review built in.
+   * Whether unsafe evictions and pod deletions are blocked. True if the admission webhook answered a probe, or if the
+   * cluster is a Perdure cluster, which needs no webhook.
    */
   readonly gatesDrains: boolean;
   readonly backup: FirstBackup | null;

@@ -66,10 +66,11 @@ async function findings(given: OperationContext, { namespace, name }: ProtectOpt
 }
 
 /**
- * Gives a StatefulSet the DataPolicy, PodDisruptionBudget and BackupSchedule that it lacks, and waits for a new backup and its
- * restore test. Objects that exist keep their settings. Calling it again finishes an interrupted call. A failed backup does not
- * reject: read `backup.state`.
- * @example const { backup, unprotected } = await protect({ namespace: 'shop', name: 'db', store: 'pvc:backups' }, { client });
+ * Creates a DataPolicy, PodDisruptionBudget and BackupSchedule for a StatefulSet, then waits for a new backup and its
+ * restore test. Existing objects keep their settings. If a call is interrupted, call again to finish. The promise
+ * resolves even if the backup fails, so check `backup.state` in the result.
+ * @example
+ * const { backup, unprotected } = await protect({ namespace: 'shop', name: 'db', store: 'pvc:backups' }, { client });
  * @throws OperationError
  */
 export async function protect(options: ProtectOptions, given: OperationContext): Promise<ProtectResult> {

@@ -27,8 +27,8 @@ export interface Draft {
 }
 
 /**
- * A journal and history without a simulated cluster, for testing checkers: the test feeds in events and inspects the violations.
- * Caches are up to date unless the test passes an older revision.
+ * Runs one checker without a simulated cluster. A test feeds in events, then inspects `violations`. To simulate a
+ * controller with stale informer caches, give `pass` or `call` an older revision.
  */
 export class CheckerBench {
   readonly violations: string[] = [];

@@ -163,8 +163,8 @@ class Attachments implements Checker {
 }
 
 /**
- * Whether the pod needs its volumes. A scheduled pod needs them unless it has finished or is terminating with no
- * running container.
+ * Whether the pod needs its volumes. It needs them from scheduling until it finishes. A terminating pod needs them only
+ * while a container is still running.
  */
 function holds(pod: KubeObject): boolean {
   if ((pod.spec.nodeName ?? '') === '' || isFinished(pod)) return false;

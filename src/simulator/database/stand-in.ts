@@ -68,7 +68,7 @@ interface Speech {
   formatName(format: number): string;
 }
 
-/** Creates the dialect, or request handler, with which simulated members respond to a profile built by `standInFor`. */
+/** Creates the request handler of simulated members. It answers the requests that `standInFor` puts in a profile. */
 export function standInDialect({ profile, votes, hasFixedLeader, formatName }: Speech): Dialect {
   const reported = profile === undefined ? [] : reportedFacts(profile);
   const factsOf = (database: Database, member: string): object => {

@@ -3,16 +3,16 @@ import { MIN_READY_SECONDS } from './objects.ts';
 import { DEFAULT_SETTING, type Revision, type Setting, type Slot, type World } from './world.ts';
 
 /**
- * A group of worlds for the model checker to enumerate. A world is one StatefulSet configuration from `settings`, plus
- * one pod and PVC state from `alphabet` at each ordinal. For example, an alphabet of 6 states and 3 ordinals give 216
- * combinations for each setting.
+ * A group of cluster states (worlds) for the model checker to enumerate. `settings` lists the StatefulSet
+ * configurations. `alphabet` lists the possible states of one pod and its PVC. The worlds are all their combinations:
+ * for example, 6 states and 3 ordinals give 216 worlds per configuration.
  */
 export interface Family {
   readonly name: string;
   readonly settings: readonly Setting[];
   readonly alphabet: readonly Slot[];
   readonly ordinals: number;
-  /** Values of status.currentRevision. `B` means that no rollout is in progress. */
+  /** The values to try for status.currentRevision. The update revision is always `B`, so `A` means mid-rollout. */
   readonly current: readonly Revision[];
 }
 

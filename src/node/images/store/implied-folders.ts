@@ -10,7 +10,7 @@ export interface FolderOwner {
   readonly gid: number;
 }
 
-/** A layer on disk, with those of its directories that have no entry in the layer's archive. */
+/** An unpacked layer. `implied` lists the directories that appear in its archive only as parents of other paths. */
 interface LayerFolders {
   readonly path: string;
   readonly implied: ReadonlySet<string>;

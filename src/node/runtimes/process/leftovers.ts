@@ -5,9 +5,9 @@ import { isAlive, namespaceOf, type ProcessIdentity, processIds, send } from './
 const MAX_SCANS = 20;
 
 /**
- * The processes that remain after a container without a private PID namespace exits. They are recognized by their mount
- * namespace. The shim, the native helper that supervises the container, normally kills them (`native/leftovers.c`).
- * Perdure has to kill them itself if the shim was killed or is from an earlier release.
+ * Processes that outlive their container, which can happen if it has no private PID namespace. They are recognized by
+ * their mount namespace. The container's shim normally kills them (`native/leftovers.c`). If the shim was killed or is
+ * from an earlier release, Perdure has to do so.
  */
 export interface Leftovers {
   kill(): void;
@@ -16,9 +16,9 @@ export interface Leftovers {
 }
 
 /**
- * Prepares to kill a running container's leftover processes later. They will be found by `name`, the ID of the
- * container's mount namespace as the shim recorded it. The kernel can reuse the ID of a destroyed namespace for
- * unrelated processes, so this function holds the namespace open. Returns null if the container has already exited.
+ * Holds a container's mount namespace open, so that its leftover processes can be killed later. Otherwise the kernel
+ * could reuse the namespace's ID, and `kill` would hit unrelated processes. `name` is that ID, as recorded by the shim.
+ * Returns null if the container has already exited.
  */
 export function holdLeftovers(first: ProcessIdentity, name: string): Leftovers | null {
   let held: number;

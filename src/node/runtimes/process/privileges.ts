@@ -42,9 +42,11 @@ function maskOf(capabilities: readonly string[] | null): string {
 }
 
 /**
- * Returns the steps that set a container process's user and capabilities. Rootless mode has no `user` step, because the
- * user namespace's ID map already determines the user. Capabilities are restricted in that mode too, although they
- * apply only inside the namespace. `address` is the pod's IP, and is set only for a pod without a network namespace.
+ * Returns the shim steps that set a container process's user and capabilities. In rootless mode, the user namespace's
+ * ID map already sets the user, and the capabilities apply only inside that namespace.
+ *
+ * For a pod without a network namespace, pass the pod's IP as `address`. The shim then redirects wildcard binds to that
+ * IP (`native/address.c`).
  */
 export function userSteps(support: Support, identity: Identity, privileges: Privileges, address?: string): Step[] {
   const { uid, gid, groups } = identity;

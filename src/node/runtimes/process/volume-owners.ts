@@ -19,9 +19,9 @@ function hasFilesOf(folder: string, uid: number): boolean {
 /**
  * Gives a rootless container ownership of its files in volumes.
  *
- * Suppose that an init container, as root, has run `chown -R 1001 /data`. On the host, the files then belong to a
- * subordinate ID (subuid(5)). A container that runs as 1001 is mapped to Perdure's user instead, and would not own
- * them. This function transfers such files to Perdure's user.
+ * The UID that a container runs as maps to the host user that runs Perdure. All other UIDs map to subordinate IDs
+ * (subuid(5)). So if a root init container runs `chown -R 1001 /data`, the files go to a subordinate ID. A later
+ * container that runs as 1001 would not own them, so this function transfers them to Perdure's user.
  */
 export async function takeVolumes(
   mounts: readonly MountSpec[],
@@ -32,7 +32,7 @@ export async function takeVolumes(
   if (hostUid === null) return;
   for (const { hostPath, layers, readOnly } of mounts)
     if (layers === undefined && !readOnly && hasFilesOf(hostPath, hostUid))
-      // The `pass` step changes the files' owner and group. It runs in a user namespace in which container ID n appears
-      // as n + 1 and Perdure's user as 0 (`linesOfAll` in other-users.ts).
+      // Change the files' owner from `uid + 1` to 0, and their group from `gid + 1` to 0. In the user namespace where
+      // this runs, 0 is Perdure's user and n + 1 is container ID n (`linesOfAll` in other-users.ts).
       await onFilesOfOthers(['pass', hostPath, uid + 1, 0, gid + 1, 0]);
 }

@@ -16,7 +16,10 @@ export interface Receipt {
   readonly sha256?: string;
   /** The name of a program that measure.sh needs but the container's image lacks. */
   readonly lacks?: string;
-  /** The receipt of the compressor or decompressor, if there is one. Only a compressor's output is measured. */
+  /**
+   * A second receipt, for a compressed transfer. If the container compresses, this describes the compressed stream. If
+   * the container decompresses, this has only the decompressor's exit status.
+   */
   readonly wire?: Receipt;
 }
 

@@ -12,7 +12,7 @@ export interface Selected extends Pick<SavedVolume, 'volume' | 'ordinal' | 'moun
   readonly claim: KubeObject;
 }
 
-/** Claims that are copied together, between the hooks of one pod. */
+/** Claims that are copied together, after one pod's pre-backup hook and before its post-backup hook. */
 export interface Group {
   /** The member's name. For claims that no member is using, this is the workload's name. */
   readonly name: string;

@@ -49,8 +49,8 @@ export const envOrder = check({
 
 const SECRET_NAME = /(PASSWORD|PASSWD|SECRET_KEY|ACCESS_KEY|(?<!CLUSTER_|INITIAL_)TOKEN)$/i;
 /**
- * Matches values that are not secrets: a reference, a path, a switch, a list of options, or a placeholder that an
- * injector replaces.
+ * Matches values that are not secrets, such as `$(OTHER_VARIABLE)`, a file path, `true`, an option list like
+ * `jwt,ttl=10m`, or a `vault:` placeholder for a secret injector.
  */
 const NOT_A_SECRET = /^(\$\(|\/|(yes|no|true|false|simple)?$|\w+,[\w-]+=|vault:)/i;
 

@@ -15,8 +15,9 @@ const matches = ({ spec }: Service, labels: Readonly<Record<string, string>> = {
   Object.entries(spec.selector ?? {}).every(([key, value]) => labels[key] === value);
 
 /**
- * Whether a Service selects no pod, but is evidently meant for these pods. It must share the StatefulSet's name or
- * target one of the pods' ports. It must also fit no other workload.
+ * Whether a Service selects no pod, but seems intended for this StatefulSet. The evidence is that it has the
+ * StatefulSet's name or targets one of its ports. Returns false if the Service's selector or name points to another
+ * workload.
  */
 function isMeantFor(service: Service, set: StatefulSet, pods: readonly Pod[], world: World): boolean {
   const { name = '', namespace } = service.metadata;

@@ -3,7 +3,8 @@ import { isWildcard } from '../reports.ts';
 import { leads, type Server } from '../server.ts';
 
 /**
- * The zxid in a file's name. For a snapshot, that is where the snapshot began. For a log, it is the first transaction.
+ * Parses the transaction ID (zxid) in a file name such as `log.1a`. A log is named after its first transaction. A
+ * snapshot is named after the last transaction before the snapshot started.
  */
 export const zxidOf = (file: string): bigint => BigInt(`0x${file.split('.')[1]}`);
 
@@ -27,7 +28,7 @@ export function logsFrom(zxid: bigint, files: readonly string[]): readonly strin
 }
 
 /**
- * Returns the leader's pod name and state. A server counts as a leader only if it also completed a client session.
+ * Returns the leader's pod name and state. A server that claims to lead but does not serve clients is ignored.
  *
  * @throws Error unless there is exactly one leader
  */
