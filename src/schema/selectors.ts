@@ -7,10 +7,7 @@ export type { LabelOperator, LabelRequirement } from './label-requirement.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-/**
- * Matches labels that meet all requirements. A matcher without requirements normally matches any labels. The one
- * exception is the constant `NOTHING`, which never matches.
- */
+/** Tests whether labels meet all `requirements`. With no requirements, any labels match, except in `NOTHING`. */
 export interface LabelMatcher {
   readonly requirements: readonly LabelRequirement[];
   /** True when every set of labels matches. */

@@ -73,9 +73,8 @@ function validateCompletions(spec: Json, old: Json, errors: FieldErrors): void {
 }
 
 /**
- * Returns the pod spec of `template`, with its scheduling fields and container resources reset to those of `old`. Like
- * the template's labels, these fields may change while a Job is suspended and has no active pods. If the result still
- * differs from the old pod spec, the update changed an immutable field.
+ * Returns the new pod spec with all permitted changes reverted to `old`. Any remaining difference is then a forbidden
+ * change. A suspended Job without active pods may change its scheduling fields and container resources.
  */
 function withPlacementOf(template: Json, old: Json): Json {
   const spec = { ...template.spec };

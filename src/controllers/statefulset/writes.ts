@@ -203,9 +203,9 @@ export class MemberWriter {
   }
 
   /**
-   * Deletes the pod with its own grace period. The cache may be stale, so a UID precondition protects a newer pod of
-   * the same name. If any change to the pod could invalidate the decision to delete it, pass `unchanged`, which adds a
-   * resourceVersion precondition.
+   * Deletes the pod, using the grace period in its spec. The request has a UID precondition, so a stale cache cannot
+   * cause the deletion of a newer pod with the same name. With `unchanged`, the delete also fails if the pod has been
+   * modified since it was read.
    */
   async delete(set: StatefulSet, pod: Pod, unchanged = false): Promise<void> {
     const { namespace, name = '', uid, resourceVersion } = pod.metadata;

@@ -43,7 +43,7 @@ export async function runContainer(host: PodHost, worker: PodState, record: Cont
     if (worker.stage !== 'running' || worker.held) return;
     if (before !== null) record.backoff.retried(before.finishedAt, clock.now());
     const state = await launch(host, worker, spec);
-    // The container exited before the start returned. Wait until its termination message has been read.
+    // If the container exited while `launch` was still pending, wait until its termination message has been read.
     if (record.settling !== null) await record.settling;
     host.event(worker.pod, 'Normal', 'Created', 'Container created', record);
     host.event(worker.pod, 'Normal', 'Started', 'Container started', record);

@@ -18,13 +18,13 @@ const byOwner = (object: KubeObject): string[] =>
   (object.metadata.ownerReferences ?? []).map(({ name }) => keyIn(object, name));
 
 /**
- * Indexes a Backup or Restore object by the StatefulSets that it covers: the one in `spec.statefulSet` and, for a
- * backup of a whole application, those of all its parts.
+ * Indexes a Backup or Restore by the StatefulSets that it covers. Usually that is just `spec.statefulSet`. A backup of
+ * a whole application has several parts, and their StatefulSets count too.
  */
 const byRecord = (record: KubeObject): string[] =>
   [...new Set([record.spec?.statefulSet ?? '', ...setsInParts(record)])].map((name) => keyIn(record, name));
 
-/** Indexes an event by its involved object. For example, all pods of shop/db share the key `Pod/shop/db`. */
+/** Indexes an event by its involved object, minus the ordinal. An event for pod shop/db-2 gets `Pod/shop/db`. */
 const bySubject = ({ involvedObject: { kind, namespace = '', name = '' } }: KubeObject): string[] => {
   if (kind === 'Node') return ['Node'];
   return [`${kind}/${objectKey(namespace, kind === 'StatefulSet' ? name : stemOf(name))}`];

@@ -30,7 +30,7 @@ function cellsOf({ members }: SetState): SetRow['cells'] {
     leader: report?.role === 'leader',
   }));
   if (cells.length <= MAX_CELLS) return cells;
-  // One cell for each state, positioned where the first member in that state would be.
+  // There are too many members to show individually. Show one cell per state, in order of first appearance.
   const byState = new Map<string, (typeof cells)[number]>();
   for (const cell of cells) {
     const first = byState.get(cell.state);

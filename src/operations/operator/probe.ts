@@ -1,6 +1,6 @@
-// Checks that the API server can call the webhook. With `failurePolicy: Ignore`, an admitted request proves nothing, so
-// the webhook always denies one specific, harmless request. A client that receives this denial knows that the route,
-// the certificate and the caller token all work.
+// Checks that the API server can call the webhook. An admitted request proves nothing, because `failurePolicy: Ignore`
+// also admits requests when the call fails. The probe is therefore a harmless request that the webhook always denies.
+// Receiving that denial proves that the network route, the certificate and the caller token all work.
 import type { Client } from '../../client/client.ts';
 import { PODS } from '../../client/resources.ts';
 import { isStatus, type Status, StatusError } from '../../schema/status.ts';

@@ -25,8 +25,8 @@ export interface OperatorOptions {
   /** The namespace of the Lease and of the webhook's Secret. */
   readonly namespace: string;
   /**
-   * Receives the operator's log messages. These are steps named `lease`, `metrics` and `webhook`, and a warning for
-   * each failure that will be retried.
+   * Receives the operator's log messages. Informational messages have the kind `step`, with `step` set to `lease`,
+   * `metrics` or `webhook`. Failures that will be retried have the kind `warning`.
    */
   readonly onProgress?: (progress: Progress) => void;
   /** Serves the admission webhooks on this port; 0 picks a free one. Default: no webhooks. */
@@ -35,7 +35,10 @@ export interface OperatorOptions {
   readonly metricsPort?: number | undefined;
   /** The image for the Jobs of BackupSchedules that specify no image. This is usually the operator's own image. */
   readonly jobImage?: string | undefined;
-  /** If `jobImage` has only Node.js: the ConfigMaps from which the Jobs load Perdure, as `NAMESPACE/SHA256/PARTS`. */
+  /**
+   * Identifies the ConfigMaps that hold the Perdure package (see `PACKAGE_REFERENCE` in schedules/loaded-package.ts).
+   * Set it if `jobImage` is a plain Node.js image, so that the Jobs can load Perdure from them.
+   */
   readonly jobPackage?: string | undefined;
   /** The holder identity in the Lease, unique among the replicas. Default: the host name and a UUID. */
   readonly identity?: string;

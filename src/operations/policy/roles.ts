@@ -27,9 +27,9 @@ export function leaderAfter(last: KnownLeader | undefined, data: SetDataFacts): 
 }
 
 /**
- * Lists the changes to the pods' role labels, ordered so that the old leader loses its label before the new leader is
- * labelled. A member that does not respond keeps its label, unless that label is `leader` and another member now leads.
- * Services skip pods that are not Ready, whatever their labels.
+ * Lists the changes to the pods' role labels. The new leader comes last, so that two pods are never labelled `leader`
+ * at once. An unresponsive member keeps its label; Services skip it anyway if it is not Ready. The exception is a
+ * former leader, which loses its label as soon as another member leads.
  */
 export function roleChanges(
   pods: readonly Pod[],

@@ -22,9 +22,10 @@ class Owners implements Checker {
   /** Maps an owner's UID to the revision at which its deletion with the `Orphan` policy began. */
   readonly #orphaning = new Map<string, number>();
   /**
-   * UIDs of owners whose latest delete request did not use the `Orphan` policy. If an owner is deleted first with
-   * `Orphan` and then with another policy, the second policy wins. However, the first delete may commit after the
-   * second request has arrived. This set keeps that late commit from adding the owner to `#orphaning`.
+   * UIDs of owners whose latest delete request did not use the `Orphan` policy. This set handles a race:
+   * 1. A delete with `Orphan` arrives.
+   * 2. A delete with another policy arrives, and overrides it.
+   * 3. The first delete commits. `#written` must not add the owner to `#orphaning` now.
    */
   readonly #otherPolicy = new Set<string>();
 

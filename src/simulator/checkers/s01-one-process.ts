@@ -64,8 +64,8 @@ class OneProcess implements Checker {
     this.#context.evaluated();
     for (const other of running.values()) {
       const twice = other.podUid === fact.podUid && (other.container === fact.container || other.node !== fact.node);
-      // Two pods of the same name may overlap if one is excused, for example because a user force-deleted it. That
-      // applies only on different nodes. On one node, a single kubelet sees both pods and must not run them together.
+      // Two pods of the same name may run at once only with an excuse, such as a force-delete by a user. Even then,
+      // they must be on different nodes, because a kubelet that sees both pods must not run them together.
       const apart = other.node !== fact.node && (this.#excused(other) || this.#excused(fact));
       if (twice || (other.podUid !== fact.podUid && !apart)) {
         this.#context.violated(`${describe(fact)} started while ${describe(other)} ran`);

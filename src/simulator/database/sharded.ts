@@ -33,9 +33,9 @@ interface Surroundings {
 }
 
 /**
- * Simulates a leaderless database under constant writes. Its partitions have three replicas each. The settings that
- * DataProfile actions change (`maintenance` and `excluded`) are cluster-wide and survive restarts, so a change lasts
- * until another action undoes it.
+ * Simulates a leaderless database under constant writes. Each partition has three replicas. The actions in
+ * `SHARDED_PROFILE` add members to `maintenance` or `excluded`. A member stays there, even across restarts, until
+ * another action removes it.
  */
 export class ShardedDatabase {
   /** Members in maintenance, with the time by which their clients will have moved to other members. */
@@ -65,8 +65,8 @@ export class ShardedDatabase {
   isPrepared = (member: string): boolean => (this.maintenance.get(member) ?? Number.POSITIVE_INFINITY) <= this.#now();
   replicasOn = (member: string): number => this.#partitions.filter(({ replicas }) => replicas.has(member)).length;
   /**
-   * Returns the time at which the member became essential: without the member, a partition would fall below its minimum
-   * of in-sync replicas.
+   * Returns since when the member has been unsafe to stop, or undefined if it is safe. A stop is unsafe if it would
+   * leave a partition with fewer than MIN_IN_SYNC in-sync replicas.
    */
   neededSinceMs = (member: string): number | undefined => this.#neededSinceMs.get(member);
   versions = (): ReadonlySet<string> =>

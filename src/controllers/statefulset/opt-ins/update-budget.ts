@@ -1,10 +1,7 @@
 /** The state of one desired replica, for the maxUnavailable budget of a rolling update. */
 export interface BudgetMember {
   readonly unavailable: boolean;
-  /**
-   * True if the pod is unavailable and being updated, which means that it is already at the new revision, is
-   * terminating, or is missing.
-   */
+  /** True if the pod is down for its update: it is terminating, missing, or unavailable at the new revision. */
   readonly underway: boolean;
   /** True if the pod is at an old revision, is not terminating, and is at or above the partition. */
   readonly replaceable: boolean;

@@ -8,8 +8,8 @@ const TABLE = 'table inet perdure';
 const NODE_PORTS = '30000-32767';
 
 /**
- * The host addresses that a pod's firewall allows regardless of NetworkPolicies. For Service traffic to these
- * addresses, the Service proxy enforces the policies instead.
+ * Addresses on the host for which a pod's firewall makes exceptions to NetworkPolicies. Traffic to Services is still
+ * subject to the policies, because the Service proxy enforces them.
  */
 interface HostAddresses {
   /** The host's address on the pod network. */

@@ -42,7 +42,7 @@ const MASKED = [
  */
 const OUTER_PROC = '/dev/.proc';
 
-/** Where an image volume is assembled before it is mounted. The container's first process unmounts it. */
+/** A temporary mount point for assembling an image volume. `insideSteps` unmounts it once the volume is in place. */
 export const imagePlace = (index: number): string => `/dev/.image${index}`;
 
 /**
@@ -98,8 +98,8 @@ const sysctlSteps = (sysctls: readonly Sysctl[]): Step[] => [
 ];
 
 /**
- * Returns the steps that set the network sysctls of a pod with its own network namespace. As in container engines, the
- * default there lets any user bind ports below 1024.
+ * Returns the steps that set the network sysctls, if the pod has its own network namespace. By default, any user in the
+ * pod may bind ports below 1024, as with container engines.
  */
 export const networkSysctlSteps = ({ netns, sysctls }: KernelView): Step[] =>
   netns === null

@@ -14,9 +14,11 @@ export type SharedProcesses = ProcessIdentity | null;
  * Returns the steps that create a container's namespaces. Throws RuntimeError if a rootless container asks for
  * something that needs root, such as hostPID.
  *
- * `shared` is the PID namespace to join, or 'none' for a new one. The process that sets up the container stays outside
- * that namespace. The container's first process starts in it, once the root file system has been switched. `own` lists
- * the other namespaces to create, one letter each.
+ * `shared` is the PID namespace to join, or 'none' to create one. `own` lists the other namespaces to create: `m` for
+ * mount, `u` for UTS and `i` for IPC.
+ *
+ * The process that runs these steps does not itself enter the PID namespace. It switches the root file system, and then
+ * starts the container's first process in that namespace.
  */
 export function namespaceSteps(
   support: Support,
@@ -93,8 +95,8 @@ export async function startPause(support: Support, shim: string, directory: stri
 }
 
 /**
- * Whether the user namespace that a container will run in may map several IDs. False if the container joins an existing
- * namespace that maps a single ID, as those created by earlier Perdure releases do.
+ * Whether the container can have more than one UID. It cannot if it joins a user namespace that maps only one UID.
+ * Earlier Perdure releases created such namespaces.
  */
 export function mayHaveOthers(shared: SharedProcesses | 'none'): boolean {
   if (shared === 'none' || shared === null) return true;

@@ -7,8 +7,8 @@ const MOST_HEADER = 64 * 1024;
 const NONCE = 16;
 const INTRO = 'age-encryption.org/v1\n';
 /**
- * Matches a stanza, the header entry that holds the file key for one recipient. It starts with `->` and its arguments.
- * Its base64 body consists of lines of 64 characters, followed by one shorter line.
+ * Matches a stanza: one recipient's entry in the header. The first line is `->` followed by arguments. The rest is the
+ * encrypted file key in base64, wrapped at 64 characters. The last line is always shorter than that.
  */
 const STANZA = /-> ([!-~]+(?: [!-~]+)*)\n((?:[\w+/]{64}\n)*[\w+/]{0,63})\n/y;
 

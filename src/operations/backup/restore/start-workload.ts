@@ -99,8 +99,7 @@ export async function checkWorkload(run: Run): Promise<void> {
   const pods = await readyMembers(run);
   const hasFiles = found.checks.some(({ name, result }) => name === 'files' && result === 'passed');
   const detail = `${counted(pods.length, 'pod')} became Ready${hasFiles ? ' on the restored files' : ''}`;
-  // A passed `files` check alone does not prove the contents. The contents count as proven once the application has
-  // also become Ready on those files.
+  // The backup's contents count as proven only if the `files` check passed and the application became Ready.
   const proves = hasFiles ? 'contents' : 'placement';
   found.checks.push({
     name: 'ready',

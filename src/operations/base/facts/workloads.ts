@@ -101,10 +101,7 @@ export function sinceSpecWrite({ metadata }: KubeObject, world: World): number {
   return ages.length === 0 ? Number.NaN : Math.min(...ages);
 }
 
-/**
- * The pods that are associated with the object being explained. Empty for a node or a namespace, whose pods belong to
- * other objects.
- */
+/** The pods related to an object, such as a Service's backends or a PVC's users. Empty for a node or a namespace. */
 export function podsOfSubject(subject: Subject, world: World): readonly Pod[] {
   const { kind, namespace, name } = subject;
   if (world.find(subject) === undefined) return [];

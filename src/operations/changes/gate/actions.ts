@@ -1,5 +1,5 @@
-// Sends switchover requests and action steps to the database during a change. Outside a change, the DataPolicy
-// controller does this work.
+// Runs switchovers and profile actions, such as `beforeStop`, for commands like `perdure resize`. In ordinary rollouts,
+// the DataPolicy controller runs them instead.
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
 import { afterStep } from '../../policy/actions.ts';
@@ -37,8 +37,8 @@ export async function requestSwitchover(run: Run, view: View, switchover: Switch
 }
 
 /**
- * Runs one step of a profile action, such as `beforeStop`, for the disrupted member that the journal records. Returns
- * null once the action is done, and otherwise a message about its progress or its last error.
+ * Runs one step of a profile action, and saves the action's state in `journal.state.disruption`. Returns null once the
+ * action is done. Until then, returns a progress message or the last error.
  */
 export async function advance(run: Run, view: View, action: ActionStatus): Promise<string | null> {
   const { journal } = run;
@@ -51,7 +51,7 @@ export async function advance(run: Run, view: View, action: ActionStatus): Promi
   return next.done ? null : left;
 }
 
-/** Runs the named action to completion, starting from the state of the action in the journal. */
+/** Runs the named action to completion, resuming from the state that `advance` last saved in the journal. */
 export const complete = (run: Run, name: 'beforeStop' | 'afterStart'): Promise<void> =>
   waitUntil(run, `the profile's ${name} is done`, async () =>
     advance(run, await look(run, { query: false }), { ...run.journal.state.disruption!.action!, name }),

@@ -17,7 +17,7 @@ import { look, type View } from '../gate/view.ts';
 import { hasOtherService, lacksClaims, restartingChanges } from './compare.ts';
 import { setsOf } from './replace.ts';
 
-/** Lists the changes in the `wanted` manifest that a member's pod lacks, and can get only by restarting. */
+/** Compares a member's pod with the `wanted` manifest, and lists the differences that require a restart. */
 async function missingFrom(
   { pod }: Member,
   { context, options }: Run,

@@ -213,8 +213,8 @@ export const restoreUntested = check({
 const DAY_MS = 24 * 3_600_000;
 
 /**
- * How long a CronJob may go without a success before its backup is overdue. The limit is one day more than the longest
- * gap for its kind of schedule: for example, 2 days for a daily schedule and 32 days for a monthly one.
+ * How long a backup CronJob may go without a success. The limit is the schedule's period plus one day: 2 days for a
+ * daily schedule, 8 for a weekly one, and so on.
  */
 function overdueAfterMs(schedule = ''): number {
   const [, , day, month, weekday] = schedule

@@ -1,5 +1,6 @@
--- Commits a transaction that changes no data: recovery knows the time only from commits, and stops at a target time only when it
--- meets a later one. The restore point makes the commit wait for the disk.
+-- Marks the current time in the WAL by committing a transaction that changes no data. Recovery reads times only from
+-- commit records, so it can stop at a target time only if a later commit exists. Creating the restore point writes WAL,
+-- which makes the commit wait until it is flushed to disk.
 set synchronous_commit = local;
 select to_char(now() at time zone 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.MS"Z"') as time,
   pg_create_restore_point('perdure') - '0/0' as marked, txid_current() \gset

@@ -23,8 +23,8 @@ export interface OperatorValues {
 const FREE_FORM = ['resources', 'podSecurityContext', 'nodeSelector'];
 
 /**
- * Merges values as Helm does: maps are merged by key, and anything else is replaced. A null stays in the result, so
- * that it can still remove a default when the result is later merged over the chart's defaults.
+ * Merges values as Helm does: maps are merged by key, and anything else is replaced. Nulls are preserved, because
+ * `resolveValues` needs them later to remove chart defaults.
  */
 export function mergeValues(base: JsonRecord, over: JsonRecord): JsonRecord {
   const merged = Object.entries(over).map(([key, value]) => {

@@ -68,8 +68,7 @@ export const D3 = whenStopped(
   ({ clock }) =>
     ({ name, leaves }, { database }) => {
       if (!leaves) return null;
-      // Exempt a member that has just rejoined the database's membership. The stop may have been approved on the basis
-      // of a probe that ran before the member rejoined.
+      // Tolerate a race: if the member has only just rejoined the database, its stop may have been approved beforehand.
       if (clock.monotonic() - (database.rejoinedMs(name) ?? Number.NEGATIVE_INFINITY) <= JUDGED_WITHIN_MS) return null;
       if (database.dialect.votes)
         return database.voters.has(database.idOf(name)) ? 'it is still a voting member' : null;

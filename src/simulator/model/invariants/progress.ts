@@ -86,8 +86,8 @@ export const pendingGetsClaims: Invariant = {
 };
 
 /**
- * L1: the pass repairs a pod whose identity or PVC owners are wrong. In an OrderedReady set, this applies only to
- * healthy pods: at an unhealthy pod, the pass ends before it gets to the repair.
+ * L1: the pass repairs a pod whose identity or PVC owners are wrong. Unhealthy pods of an OrderedReady set are exempt,
+ * because the pass stops at such a pod without repairing it.
  */
 export const driftIsRepaired: Invariant = {
   id: 'L1',
@@ -127,8 +127,8 @@ export const condemnedClaimsAreFixed: Invariant = {
 };
 
 /**
- * L1: Parallel deletes every condemned pod. OrderedReady deletes the highest condemned pod, provided that this pod is
- * healthy or is the lowest unavailable pod.
+ * L1: condemned pods are deleted. A Parallel set deletes them all at once. An OrderedReady set deletes only the highest
+ * ordinal. If that pod is unhealthy, it is deleted only when no lower pod is unavailable.
  */
 export const condemnedGo: Invariant = {
   id: 'L1',

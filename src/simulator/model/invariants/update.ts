@@ -33,8 +33,8 @@ export const updateAbovePartition: Invariant = {
 };
 
 /**
- * S8: pods are updated from the highest ordinal down. A one-at-a-time update waits for all higher pods. A batched
- * update must not skip an outdated pod with a higher ordinal.
+ * S8: pods are updated from the highest ordinal down, without skipping an outdated pod. Only pods that an opt-in
+ * exempts (`isFree`) may go out of turn. If maxUnavailable is not in effect, all higher pods must also be available.
  */
 export const updateDescending: Invariant = {
   id: 'S8',

@@ -10,8 +10,8 @@ import { failingOverAfter, NEVER } from './assumptions.ts';
 import type { SimulatedSet } from './simulated-set.ts';
 
 /**
- * Returns the names of the StatefulSets whose database a scenario step concerns. An undefined entry means that the step
- * names no set, and so refers to the only set in the cluster.
+ * Returns the names of the StatefulSets whose database a step acts on. If the cluster has only one StatefulSet, the
+ * step may omit the name, and the entry is then undefined.
  */
 function setsNamedBy(step: ScenarioStep): readonly (string | undefined)[] {
   if (step.do === 'leader' || step.do === 'lag' || step.do === 'catch-up') return step.pods.map(setOfMember);
@@ -68,8 +68,7 @@ export async function performOnData(world: World, sets: SimulatedSets, step: Dat
 }
 
 /**
- * Annotates a DataPolicy so that it allows one change that it would otherwise block. `named` is a member's name, or the
- * StatefulSet's name for a change to the set itself.
+ * Overrides a DataPolicy once, by annotating it. `named` is the pod or StatefulSet whose blocked change may proceed.
  */
 async function letGo(world: World, named: string): Promise<readonly string[]> {
   const isSet = setsOf(world).some((set) => [set.metadata.name, setKey(set)].includes(named));

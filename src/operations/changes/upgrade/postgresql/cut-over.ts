@@ -37,7 +37,7 @@ const startedAgain = ({ options }: Run): OperationError =>
     `another client changed sts/${options.name} while it was stopped. Suspend its autoscaler or GitOps controller, and run the command again`,
   );
 
-/** Once the old volumes are out of service, checks that no member has run on them since they were copied. */
+/** Checks that the old volumes have not changed since they were copied. Call it after they have been swapped out. */
 async function checkUntouched(
   run: Run,
   kept: VolumeSet,

@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Loads the dump with a temporary server. If the source was a replica set, a new replica set is then initiated with the
-# first pod as its only member, so nothing on the volume names a member of the source. $stage is the text of load.js.
+# Loads the dump into a temporary server. If the source was a replica set, the script then creates a new replica set
+# that contains only the first pod. The restored volume thus never refers to the members of the source.
+# The caller sets $stage to the contents of load.js, and `run NAME` executes one section of that file.
 run() { PERDURE_REQUEST=$1 PERDURE_SET=$name; export PERDURE_REQUEST PERDURE_SET; mongo_shell "$stage"; }
 mkdir -p "$dbpath"
 start

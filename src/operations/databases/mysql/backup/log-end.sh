@@ -1,7 +1,9 @@
 # shellcheck shell=sh disable=SC2154
-# Prints the end of the binary log, for log.ts. The script reads the time, then the GTIDs, and then the list of log
-# files. This order ensures that the GTIDs cover every transaction up to that time, and that the files contain all those
-# GTIDs. The arguments are the end positions from earlier runs, as FILE:OFFSET.
+# Prints the current end position of the binary log, for log.ts. The arguments are the end positions from earlier runs,
+# as FILE:OFFSET.
+#
+# The order of the queries matters. The GTIDs are read after the time, so they cover every transaction up to that time.
+# The log files are listed last, so they contain all of those GTIDs.
 unavailable() { row unavailable "$1"; exit 0; }
 [ "$log_bin" = 1 ] || unavailable 'has no binary log. Start it with --log-bin'
 case $version in

@@ -1,4 +1,4 @@
-// Selects from a server's binary logs the transactions for one piece, which is one increment of the log archive.
+// Extracts new transactions from a server's binary logs. They form the next increment (piece) of the log archive.
 import { shortened } from '../../../base/text.ts';
 import { LogBroken } from '../../log-driver.ts';
 import { formatGtidSet, type GtidSet, subtract, union } from '../gtid-set.ts';
@@ -10,8 +10,8 @@ interface LogFile {
 }
 
 /**
- * The events that cannot be replayed, keyed by event type. Each of them can occur outside any transaction that has an
- * ordinary GTID.
+ * The events that cannot be replayed, by event type. They may have no ordinary GTID, so `pieceOf` also looks for them
+ * outside the transactions that it selects.
  */
 const UNREPLAYABLE: Readonly<Record<number, string>> = {
   26: 'an incident, which means that changes were not logged',
@@ -26,11 +26,11 @@ interface Place {
 }
 
 /**
- * Yields exactly the transactions that are in the GTID set `to` and not in `from`. `known` is where this server's log
- * ended when `from` was read. `known` is absent if `from` came from another server.
+ * Yields the transactions that are in the GTID set `to` but not in `from`. `known` is the log position that corresponds
+ * to `from`. Omit it if `from` was read on another server.
  *
- * The logs may also have transactions that were not yet committed when `to` was read. The return value is the position
- * of the first such transaction, where the next piece must begin.
+ * The logs may continue with transactions that committed after `to` was read. If so, returns the position of the first
+ * one, where the next piece must begin.
  * @throws LogBroken if a wanted transaction is missing from the logs
  */
 export async function* pieceOf(
