@@ -139,7 +139,7 @@ describe.skipIf(!kubectl || !image)('a sharded MongoDB', () => {
     expect(await db.writer.call('describe', 'router-0.router')).toEqual(contents);
   });
 
-  it('is restored from a backup with a read-only login and a unique index that one shard lacks', async () => {
+  it('is restored from a backup with a read-only login, although its shards differ', async () => {
     const user = { createUser: 'saver', pwd: 'secret', roles: ['backup', 'clusterMonitor'] };
     for (const pod of ['router-0', 'second-0', await primaryOf(db, 'first')]) await run(pod, user);
     await db.kube.ok([
@@ -165,10 +165,31 @@ describe.skipIf(!kubectl || !image)('a sharded MongoDB', () => {
     await run('router-0', { insert: 'twins', documents: [{ n: -1 }, { n: 1 }, { n: 1 }] }, 'trial');
     const index = { createIndexes: 'twins', indexes: [{ name: 'half', key: { n: 1, m: 1 }, unique: true }] };
     await expect(run('router-0', index, 'trial')).rejects.toThrow('duplicate key');
+    const clusteredIndex = { key: { _id: 1 }, unique: true };
+    await run('router-0', { create: 'aging', clusteredIndex, expireAfterSeconds: 60 }, 'trial');
+    await run('router-0', { shardCollection: 'trial.aging', key: { _id: 1 } });
+    await run('router-0', { moveRange: 'trial.aging', min: { _id: 0 }, toShard: 'second' });
+    await run('second-0', { collMod: 'aging', expireAfterSeconds: 1e6 }, 'trial');
+    const ttl = (name: string, expireAfterSeconds: number) => ({ name, key: { [name]: 1 }, expireAfterSeconds });
+    const onBoth = [ttl('same', 60), { name: 'local', key: { e: 1 }, unique: true, sparse: true }];
+    const create = (pod: string, ...own) => run(pod, { createIndexes: 'twins', indexes: [...onBoth, ...own] }, 'trial');
+    await create(await primaryOf(db, 'first'), ttl('unequal', 60), ttl('rolling', 60));
+    await create('second-0', ttl('unequal', 1e6));
+    await run('second-0', { insert: 'stray', documents: [{}] }, 'trial');
     const { path, status } = await backUp(db.kube, 'sts/second', store, '--with-secrets');
-    await run('router-0', { drop: 'twins' }, 'trial');
-    expect(status.inventory.notSaved.map(({ name }) => name)).toContain('index half of trial.twins');
+    for (const drop of ['twins', 'aging']) await run('router-0', { drop }, 'trial');
+    const notSaved = status.inventory.notSaved.map(({ name }) => name);
+    expect(notSaved.filter((name) => /\w\.\w/.test(name)).sort()).toEqual([
+      ...['half', 'local', 'rolling', 'unequal'].map((name) => `index ${name} of trial.twins`),
+      'the TTL of trial.aging',
+      'trial.stray on shard second',
+    ]);
     expect(await restore(db.kube.in('limited'), path)).toMatchObject({ verified: true });
+    const list = async (command: object) =>
+      (await db.writer.call('command', 'router-0.router.limited', 'trial', command)).cursor.firstBatch;
+    expect((await list({ listIndexes: 'twins' })).map(({ name }) => name).sort()).toEqual(['_id_', 'n_1', 'same']);
+    const [aging] = await list({ listCollections: 1, filter: { name: 'aging' } });
+    expect(aging.options).not.toHaveProperty('expireAfterSeconds');
     const { users } = await db.writer.call('command', 'router-0.router.limited', 'admin', { usersInfo: 'saver' });
     expect(users[0].roles.map(({ role }) => role).sort()).toEqual(user.roles);
   });

@@ -76,6 +76,7 @@ export async function fill() {
   await admin({ shardCollection: 'shop.hashed', key: { _id: 'hashed' } });
   await shop.collection('hashed').insertMany(many(2000, (_id) => ({ _id, bytes: Buffer.alloc(10_000, _id) })));
   await admin({ configureCollectionBalancing: 'shop.hashed', chunkSize: 77 });
+  await admin({ setAllowMigrations: 'shop.hashed', allowMigrations: false });
   const timeseries = { timeField: 'at', metaField: 'sensor' };
   await admin({ shardCollection: 'shop.series', key: { 'sensor.id': 1, at: 1 }, timeseries });
   await shop
@@ -149,7 +150,11 @@ export const describe = (host) =>
       client.db('config').collection(name).find(filter, { projection }).sort({ _id: 1 }).toArray();
     const app = open(host, { auth: { username: 'app', password: 'secret' }, authSource: 'shop' });
     const all = {
-      keys: await read('collections', { key: 1, unique: 1, maxChunkSizeBytes: 1 }, { _id: { $not: /^config/ } }),
+      keys: await read(
+        'collections',
+        { key: 1, unique: 1, permitMigrations: 1, maxChunkSizeBytes: 1 },
+        { _id: { $not: /^config/ } },
+      ),
       databases: await read('databases', { primary: 1 }),
       shards: (await read('shards')).map(({ _id, tags = [] }) => [_id, tags]),
       zones: await read('tags', { _id: 0 }),

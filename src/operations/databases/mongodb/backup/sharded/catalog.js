@@ -19,8 +19,8 @@ async function readSchema({ client, config, run }) {
       const uuid = info.uuid ?? infos.find((each) => each.name === `system.buckets.${name}`)?.info.uuid;
       const indexes = type === 'view' ? [] : await client.db(database).collection(name).listIndexes(EXACT).toArray();
       indexes.sort((a, b) => (a.name < b.name ? -1 : 1));
-      const { key, unique, unsplittable, noBalance, maxChunkSizeBytes } = sharding.get(ns) ?? {};
-      const sharded = key && !unsplittable ? { key, unique, noBalance, maxChunkSizeBytes } : null;
+      const { key, unique, unsplittable, noBalance, permitMigrations, maxChunkSizeBytes } = sharding.get(ns) ?? {};
+      const sharded = key && !unsplittable ? { key, unique, noBalance, permitMigrations, maxChunkSizeBytes } : null;
       schema.push({ ns, database, name, type, uuid, options, indexes, sharded });
     }
   }
@@ -91,21 +91,7 @@ async function* batchesOf({ client }, database, command, options) {
   }
 }
 
-// Returns the names of the indexes that are still being built, or that only some shards have. listIndexes does not
-// reveal either, because the router asks a single shard.
-async function unfinishedIndexes({ client }, { database, name, type, sharded, indexes }) {
-  if (type !== 'collection' || !(sharded || indexes.some(({ unique }) => unique))) return [];
-  const copies = await client
-    .db(database)
-    .collection(name)
-    .aggregate([{ $indexStats: {} }], { readConcern: { level: 'local' } })
-    .toArray();
-  const shards = new Set(copies.map(({ shard }) => shard)).size;
-  const isFinished = (index) => copies.filter((each) => each.name === index && !each.building).length === shards;
-  return [...new Set(copies.map((each) => each.name))].filter((index) => !isFinished(index));
-}
-
-async function readCatalog(router, schema, readConcern) {
+async function readCatalog(router, schema, readConcern, shardCollections) {
   async function read(database, name, query) {
     const batches = [];
     for await (const batch of batchesOf(router, database, { find: name, ...query, readConcern })) batches.push(batch);
@@ -118,11 +104,7 @@ async function readCatalog(router, schema, readConcern) {
     const hasRanges = each.sharded && each.type !== 'timeseries';
     const chunks = hasRanges ? await read('config', 'chunks', { filter: { uuid: each.uuid }, sort: { min: 1 } }) : [];
     if (hasRanges && chunks.length === 0) throw new Error(`the config servers have no chunks of ${each.ns}`);
-    // Leave out an unfinished unique index. The documents may violate it, and the restore would then fail.
-    const unfinished = await about(each, unfinishedIndexes(router, each));
-    const indexes = each.indexes.filter(({ name, unique }) => !(unique && unfinished.includes(name)));
-    const omitted = unfinished.filter((name) => !indexes.some((index) => index.name === name));
-    collections.push({ ...each, indexes, omitted, ranges: rangesOf(chunks) });
+    collections.push({ ...(await withoutDifferences(router, each, shardCollections)), ranges: rangesOf(chunks) });
   }
   const defaults = await router.run({ getDefaultRWConcern: 1 });
   const concerns = ['defaultReadConcern', 'defaultWriteConcern'].filter(

@@ -37,12 +37,14 @@ function explainLostHistory(error) {
 // Writes the backup, and returns a Summary (save.ts).
 async function dump({ checksums, snapshotsCapped }) {
   const router = await connect(LOCAL, { socketTimeoutMS: STALLED_MS, retryReads: false });
+  const shardCollections = await listShardCollections(router);
   const { schema, readConcern } = await chooseSnapshot(router);
-  const catalog = await readCatalog(router, schema, readConcern).catch(explainLostHistory);
+  const catalog = await readCatalog(router, schema, readConcern, shardCollections).catch(explainLostHistory);
   writeFrame([Buffer.from(textOf(catalog))]);
-  const live = schema.filter(({ options }) => options.capped && !snapshotsCapped);
+  const { collections } = catalog;
+  const live = collections.filter(({ options }) => options.capped && !snapshotsCapped);
   const counts = [];
-  for (const each of schema.filter(({ type }) => type !== 'view')) {
+  for (const each of collections.filter(({ type }) => type !== 'view')) {
     const concern = live.includes(each)
       ? { level: 'majority', afterClusterTime: readConcern.atClusterTime }
       : readConcern;
@@ -56,8 +58,8 @@ async function dump({ checksums, snapshotsCapped }) {
   return {
     counts,
     live: live.map(({ ns }) => ns),
-    expiring: schema.filter(expires).map(({ ns }) => ns),
-    omitted: catalog.collections.flatMap(({ ns, omitted }) => omitted.map((name) => `index ${name} of ${ns}`)),
+    expiring: collections.filter(expires).map(({ ns }) => ns),
+    omitted: [...collections.flatMap(({ omitted }) => omitted), ...strayCollections(shardCollections, schema)],
     shards: catalog.shards.map(({ _id }) => _id),
     logsIn: router.isLoggedIn,
   };

@@ -61,6 +61,7 @@ async function shard(router, collection) {
   for (const { min, max } of ranges) await run({ updateZoneKeyRange: ns, min, max, zone: null });
   if (sharded.noBalance)
     await config.collection('collections').updateOne({ _id: ns }, { $set: { noBalance: true } }, MAJORITY);
+  if (sharded.permitMigrations === false) await run({ setAllowMigrations: ns, allowMigrations: false });
   if (sharded.maxChunkSizeBytes)
     await run({ configureCollectionBalancing: ns, chunkSize: Number(sharded.maxChunkSizeBytes) / 2 ** 20 });
 }

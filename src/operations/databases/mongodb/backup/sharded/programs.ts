@@ -1,10 +1,12 @@
 // Builds the commands that run this folder's JavaScript files in a pod. Ordinary mongosh scripts are slow, because
 // mongosh rewrites their code and decodes every document. So these files run as plain Node.js inside mongosh, and call
 // its bundled MongoDB driver directly.
+
 import { assign, shell } from '../../../shell/script.ts';
 import { LOGIN, withConnect } from '../../client.ts';
 import catalog from './catalog.js?raw' with { type: 'text' };
 import common from './common.js?raw' with { type: 'text' };
+import differences from './differences.js?raw' with { type: 'text' };
 import dump from './dump.js?raw' with { type: 'text' };
 import load from './load.js?raw' with { type: 'text' };
 import setUp from './set-up.js?raw' with { type: 'text' };
@@ -34,7 +36,7 @@ const SUMMARIES = '/dev/shm/perdure-mongodb-';
 
 export const DUMP = call(
   'dump',
-  [catalog, dump],
+  [catalog, differences, dump],
   `find ${SUMMARIES}* -mmin +60 -exec rm -f {} + 2>/dev/null
   { summary=$(mongo_shell "$script"); } 3>&1 && printf '%s' "$summary" >"${SUMMARIES}$2"`,
 );

@@ -15,12 +15,12 @@ interface Summary {
   readonly logsIn: boolean;
   /** The collections that have a TTL. */
   readonly expiring: readonly string[];
-  /** The indexes that were left out because they are unfinished. */
-  readonly omitted: readonly string[];
+  /** The indexes, TTLs and collections that were left out because they differ between shards. */
+  readonly omitted: readonly { readonly name: string; readonly reason: string }[];
 }
 
 const NOT_SAVED = {
-  name: 'replica set settings, cluster parameters, and users or data that were created directly on a shard',
+  name: 'replica set settings, cluster parameters, shard removals, your collections in config, and shard-local users',
   reason: 'the backup reads through mongos, and a restore sets up a new cluster',
 };
 
@@ -74,7 +74,7 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
         name: `a single point in time for ${name}`,
         reason: 'before MongoDB 8.0, a capped collection has no snapshot reads',
       })),
-      ...omitted.map((name) => ({ name, reason: 'it is still being built, or only some shards have it' })),
+      ...omitted,
       NOT_SAVED,
     ],
   };
