@@ -157,8 +157,8 @@ function strategies(
 
 function takeStatus(draft: Draft, old: KubeObject): void {
   takeStatusWithoutMetadata(draft, old);
-  // Drop `status: null` if the stored object has no status. Otherwise the null would be stored: validation treats it as
-  // equal to the missing status, and does not reject unchanged values.
+  // Avoid storing `status: null` on an object that had no status. Validation would let the null through, because it
+  // treats null and absent as equal, and accepts unchanged values.
   if (draft.status === null && old.status === undefined) delete draft.status;
 }
 

@@ -32,8 +32,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
     record.resources = resourcesOf(worker, record);
     if (newest.phase === 'running') watchContainer(host, worker, record);
   }
-  // After a power loss, an agent restarts the pod's containers. If the previous agent exited partway through that, the
-  // runtime knows only some of them. Rebuild the records of the others from the pod status.
+  // The runtime may know only some of the pod's containers, so rebuild the other records from the pod status. This
+  // happens if the previous agent exited while it was still restarting containers after a power loss.
   recallContainers(host, worker);
 }
 

@@ -35,8 +35,8 @@ export interface RebuildOptions extends ChangeOptions {
 }
 
 /**
- * The DataPolicy refusals that a rebuild may override. They concern this member's data and the health of other
- * replicas. `judgeRebuild` has already checked both.
+ * The DataPolicy refusals that a rebuild may override. Overriding them is safe, because `judgeRebuild` makes its own
+ * checks of this member's data and of the other replicas' health.
  */
 const ANSWERED = [
   ...['IdentityDiffers', 'AheadOfLeader', 'SoleCopies', 'MemberPositionUnknown', 'MemberRecovering', 'FactUnknown'],

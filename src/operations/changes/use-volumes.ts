@@ -19,8 +19,8 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
-  // Refuse to go back if the member may have accepted writes on its present volumes. A Ready member that is not a
-  // follower may have done so even while unhealthy, because clients still send writes to it.
+  // Switching to the old volumes would lose any writes made since they were replaced, so refuse if there may be such
+  // writes. Even an unhealthy member receives writes as long as it is Ready, unless it is a follower.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
   if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
     refuse(
@@ -38,9 +38,8 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
 }
 
 /**
- * Starts a workload, or one member, on volumes that an earlier operation replaced and kept. The volumes that now leave
- * service are kept in turn, and are named in the result's `kept` field. After an interruption, repeat the call to
- * finish the swap.
+ * Switches a workload, or one member, back to volumes that an earlier operation replaced. The current volumes are not
+ * deleted: the result names them in `kept`. After an interruption, repeat the call to finish the swap.
  * @throws OperationError
  */
 export async function useVolumes(options: VolumesOptions, context: OperationContext): Promise<UsedVolumes> {

@@ -1,5 +1,5 @@
-// Computes `status.health` and `status.history`. Numbers such as log positions change with every database write, so a
-// changed number is stored less promptly than a changed finding.
+// Computes `status.health` and `status.history`. A new finding is stored at once. Updates to numbers such as log
+// positions are rate-limited, because those change with every database write.
 import { deepEqual } from '../../base/json.ts';
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import type { HealthStatus } from '../base/data-policy.ts';
@@ -56,8 +56,8 @@ export function healthAfter(snapshot: ObjectSnapshot, data: SetDataFacts): Healt
 }
 
 /**
- * Computes the health to store when the members were not queried. The stored health is kept while every member is
- * available. Otherwise it becomes "unknown", unless it already names a problem of the database.
+ * Computes the health to store when the members were not queried. An unavailable member normally makes the health
+ * "unknown". The stored health is kept if it already reports a database problem, or if all members are available.
  */
 export function healthWithoutQuery(snapshot: ObjectSnapshot): HealthStatus | undefined {
   const { profile, status } = snapshot;

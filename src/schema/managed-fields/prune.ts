@@ -20,8 +20,8 @@ export function prune(struct: StructInfo, merged: JsonRecord, last: FieldSet, ow
   // still owns.
   const keep = union(afterLast, members(owned));
   const withOwned = removePaths(struct, merged, difference(present, keep));
-  // Of the paths that are missing from `withOwned`, remove only those that this manager applied last time. The others
-  // went missing only together with their parent.
+  // `withOwned` is only a trial removal, and may have lost paths that this manager never applied. Limit the real
+  // removal to the paths that it applied last time.
   const remaining = members(fieldSetOf(struct, withOwned));
   return removePaths(struct, merged, intersection(difference(present, remaining), lastMembers));
 }

@@ -53,7 +53,8 @@ export type Happening =
     }
   /**
    * A write request, recorded when the server starts to process it. `seen` holds the client's cache revisions, and
-   * `nowMs` the time on the client's clock. Both are read either at that moment or when the client sent the request.
+   * `nowMs` the time on the client's clock. The controller manager's revisions are read on arrival at the server. Other
+   * programs' revisions are read when the request is sent, or are left empty.
    */
   | { readonly kind: 'call'; readonly call: Call; readonly seen: Seen; readonly nowMs?: number }
   /** The server responds to a write. The response can still be lost on its way to the client. */

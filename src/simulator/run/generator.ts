@@ -18,7 +18,7 @@ const SORTS: Sorts = [
   ['great fault', 8],
   ['operation', 8],
 ];
-/** Replaces SORTS in seeds that run a single database. These seeds have a higher share of user operations. */
+/** Used instead of SORTS in runs that simulate a database. These runs have more user operations. */
 const SORTS_OF_ONE: Sorts = [
   ['single fault', 50],
   ['great fault', 10],

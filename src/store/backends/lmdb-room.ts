@@ -16,8 +16,8 @@ import { NotStored } from '../store.ts';
 
 const PAGE_BYTES = 4096;
 /**
- * The number of pages that one write may modify. In each B-tree, the write touches the path to its own record and the
- * paths to the old records that are trimmed from the history.
+ * The number of pages to reserve per write. A write stores one record and may trim old records from the history. For
+ * each of these records, LMDB copies the B-tree pages from the root down to the record.
  */
 const PAGES_PER_WRITE = 8;
 const PAGES_PER_COMMIT = 32;

@@ -20,7 +20,7 @@ const WAY_OUT = /\b(break|return|exit)\b/;
 const EXIT = /(?:^|&&|[;\n]|-c)\s*exit\s+(\d+)\s*;?\s*$/;
 const FALSE = /(?:^|\/|&&|[;\n]|-c)\s*false\s*$/;
 
-/** Removes retry loops from a script, because in a simulation the first try succeeds. */
+/** Removes retry loops, such as `until pg_isready; do sleep 1; done`. The simulation assumes that they never wait. */
 function withoutTries(script: string): string {
   const open: { readonly at: number; readonly body: number }[] = [];
   let left = '';

@@ -22,7 +22,7 @@ import type { Target } from './target.ts';
 export interface Staging {
   /** The ID that the new volumes share as a `VolumeSet`. It is part of their claims' temporary names. */
   readonly id: string;
-  /** The new claims, as they will be once the workload uses them. */
+  /** The new claims, with their final names. `stage` creates them under temporary names. */
   readonly claims: readonly KubeObject[];
   /** The volumeClaimTemplates that hold the database. */
   readonly templates: readonly string[];

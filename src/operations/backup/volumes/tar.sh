@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Runs in a mover pod. Arguments: what to do, and the name of a volume.
+# Runs in a mover pod. Usage: save|saved|load|compare VOLUME
 set -e
 tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
 cd "/volumes/$2"
@@ -13,8 +13,8 @@ totals() { if command -v awk >/dev/null; then awk '/^-/ { bytes += $3 } END { pr
 
 case $1 in
   save)
-    # tar lists each archived entry in its index file, which is piped to `totals`. Exit status 1 is accepted, because it
-    # only means that files changed while they were read.
+    # The archive goes to stdout through fd 3. The verbose listing goes to `totals` through fd 4. tar's exit status 1 is
+    # accepted, because it only means that files changed while they were read.
     { {
       status=0
       with_xattrs -cvvf - --index-file=/dev/fd/4 --format=pax --sparse --blocking-factor=128 --anchored --exclude=./lost+found \

@@ -20,7 +20,7 @@ interface Convention {
   readonly passwords: readonly string[];
   readonly users?: readonly string[];
   readonly defaultUser?: string;
-  /** The profile logs in as the first account that has this flag. */
+  /** If true, and no earlier convention matches the container, this is the admin account that Perdure logs in as. */
   readonly mayAdminister?: boolean;
 }
 

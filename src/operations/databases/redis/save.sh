@@ -11,9 +11,8 @@ do
 done
 cli --rdb - || {
   status=$?
-  # Explain a known cause of failure: Valkey sends valkey-cli an older RDB version, which cannot hold hash fields that
-  # have an expiry. BGSAVE can save such fields, but it overwrites the server's own RDB file, so this script suggests
-  # BGSAVE instead of running it.
+  # On Valkey, --rdb fails if any hash field has an expiry, because the transfer uses an older RDB version. The
+  # workaround is BGSAVE. Leave that to the user, because it overwrites the server's own RDB file.
   if cli INFO keyspace | grep -q 'keys_with_volatile_items=[1-9]'; then
     echo 'valkey-cli --rdb cannot copy hash fields that have an expiry. Back up with --volumes only, after a BGSAVE unless appendonly is on' >&2
   fi

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154,SC2086
-# Upgrades a copy of a PostgreSQL data directory in place. Arguments:
+# Upgrades a PostgreSQL data directory. cut-over.ts runs this script on a copy of the primary's volumes. Arguments:
 # - the new major version
 # - the data directory
 # - the path to which the upgraded data is moved

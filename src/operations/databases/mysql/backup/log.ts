@@ -21,7 +21,10 @@ interface Place extends Coordinates {
    * server that has lost the end of its log reuses the lost GTIDs for new transactions.
    */
   readonly checksum: string;
-  /** The position at which reading resumes. Every transaction before this position is in `gtids`. */
+  /**
+   * Where the next read starts. This is earlier than `file` and `offset` if the log held uncommitted transactions when
+   * `gtids` was read.
+   */
   readonly resume?: Coordinates;
 }
 

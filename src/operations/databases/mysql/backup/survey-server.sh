@@ -9,8 +9,8 @@ if [ "$log_bin" = 1 ]; then
 fi
 if grep -qs '"Value"' "$datadir/mysqld-auto.cnf"; then row missing 'settings of SET PERSIST' 'mysqld-auto.cnf is not restored, because it may name the source'; fi
 activity
-# $rows is the server's counter of row writes. count.sh later uses its growth from now on to estimate how many rows the
-# backup may lack. The rows of open transactions are already counted, but will be missing from the backup if they commit
-# after the snapshot. Subtract those rows here, so that count.sh sees them as growth.
+# Record the server's row write counter ($rows) as a baseline. After the backup, count.sh reads the counter again. The
+# difference estimates how many rows the backup may lack. Rows written by open transactions are subtracted from the
+# baseline, because those transactions may commit too late to be in the backup.
 open=$(sql -e 'SELECT IFNULL(SUM(trx_rows_modified), 0) FROM information_schema.innodb_trx')
 row state "$((rows - open)) $updates $renames"

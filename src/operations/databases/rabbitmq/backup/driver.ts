@@ -22,8 +22,8 @@ set -- rabbitmqctl import_definitions "$file"`,
   TOOL,
 ]);
 /**
- * Prints where the data is. RabbitMQ's data directory is normally named after the node, and its parent directory is
- * then printed. Otherwise the data directory itself is printed.
+ * Prints RabbitMQ's data directory. If the path ends in the node's name, as it does by default, prints the parent
+ * directory instead.
  */
 const SURVEY = `Own = rabbit:data_dir(),
 io:format("~ndata\\tdata\\t~ts~n", [case filename:basename(Own) =:= atom_to_list(node()) of true -> filename:dirname(Own); _ -> Own end]).`;
@@ -47,8 +47,8 @@ async function exported({ text }: ClusterAccess, member: string): Promise<Export
 }
 
 /**
- * Returns the name of one member.
- * @throws Error unless the pods are exactly the nodes of one cluster, and all are running
+ * Checks that the pods form one complete RabbitMQ cluster, with every node running. Returns the first member's name.
+ * @throws Error if the check fails
  */
 async function checkCluster(access: ClusterAccess): Promise<string> {
   const session = await access.session();

@@ -10,7 +10,7 @@ import type { Reason } from '../../../base/reason.ts';
 import { server, cluster as why } from '../reasons.ts';
 import { isAlone, isFailing, masterOf, mastersIn, type Node, replicasOf, SLOTS } from './nodes.ts';
 
-/** The members that respond, and the lag in bytes that counts as caught up. */
+/** `nodes` are the members that responded. A replica is unhealthy if it is more than `maxLag` bytes behind. */
 export interface Cluster {
   readonly nodes: readonly Node[];
   readonly maxLag: number;
