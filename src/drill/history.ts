@@ -16,7 +16,7 @@ export interface Writer {
   readonly name: string;
 }
 
-/** An attempt to add a value that no other write uses. Times are milliseconds since the drill started. */
+/** One attempt to insert a unique value into the database. Times are milliseconds since the drill started. */
 export interface Write extends Reply {
   readonly value: number;
   readonly writer: Writer;

@@ -40,8 +40,8 @@ const LOCAL: Availability = {
 const PASSED: Availability = { status: 'True', reason: 'Passed', message: 'all checks passed' };
 
 /**
- * An extension API server whose pods are simulated cannot respond. If Perdure's API server implements the same API
- * group (for example, metrics.k8s.io), it answers the requests itself, and the APIService gets this availability.
+ * The availability of an APIService that Perdure serves in place of the extension API server. Perdure does so if that
+ * server's pods are simulated and the API group is built in, as metrics.k8s.io is.
  */
 const STAND_IN: Availability = {
   status: 'True',

@@ -22,16 +22,13 @@ export interface ListenOptions {
    * address.
    */
   readonly inner?: { readonly host: string; admits(client: string): boolean };
-  /**
-   * Called before each request is handled. The callback returns a function, which is called after the request has been
-   * handled.
-   */
+  /** Called when a request starts. Returns a function to call when the request's handler has finished. */
   readonly onRequest?: (exchange: Exchange) => () => void;
 }
 
 /**
- * The size limit for a request's URL and headers. `exec` carries its command in the URL, so the limit allows for a 1
- * MiB command, tripled by percent-encoding, plus the headers.
+ * The size limit for a request's URL and headers. It is large because `exec` puts its command in the URL. A command of
+ * 1 MiB can take 3 MiB when percent-encoded.
  */
 const MAX_HEAD_BYTES = 3 * 1024 * 1024 + 64 * 1024;
 

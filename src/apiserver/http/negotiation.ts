@@ -79,8 +79,8 @@ export function mediaOf(clause: AcceptClause): Format['media'] | null {
 }
 
 /**
- * Rejects an Accept header unless it lists one of the route's media types or the full wildcard, as upstream's router
- * does.
+ * Throws 406 if the Accept header matches none of `types`. As in upstream's router, the accept-anything wildcard
+ * matches, but a partial wildcard such as `application/*` does not.
  */
 export function checkRouted(accept: string | undefined, types: readonly string[] = ENCODINGS): void {
   if (!accept || acceptClauses(accept).some(({ media }) => media === '*/*' || types.includes(media))) return;
@@ -128,7 +128,7 @@ export function negotiate(accept: string | undefined, offer = EVERYTHING): Forma
   return format;
 }
 
-/** The encoding for a response that supports all encodings, such as an error. Falls back to JSON. */
+/** Picks the encoding for a response, such as an error, that can be JSON, YAML or protobuf. Defaults to JSON. */
 export function preferredMedia(accept: string | undefined): Format['media'] {
   if (accept === undefined || accept === '' || accept === 'application/json' || accept === '*/*') return 'json';
   return firstFormat(acceptClauses(accept), EVERYTHING)?.media ?? 'json';

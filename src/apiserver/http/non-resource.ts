@@ -84,8 +84,8 @@ export class NonResourceHandler {
   }
 
   /**
-   * Whether upstream serves the path through its router. Upstream checks the HTTP method and the Accept header only for
-   * such paths.
+   * Whether to check the HTTP method and Accept header for this path. Upstream checks them only for the paths that are
+   * registered with its REST router.
    */
   #isRouted(path: string): boolean {
     const [root = '', group, version, ...rest] = path.split('/').filter((part) => part !== '');

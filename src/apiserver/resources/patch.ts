@@ -42,8 +42,8 @@ function patched(target: BodyKind, live: KubeObject, patch: Patch): unknown {
 }
 
 /**
- * Serializes a patched document for error messages. In upstream's messages, each JSON object that the patch modified
- * has sorted keys. The top-level object is always among those objects, so this function sorts the top-level keys.
+ * Serializes a patched document for error messages, with its top-level keys sorted. This approximates upstream, which
+ * sorts the keys at every level that the patch touched.
  */
 function shownText(json: unknown): string {
   if (!isRecord(json)) return JSON.stringify(json);

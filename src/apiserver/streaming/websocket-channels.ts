@@ -33,7 +33,7 @@ export const COMMAND_PROTOCOLS = [
 export class ChannelSocket {
   readonly #ws: WebSocket;
   readonly #base64: boolean;
-  /** Sources with a full buffer, which must drain before the socket is resumed. */
+  /** The streams from `source()` whose buffers are full. The WebSocket stays paused until this set is empty. */
   readonly #full = new Set<Readable>();
 
   constructor(ws: WebSocket, protocol: string) {

@@ -14,10 +14,7 @@ interface VolumeView {
   readonly wanted: ReadonlyMap<string, readonly Pod[]>;
   readonly attachments: readonly VolumeAttachment[];
   readonly node: (name: string) => Node | undefined;
-  /**
-   * Returns the time at which the pods on the node stopped needing the volume. Undefined is treated as the current
-   * time.
-   */
+  /** Returns when the node's pods stopped needing the volume. If it returns undefined, the wait starts now. */
   readonly unwantedSince: (node: string) => number | undefined;
 }
 

@@ -3,9 +3,10 @@ import type { KubeObject } from '../../schema/object.ts';
 const listed = (node: KubeObject | null): readonly { readonly name: string }[] => node?.status?.volumesAttached ?? [];
 
 /**
- * Tracks two lists in the Node status: `volumesInUse`, which the agent writes, and `volumesAttached`, which the
- * attach/detach controller writes. The controller does not detach a volume that its version of the Node lists as in
- * use. To keep a mount from racing with a detach, a volume may be mounted only once the API shows it in both lists.
+ * Prevents a race between mounting and detaching a volume. A volume may be mounted only once the Node status has it in
+ * both of these lists:
+ * - `volumesAttached`, written by the attach/detach controller.
+ * - `volumesInUse`, written by this agent. The controller does not detach a volume that it sees in this list.
  *
  * A "device" below is a volume's name in these lists.
  */

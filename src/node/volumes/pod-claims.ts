@@ -67,9 +67,9 @@ function checkVolume(name: ClaimName, key: string, claim: KubeObject, volume: Ku
 }
 
 /**
- * Resolves a pod's claims and volumes for mounting. A stale cache could return an earlier claim with the same name, so
- * upstream always reads from the API. However, a claim cannot be removed while a scheduled pod references it. A cache
- * that is at least as new as the pod therefore has the right claim, and this class uses the cache in that case.
+ * Resolves a pod's claims and volumes for mounting. Upstream always reads them from the API, because a stale cache
+ * could return a deleted claim of the same name. This class uses the cache once it has reached the pod's
+ * resourceVersion. That is safe, because a claim cannot be removed while a scheduled pod references it.
  */
 export class PodClaims {
   readonly #client: Client;

@@ -12,7 +12,7 @@ import type { MemberTransport } from './transport.ts';
 export interface RunningSet {
   readonly set: StatefulSet;
   readonly pods: readonly Pod[];
-  /** True if only the set's labels suggest that it belongs to the same database. */
+  /** True if the set was included because of its labels, and is not yet known to belong to this database. */
   readonly discovered?: boolean;
 }
 

@@ -18,8 +18,8 @@ export interface MonitorOptions {
   /** Watch only this namespace. Default: all. */
   readonly namespace?: string | undefined;
   /**
-   * Whether to query a database's members while a caller polls a view of their StatefulSet. The queries use exec or the
-   * pod proxy. Default: true.
+   * Whether to query database members, through exec or the pod proxy. Default: true. Members are queried only while
+   * their StatefulSet is being viewed.
    */
   readonly queryMembers?: boolean | undefined;
   /** Keeps the recording between runs. Default: memory only. */

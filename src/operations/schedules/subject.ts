@@ -37,8 +37,8 @@ export async function readSubject(
   if (!found) return undefined;
   const workload = found as unknown as StatefulSet;
   const [labels] = helperLabels(workload, await selectorsIn(client, namespace));
-  // Let the Job inherit the workload's image pull Secrets only if the Job's ServiceAccount is known to have none. A pod
-  // that lists its own pull Secrets does not get those of its ServiceAccount.
+  // Listing image pull Secrets on the Job's pod would override those of its ServiceAccount. So copy the workload's pull
+  // Secrets only if the ServiceAccount could be read and has none.
   const account = await read(SERVICE_ACCOUNTS, schedule.spec.serviceAccountName);
   const hasNone = account !== null && account.imagePullSecrets === undefined;
   return { workload, labels, pullSecrets: hasNone ? workload.spec.template.spec.imagePullSecrets : undefined };

@@ -1,23 +1,17 @@
 import type { FieldSet } from './field-set.ts';
 
-/**
- * This module caches FieldSet nodes, so that equal nodes share one object. The cache is cleared when it has this many
- * entries (`NodeState` objects). Entries that are still needed are rebuilt on demand.
- */
+/** The maximum number of cached `NodeState` objects. At this limit, the cache is cleared and refills on demand. */
 const MOST = 8_192;
 
 /**
- * A partially built FieldSet node, stored as the most recently added child plus the state before it. Each state caches
- * its successors, so nodes that begin with the same children share the same states.
+ * A FieldSet node under construction. `with` adds one child and returns the next state. The states are cached in a
+ * trie, so adding the same children in the same order always reaches the same state.
  */
 export class NodeState {
   readonly #before: NodeState | null;
   readonly #element: string;
   readonly #child: FieldSet | null;
-  /**
-   * The first state that was derived from this state. Most states have only one successor, and any further successors
-   * are in `#others`.
-   */
+  /** The first result of `with`. Later results go in `#others`, a map that most states never need. */
   #next: NodeState | null = null;
   #others: Map<string, Map<FieldSet, NodeState>> | null = null;
   #node: FieldSet | null = null;
@@ -74,8 +68,7 @@ function counted(): void {
 }
 
 /**
- * Returns the empty state from which every node is built. Adding the same children to it in the same order leads to the
- * same cached node. Equal field sets, such as those of pods from one template, are therefore built and stored only
- * once.
+ * Returns the root of the trie, a state without children. Every node is built from here. Equal field sets, such as
+ * those of pods from one template, therefore share one object.
  */
 export const firstState = (): NodeState => empty;

@@ -55,7 +55,7 @@ export class Link {
   #conditions: LinkConditions = CALM;
   /** Active degradations, in the order in which they began. */
   readonly #degradations = new Set<Partial<LinkConditions>>();
-  /** The faults armed by `injectOnce` that have not hit yet, with their resources, such as `loseReply pods`. */
+  /** The pending faults from `injectOnce`. Each entry is `FAULT RESOURCE`, such as `loseReply pods`. */
   readonly #oneShotFaults = new Set<string>();
   /** Extra delay in ms for the next write to each resource. */
   readonly #delays = new Map<string, number>();

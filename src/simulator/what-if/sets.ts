@@ -31,7 +31,7 @@ export function resolvePod(world: World, named: string, step: string): KubeObjec
   return pod;
 }
 
-/** Resolves a step's set: the named one (`name` or `namespace/name`), or else the only one. */
+/** Finds a step's StatefulSet by `name` or `namespace/name`. The name is optional if there is only one set. */
 export function resolveSet(world: World, named: string | undefined): KubeObject {
   const sets = setsOf(world);
   const names = sets.map(setKey).join(', ');

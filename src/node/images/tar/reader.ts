@@ -53,7 +53,7 @@ type State = 'header' | 'meta' | 'more-map' | 'map' | 'data' | 'padding' | 'over
 export class TarReader {
   readonly #sink: TarSink;
   #state: State = 'header';
-  /** The buffered part of the current block or, in the `meta` state, of the whole metadata entry. */
+  /** Input that is buffered until a block is complete. The `meta` state waits for a whole metadata entry instead. */
   #held: Buffer[] = [];
   #heldLength = 0;
   /**

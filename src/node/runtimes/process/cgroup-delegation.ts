@@ -25,13 +25,12 @@ function isWritable(group: string): boolean {
 }
 
 /**
- * Returns the top of the cgroup v2 subtree in which this process can create cgroups and move its children into them, or
- * null if there is none. For the root user, that is the root cgroup. Under a user's systemd instance, it is
- * `user@UID.service`.
+ * Returns the highest writable cgroup (v2) that contains this process, or null. Below that cgroup, this process can
+ * create cgroups for its child processes. For the root user, the result is the root cgroup. Under a user's systemd
+ * instance, it is `user@UID.service`.
  *
- * A process in a login session cannot use `user@UID.service`, because the session's cgroup is outside that subtree.
- * Moving a child from one to the other would need write access to their common ancestor (cgroups(7), "Cgroup delegation
- * containment rules").
+ * A login session runs outside `user@UID.service`, and so cannot use it. Moving a process between two cgroups needs
+ * write access to their common ancestor (cgroups(7), "Cgroup delegation containment rules").
  */
 export const delegatedCgroup = (): string | null =>
   cgroupAncestry(readText('/proc/self/cgroup') ?? '').find(isWritable) ?? null;

@@ -15,8 +15,8 @@ function frame(kind: string, bytes: Uint8Array): Buffer {
 }
 
 /**
- * Calls `onFrame` with each complete frame, except that stdout and stderr frames are passed on in parts, as they
- * arrive.
+ * Splits the socket's data into frames for `onFrame`. Stdout and stderr are passed on as they arrive, so one frame may
+ * take several calls. Other frames are buffered until complete.
  */
 function readFrames(socket: Socket, onFrame: (kind: string, bytes: Buffer) => void): void {
   let head = Buffer.alloc(0);
@@ -72,8 +72,8 @@ export function sessionOver(socket: Socket, options: SessionOptions): ExecSessio
     if (isShimGone || !(stdout.writableNeedDrain || stderr?.writableNeedDrain)) socket.resume();
   };
   for (const output of [stdout, stderr]) output?.on('drain', resume).on('close', resume);
-  // Once the shim has exited, any write to the socket would discard the output that is still unread. So read that
-  // output now, ignoring backpressure. At most one socket buffer of it is left.
+  // When the shim exits, read its remaining output at once, ignoring backpressure. Otherwise a write to the closed
+  // connection could fail first, and the unread output would be lost. At most one socket buffer of output remains.
   options.shim?.once('exit', () => {
     isShimGone = true;
     resume();

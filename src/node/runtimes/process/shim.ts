@@ -39,8 +39,9 @@ export function runnableShim(directory: string): string {
 }
 
 /**
- * Starts the shim, which keeps running if Perdure exits. Other users can read a process's arguments and environment, so
- * the steps are sent through a pipe instead. Throws RuntimeError if the steps cannot be encoded.
+ * Starts the shim as a detached process, so that it outlives Perdure. `steps` are the instructions for the shim to run.
+ * They are sent through a pipe, because other users could read arguments or environment variables.
+ * @throws RuntimeError if the steps cannot be encoded
  */
 export function startShim(
   path: string,

@@ -55,8 +55,8 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
 }
 
 /**
- * Checks that the backup fits into a claim. The space needed is estimated from the backup's size. That estimate can be
- * too high, so it is capped at the size of the original claim.
+ * Checks that the backup fits into a claim, judging by the backup's size. This can overestimate the space needed, so a
+ * claim that is at least as large as the original always passes.
  */
 function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: KubeObject): void {
   const { status } = backup;

@@ -1,5 +1,5 @@
-// A restore keeps a marker in the store while it reads a backup, so that retention on any host postpones its deletions.
-// All of a marker's information is encoded in the marker's name.
+// While a restore reads a backup, it keeps a marker in the backup store. Retention postpones its deletions when it sees
+// the marker, even from another host. The marker's name holds the workload and the expiry time.
 import { Readable } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
 import type { Context } from '../../base/context.ts';
@@ -28,8 +28,7 @@ export async function whileReading<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   const subject = ENTRY.exec(backup.metadata.name)?.[1] ?? backup.spec.statefulSet;
-  // Write each marker like a backup that is begun but never finished (a draft), so that no version of Perdure lists it
-  // as a backup.
+  // Store each marker as a draft that is never finished. No version of Perdure lists drafts as backups.
   const drafts: Draft[] = [];
   const mark = async (): Promise<void> => {
     const until = Math.ceil((clock.now() + LIFETIME_MS) / 1000);

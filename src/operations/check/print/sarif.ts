@@ -31,8 +31,8 @@ export function sarifReport(report: Report, version: string): string {
           locations: [locationOf(finding, report)],
           partialFingerprints: {
             'perdure/v1': keyOf(finding),
-            // GitHub reads no fingerprint but `primaryLocationLineHash`, and cannot compute it for a location that is
-            // not a real file. So we supply the value.
+            // GitHub uses only this fingerprint. It normally computes the value from the source file, but some findings
+            // have no file.
             primaryLocationLineHash: `${createHash('sha256').update(keyOf(finding)).digest('hex').slice(0, 16)}:1`,
           },
         })),

@@ -51,7 +51,7 @@ export async function observe(session: Session, send: Send): Promise<Record<stri
   const found = await readState(asked.slice(0, 2), send).catch((error: Error) => error);
   const report = (member: Peer): Report => {
     const local = locals[member.name] ?? {};
-    // Use the version as the data format, because a node refuses to start on data from any later version.
+    // Report the server version as the on-disk format version. A node cannot start on data written by a newer version.
     const own = local.id == null ? local : { ...local, format: local.version ?? null };
     if (found instanceof Error)
       return local.id == null

@@ -45,8 +45,8 @@ function revisionsOf({ facts, members }: SetState, { cache }: ViewContext): read
 }
 
 /**
- * Checks the only condition for updating `next` in a set without a DataPolicy: the StatefulSet controller allows no
- * more than `maxUnavailable` members to be unavailable.
+ * Checks whether `next` can be updated without exceeding `maxUnavailable`. This is the only rollout gate for a
+ * StatefulSet that has no DataPolicy.
  */
 function availabilityGate(next: MemberNow, { facts, members, world }: SetState): Gate {
   const others = members.filter((member) => member !== next);
@@ -97,8 +97,8 @@ export function rolloutView(state: SetState, context: ViewContext): Rollout {
   const inRange = new Set(facts.members.map(({ name }) => name));
   const members = state.members.filter(({ name }) => inRange.has(name)).reverse();
   const isOutdated = ({ revision }: MemberNow): boolean => revision !== undefined && revision !== facts.updateRevision;
-  // A DataPolicy moves the partition itself as the rollout advances. So a member is shown as held back by the partition
-  // only if there is no policy, which means that the user set the partition.
+  // Show a member as held back only if the user set the partition. With a DataPolicy, the partition is managed by the
+  // policy and moves as the rollout advances.
   const isPartitioned = ({ ordinal }: MemberNow): boolean => policy === undefined && ordinal < facts.boundary;
   const next = facts.onDelete
     ? undefined

@@ -1,4 +1,5 @@
-// Restores a sharded cluster by setting up a new cluster and loading it. The backup's data names no host of the source.
+// Restores a sharded cluster: sets up an empty cluster, then loads the dump through a router. The dump contains no host
+// names from the original cluster.
 
 import { OperationError } from '../../../../base/context.ts';
 import { listed } from '../../../../base/text.ts';
