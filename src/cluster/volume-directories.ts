@@ -17,7 +17,7 @@ interface VolumeDirectoriesOptions {
   /** Pauses the pods that use a volume while it is copied. Returns a function that resumes them. */
   readonly hold?: (volume: string) => () => void;
   readonly quota?: Quota;
-  /** If true, a volume that requests no size enforcement is treated as `enforce: loop`. */
+  /** If true, `enforce` defaults to `loop` for volumes that do not set it. */
   readonly loopByDefault?: boolean;
   /** The layout for volumes that specify none. Default: `open`. */
   readonly layout?: VolumeLayout;

@@ -14,7 +14,7 @@ export interface RouteInput {
   readonly services: readonly Service[];
   readonly slices: readonly EndpointSlice[];
   readonly members: readonly Pod[];
-  /** The leader's pod name. Undefined unless the database accepts writes on a single member. */
+  /** The leader's pod name. Set only for databases in which one member takes all writes. */
   readonly leader: string | undefined;
   /** The port on which the members serve clients. */
   readonly port: number;
@@ -70,7 +70,7 @@ function wantedRoute(wanted: string, input: RouteInput): Route {
 /**
  * Chooses the hosts that client pods write to. Unless the user named a Service, the order of preference is:
  * 1. a ClusterIP Service that selects only the leader
- * 2. a ClusterIP Service whose pods include the leader, if the database has one
+ * 2. the ClusterIP Service that selects the most members; if there is a leader, it must be among them
  * 3. a headless Service that selects only the leader
  * 4. the members' own DNS names
  */

@@ -178,8 +178,8 @@ export class WriteLoop {
       const { outcome } = await this.#using(attachment, client.command(value), (process) => {
         const ended = () =>
           process.ended.then((error) => (error === null ? ACKNOWLEDGED : unknown(shortened(error, 300))));
-        // The write timeout normally keeps doubling, because each abandoned write may leak a server connection. This
-        // client runs one process per write, and its connection closes with the process, so cap the doubling.
+        // Let the timeout double only once. `#write` doubles it to limit leaked server connections. Here each write has
+        // its own process, and the connection closes when that process exits.
         this.#writeTimeouts = Math.min(this.#writeTimeouts, 1);
         return this.#write(process, ended, value);
       });
@@ -189,8 +189,8 @@ export class WriteLoop {
   }
 
   /**
-   * Runs a stream client until the writers are suspended. The client might have sent writes that it never reported.
-   * Those writes are recorded as unknown.
+   * Runs a StreamClient until it exits or writing is suspended. This kind of client generates its own writes and prints
+   * their outcomes. Any write that it may have sent without printing an outcome is recorded as unknown.
    */
   async #follow(client: StreamClient, attachment: Attachment): Promise<void> {
     const { history, writer, intervalMs, isActive, onError } = this.#options;

@@ -37,8 +37,8 @@ export function junctors(schema: Json, field: string): [Json, string][] {
 }
 
 /**
- * Validates a schema node's `pattern` and its subschemas under allOf, anyOf, oneOf and not. These subschemas must not
- * set `type`. If `either` is true, the int-or-string form `anyOf: [integer, string]` is exempt from that rule.
+ * Validates a schema node's `pattern` and its junctor subschemas. A subschema normally must not set `type`. Pass
+ * `either` to allow the one exception, `anyOf: [{type: integer}, {type: string}]`.
  */
 function validateConstraints(schema: Json, field: string, either: boolean, errors: FieldErrors): void {
   for (const [sub, at] of junctors(schema, field)) {

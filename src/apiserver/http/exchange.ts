@@ -57,8 +57,8 @@ export interface Exchange {
 type Settable = Record<string, string | string[]>;
 
 /**
- * The body size at which a response, including its headers, may fill the connection's 16 KiB write buffer. A response
- * with such a body is not ended until the buffer has drained.
+ * Bodies of at least this size use `endOnceDrained`. Together with the headers, they could fill the connection's 16 KiB
+ * write buffer.
  */
 const LARGE_BYTES = 8 * 1024;
 

@@ -7,9 +7,9 @@ import { Refusal } from './attempt.ts';
 import { Helper } from './helper.ts';
 
 /**
- * Fault operations on a loop volume, which has its own file system on a loop device. Each method runs the shim,
- * Perdure's native helper program. To keep a fault from hitting the host's file system, the shim opens the volume's
- * directory and acts only if the opened directory is on the volume's loop device.
+ * Injects faults into a volume that has its own file system on a loop device. The work is done by the shim
+ * (disk-faults.c). To protect the host's file system, the shim first checks that the directory really is on that
+ * device.
  */
 export class Volume {
   readonly name: string;

@@ -65,9 +65,9 @@ class Provisioner {
   readonly #attachments;
   readonly #recorder;
   /**
-   * The storage requested from the backend for each claim that is not bound yet. `known` becomes true just before the
-   * PersistentVolume is created. If the claim disappears before then, this controller deletes the storage. Afterwards,
-   * that decision is left to the PersistentVolume's reclaim policy.
+   * Tracks the storage requested for each unbound claim, so that it does not leak if the claim is deleted. `known`
+   * means that a PersistentVolume may exist for the storage. In that case, cleanup is left to the reclaim policy.
+   * Otherwise `#syncClaim` deletes the storage.
    */
   readonly #requested = new Map<string, { readonly name: string; known: boolean }>();
 

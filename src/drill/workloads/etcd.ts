@@ -10,8 +10,8 @@ import type { Workload } from './workload.ts';
 
 const PREFIX = 'perdure-drill/';
 /**
- * The key in `login.env` under which `prepare` passes etcdctl's connection flags (the endpoint and the TLS files) to
- * `client`, as JSON. etcdctl itself does not read this variable.
+ * A variable in `login.env` that holds etcdctl's endpoint and TLS flags as JSON. It is set by `prepare` and read by
+ * `client` below, not by etcdctl.
  */
 const FLAGS = 'PERDURE_ETCDCTL_FLAGS';
 

@@ -35,9 +35,8 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
 }
 
 /**
- * Returns the name of the backup that the user means. `given` is a backup's name or, failing that, a StatefulSet's
- * name, which stands for that set's newest backup. If `moment` (RFC 3339, UTC) is set, backups that contain writes from
- * after that time are excluded.
+ * Resolves `given` to a backup name. If no backup has that name, `given` is taken as a StatefulSet's name, and the
+ * set's newest backup is chosen. With `moment` (RFC 3339, UTC), a backup qualifies only if it has no later writes.
  */
 export async function nameOf(store: BackupStore, given: string, moment?: string): Promise<string> {
   if ((await store.list(given)).has(given)) {

@@ -89,8 +89,8 @@ export interface ScheduleStatus {
   };
   readonly verifiedAt?: string;
   /**
-   * The backup requests that have already been handled: the last value of the run-now annotation, and the revision of
-   * the last rollout that was held for a backup.
+   * Keeps a request from triggering a backup twice. `annotation` is the last run-now value that was handled. `rollout`
+   * is the revision of the last rollout that waited for a backup.
    */
   readonly handled?: { readonly annotation?: string; readonly rollout?: string };
   readonly conditions?: PolicyStatus['conditions'];
@@ -115,7 +115,7 @@ export interface RunReport {
   readonly rtoSeconds?: number;
 }
 
-/** Returns what a schedule backs up, as the kind and name that make up the first argument of `perdure backup`. */
+/** Returns the kind and name of what a schedule backs up, as in `perdure backup KIND/NAME`. */
 export function subjectOf({ metadata, spec }: BackupSchedule): { readonly kind: string; readonly name: string } {
   const { statefulSet, deployment, helmRelease, selector } = spec.target ?? {};
   const own = metadata.name ?? '';

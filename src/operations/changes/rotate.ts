@@ -62,8 +62,7 @@ const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
   commandLine(`rotate sts/${sets[0]}`, options, { user });
 
 /**
- * Finds the account that the options ask for. Returns the account's Secret and a new rotation (`fresh`) with a
- * generated password.
+ * Finds the account to rotate. Returns its Secret, and `fresh`: an unsaved Rotation with a newly generated password.
  */
 async function identify(run: Run, { snapshot }: View, { name, user }: RotateOptions) {
   const { profile, facts, partners = [] } = snapshot;

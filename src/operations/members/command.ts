@@ -16,7 +16,7 @@ function overridesOf({
     PERDURE_PORT: port,
     PERDURE_USERNAME: secret?.usernameKey === undefined ? username : undefined,
     PERDURE_PASSWORD_FILE: passwordFile,
-    // Reduce the value to a valid variable name even if the CRD accepted it, because shell scripts evaluate the value.
+    // Sanitize the variable name, because shell scripts evaluate it. Do not rely on the CRD's validation alone.
     PERDURE_PASSWORD_VARIABLE: passwordVariable?.replace(/\W/g, '_'),
     PERDURE_TLS: tls === undefined ? undefined : (tls.enabled ?? true),
     PERDURE_TLS_CA: tls?.caFile,

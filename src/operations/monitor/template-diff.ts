@@ -7,8 +7,8 @@ const MAX_CHANGES = 40;
 const MASKED = /\.(env|httpHeaders)\[.*\]\.value$/s;
 
 /**
- * Flattens a value into paths. Named list items are keyed by name, so that an insertion is one change. A list of
- * strings is one value.
+ * Flattens a value into [path, text] pairs. List items are keyed by name where possible, as in `containers[db].image`,
+ * so that inserting an item does not shift the other paths. A list of strings is joined into one text.
  */
 function leavesOf(value: unknown, path: string): (readonly [string, string])[] {
   if (isRecord(value) && Object.keys(value).length > 0)

@@ -45,7 +45,10 @@ function rollsOut(workload: Subject, pod: Pod, world: World): boolean {
   return workload.kind !== 'StatefulSet' || (podManagementPolicy === 'Parallel' && revisionLabel(pod) !== '');
 }
 
-/** Changes the template of a pod that is not Ready. Empty for a bare pod, and for a Job, whose template is immutable. */
+/**
+ * Suggests a change to the template of an unready pod. Returns no fix for a bare pod, which has no template, or for a
+ * Job, whose template is immutable.
+ */
 export function templateFix(
   pod: Pod,
   world: World,

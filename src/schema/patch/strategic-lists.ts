@@ -43,8 +43,8 @@ function placesOf(list: List, mergeKey: string): Map<unknown, number> {
 }
 
 /**
- * Sorts the elements of a merged list. Elements that appear in `order` follow that order. The remaining elements come
- * only from the live list. They keep their relative positions in that list as far as possible.
+ * Sorts a merged list by `order`. Elements that `order` does not mention keep their relative positions from the `live`
+ * list, as far as possible.
  */
 export function ordered(merged: List, order: List, live: List, mergeKey: string): unknown[] {
   const named: { element: unknown; rank: number; key: unknown }[] = [];

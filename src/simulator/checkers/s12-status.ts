@@ -125,9 +125,9 @@ class Status implements Checker {
   }
 
   /**
-   * Returns each list of pods that the controller might have counted. The first list has only the set's own pods. The
-   * other lists add the adoptable orphans. An orphan can change after the controller sees it, so its later states are
-   * tried too.
+   * Returns the alternative lists of pods that the controller might have counted: the set's own pods, with or without
+   * the orphans that it can adopt. An orphan may change before it is adopted, so there are also lists with its later
+   * versions.
    */
   #membersOf(set: KubeObject, pods: readonly KubeObject[]): readonly (readonly KubeObject[])[] {
     const own = pods.filter((pod) => isMember(set, pod));

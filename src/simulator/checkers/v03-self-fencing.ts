@@ -50,8 +50,8 @@ class SelfFencing implements Checker {
   }
 
   /**
-   * Whether self-fencing must stop this container. This uses the pod's current state in the API, because the answer can
-   * change while the pod runs: a pod without PVCs may keep running once its StatefulSet no longer owns it.
+   * Whether self-fencing must stop this container. The answer can change while the pod runs, so this reads the latest
+   * Pod object. For example, a pod without PVCs becomes exempt when its StatefulSet orphans it.
    */
   #isFenced({ namespace, pod, podUid }: ContainerFact): boolean {
     const now = this.#context.history.now(podKey(namespace, pod));

@@ -90,8 +90,8 @@ const reset = (): Error => new Error('read ECONNRESET: connection reset by peer'
 
 const isWrite = ({ verb }: Call): boolean => verb !== 'get' && verb !== 'list';
 /**
- * Returns the key under which to look up one-off faults for this call. `Link.injectOnce` arms such a fault for the next
- * write to a resource. A read must not use the fault up, so its key is '', which matches no fault.
+ * The resource name to pass to `Link.isHitBy`. Reads use '', so that they do not consume a one-off fault that
+ * `Link.injectOnce` armed for the next write.
  */
 const faultTargetOf = (call: Call): string => (isWrite(call) ? call.target.resource : '');
 

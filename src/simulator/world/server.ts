@@ -108,7 +108,7 @@ export class SimulatedServer implements ServerAddress {
     return this.#store?.revision ?? 0;
   }
 
-  /** The served resources that are in use, for generic controllers. The catalog survives server restarts. */
+  /** The resources that generic controllers watch (see IN_USE). The catalog survives server restarts. */
   readonly catalog: ResourceCatalog = {
     list: () => {
       const all = this.#catalog?.list() ?? [];

@@ -14,10 +14,10 @@ interface SpdyOptions {
 
 /**
  * A SPDY/3.1 connection over any byte stream. Kubernetes clients speak SPDY after an HTTP upgrade.
- * The SPDY library of those clients (moby/spdystream) neither sends nor tracks flow-control window updates. This class
- * therefore never waits for a window update, and relies on the transport's backpressure. As a result, one slowly read
- * stream blocks the whole connection, as in upstream. The class does send window updates, in case the peer uses another
- * library that tracks them.
+ *
+ * Incoming flow-control window updates are ignored, because Kubernetes clients (moby/spdystream) never send them. The
+ * only backpressure is the transport's, so one slow reader blocks all streams, as in upstream. Outgoing window updates
+ * are still sent, for peers that use another SPDY library.
  */
 export class SpdyConnection implements StreamOwner {
   /** Resolves when the transport is closed, for whatever reason. */

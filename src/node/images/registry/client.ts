@@ -160,8 +160,8 @@ export class RepositoryClient {
   }
 
   /**
-   * Sends a request, and authenticates and repeats it if the registry responds with 401. `path` is either relative to
-   * the repository or a full URL that the registry supplied. If that URL is on another host, no credentials are sent.
+   * Sends a request. After a 401, authenticates and retries once. `path` is either relative to the repository, or a
+   * full URL that the registry supplied. Credentials are never sent to another host.
    */
   async #send(path: string, { headers, body, ...init }: Request): Promise<Response> {
     const url = new URL(path, `${this.#endpoint}/v2/${this.#repository}/`);

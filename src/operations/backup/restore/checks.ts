@@ -54,8 +54,8 @@ function throwIfFailed({ found }: DatabaseRun): void {
 }
 
 /**
- * Runs the verifiers (the integrity checks in the profile's `checks`) that belong to `stage`. Returns the row or key
- * counts that they predict for the restored database.
+ * Runs the profile's integrity checks ("verifiers") for one stage. A verifier can report how many rows or keys the
+ * restored database should have. Returns those counts.
  */
 async function runVerifiers(
   run: DatabaseRun,

@@ -37,8 +37,8 @@ function sectionsOf(text: string): ReadonlyMap<string, Section> {
 }
 
 /**
- * Reads AWS settings from the same places as the AWS CLI, and treats an empty variable as unset. Reading is not left to
- * the SDK, because the SDK ignores some of the settings, and because Perdure's own S3 code needs the values.
+ * Reads AWS settings from the environment and the config files, as the AWS CLI does. An empty variable counts as unset.
+ * The SDK's own lookup is not enough: it ignores some of these settings, and Perdure's S3 code needs the values too.
  */
 export function awsSettings(env: Environment, home: string, readIfThere: (path: string) => string | null): AwsSettings {
   const profile = env.AWS_PROFILE || 'default';

@@ -52,8 +52,8 @@ export function variableNames(container: Container, set: StatefulSet, world: Wor
 }
 
 /**
- * Returns a caveat that names the container's first `envFrom` source that was not read, if there is one. Such a source
- * could set any variable that `env` does not set.
+ * Returns a caveat if the container may have unknown variables, because an `envFrom` ConfigMap or Secret was not read.
+ * The caveat names the first such object.
  */
 export function unreadEnvFrom(container: Container, set: StatefulSet, world: World): Caveat | undefined {
   for (const { configMapRef, secretRef } of container.envFrom ?? []) {

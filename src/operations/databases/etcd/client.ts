@@ -14,8 +14,8 @@ function rethrow(error: Error): never {
 }
 
 /**
- * Runs etcdctl against one member. etcdctl normally runs directly, because the image may have no shell. A login does
- * need a shell: passwords are sent on stdin, where etcdctl does not read them, so a script has to pass them on.
+ * Runs etcdctl against one member. A shell is avoided where possible, because the image may have none. A password login
+ * needs one: Perdure sends the password on stdin, and a script must read it and pass it to etcdctl.
  */
 export async function etcdctl(session: Session, member: Peer, ...args: readonly string[]): Promise<string> {
   const { connection } = session;

@@ -28,7 +28,7 @@ export interface Progress {
 
 /** What observe.js prints about one server. */
 export interface Answer {
-  /** Absent for a primary outside the queried StatefulSets. */
+  /** The server's pod name. Absent if the server is a primary that runs outside the queried StatefulSets. */
   readonly pod?: string;
   readonly error?: string;
   readonly unauthorized?: boolean;

@@ -63,8 +63,9 @@ function serverOf(each: Responses): Server {
 }
 
 /**
- * Determines which standbys can acknowledge a commit, and how many must do so. In synchronous mode, Patroni replaces a
- * lost standby with another, and stops waiting if none is left. A standby is therefore required only in strict mode.
+ * Determines which standbys can acknowledge a commit, and how many must. With `synchronous_mode` alone, none is
+ * required: Patroni replaces a lost standby, and commits asynchronously if none is left. With
+ * `synchronous_mode_strict`, one is required.
  */
 function commitIn(own: Responses, all: readonly Responses[], config: Config, row: Row | undefined): Commit {
   const { senders } = serverOf(own);
