@@ -8,8 +8,8 @@ import { writeDurably } from './durable-file.ts';
 const LISTS = ['clusters', 'users', 'contexts'] as const;
 const CURRENT = 'current-context';
 /**
- * The name of a kubeconfig extension on Perdure's context. The extension records which context was current before the
- * merge. kubectl preserves extensions when it rewrites the file.
+ * The key under which the user's previous context is saved, so that `unmergeKubeconfig` can switch back to it. It goes
+ * in the `extensions` of Perdure's context, because kubectl preserves those when it rewrites the file.
  */
 const BEFORE = 'perdure.dev/before';
 

@@ -39,7 +39,7 @@ export interface ProxyWorld {
   readonly nodes: ReadonlySet<string>;
   /** The address that node ports listen on. */
   readonly nodePortAddress: string;
-  /** A second address at which pods and the host can reach node ports. It is null if they can use `nodePortAddress`. */
+  /** An extra address for node ports, used if pods or the host cannot reach `nodePortAddress`. Otherwise null. */
   readonly innerAddress: string | null;
   /** Services with a fixed endpoint and no EndpointSlice, by `namespace/name`. Used for the API server's Service. */
   readonly fixed: ReadonlyMap<string, { readonly address: string; readonly port: number }>;

@@ -138,9 +138,8 @@ function validateVersion(versions: readonly Json[], i: number, errors: FieldErro
   const selectable = version.selectableFields === undefined ? null : once('selectableFields');
   if (selectable !== null) {
     const at = `${selectable}.selectableFields`;
-    // Upstream moves a setting from `spec.versions[i]` up to `spec` if all versions share it. It then looks for the
-    // schema at the same level as `selectableFields`. If just one of the two was moved, upstream finds no schema there
-    // and rejects `selectableFields`. This code does the same.
+    // Reproduce an upstream quirk: `selectableFields` is rejected unless `fieldOf` gives it the same path as the
+    // schema. For example, it is rejected if all versions share one schema but have different `selectableFields`.
     if (schema !== undefined && selectable === fieldOf(versions, 'schema', i))
       validateSelectable(version.selectableFields, schema, at, errors);
     else if (selectable === 'spec') errors.invalid(at, '', 'may only be set when validations.schema is included');

@@ -65,6 +65,7 @@ function firstInvalid(bytes: Uint8Array): number {
       bad = middle - 1;
     }
   }
-  // Step back one byte, because the accepted prefix may end with the first byte of the invalid character.
+  // `good` may include the first byte of the invalid character, because the decoder accepts an unfinished sequence. So
+  // step back one byte.
   return Math.max(0, good - 1);
 }

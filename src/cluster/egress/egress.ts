@@ -18,9 +18,8 @@ export interface Egress {
 
 async function prepareHub(hub: string, { pods, serviceRange }: ClusterNetwork): Promise<void> {
   const network = { gateway: pods.gateway, serviceRange, hostAddresses: outerAddresses().filter((one) => isIPv4(one)) };
-  // The hub is the network namespace that holds the pod bridge. There, br_netfilter would pass pod-to-pod traffic
-  // through the egress relay's rules, so turn it off. Since Linux 5.3, this sysctl affects only the namespace in which
-  // it is set.
+  // Turn off br_netfilter in the hub, the network namespace of the pod bridge. Otherwise the egress rules would also
+  // apply to pod-to-pod traffic. The host is not affected: this sysctl has been per namespace since Linux 5.3.
   if (existsSync(`/proc/sys/${BRIDGE_FILTER}`)) {
     const failure = tryOut([
       ['join', namespaceFile(hub)],

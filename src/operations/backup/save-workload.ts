@@ -31,10 +31,10 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
 }
 
 /**
- * Whether to back up a clustered database by copying its claims, even though it has a backup driver. Copying is the
- * default whenever hooks or snapshots make the copy a valid backup. The default must stay, because users' scripts rely
- * on two advantages of a copy: one member or path can be restored on its own, and copying works in setups that the
- * driver refuses.
+ * Whether to copy a clustered database's claims instead of using its backup driver. A copy is preferred whenever hooks
+ * or snapshots can make it a valid backup. Do not change this default, because users' scripts rely on it:
+ * - A copy allows restoring a single member or path.
+ * - Copying works in setups that the driver refuses.
  */
 async function prefersClaims(context: Context, { set, profile }: Workload, options: SaveOptions): Promise<boolean> {
   if (profile?.clusterBackup === undefined) return false;

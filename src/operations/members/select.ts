@@ -41,9 +41,9 @@ export function containerFor(
 }
 
 /**
- * Returns the profile that the StatefulSet's annotation names. Without the annotation, the profile is chosen by
- * container image. If `containerName` is given, that container is examined. Otherwise containers that mount the set's
- * claims take precedence, and the rest are ignored as sidecars.
+ * Chooses a StatefulSet's profile from its annotation, or else from its container images. To avoid matching a sidecar,
+ * only containers that mount the set's claims are considered, if there are any. Pass `containerName` to consider that
+ * container instead.
  */
 export function profileFor(
   set: StatefulSet,

@@ -17,7 +17,7 @@ interface BackupOutcome {
   readonly gaps: readonly Reason[];
 }
 
-/** The work that a schedule must finish before its status shows whether its backups are good. */
+/** Describes the backup or restore test that is still outstanding. Null once the status holds the final results. */
 function pendingWork({ metadata, spec, status }: BackupSchedule): string | null {
   const request = metadata.annotations?.[RUN_NOW_ANNOTATION];
   if (status === undefined || (request !== undefined && request !== status.handled?.annotation))
@@ -65,7 +65,8 @@ async function whyPending(context: Context, { metadata, status }: BackupSchedule
 
 /**
  * Requests a backup and its restore test, and waits for both. Earlier runs do not count, because the store or the
- * database may have been replaced since. If `isNew`, the schedule was created with the request, so this only waits.
+ * database may have been replaced since. A new schedule (`isNew`) already has the run-now annotation, so it needs no
+ * request.
  */
 export async function firstBackup(
   context: Context,

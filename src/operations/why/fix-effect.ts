@@ -14,8 +14,8 @@ const about = (objects: readonly (Pod | PersistentVolumeClaim)[], text: (names: 
   objects.length === 0 ? [] : [text(listed(namesOf(objects)))];
 
 /**
- * A fix's effect on data: the effect that its cause declared, plus all other consequences of its commands. If data is
- * not known to be kept, that is reported as a risk.
+ * Works out what a fix does to data. Starts from the fix's own `data` label, and adds the effects of its commands, such
+ * as deleting a claim. An effect that cannot be determined counts as a risk.
  */
 function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
   const { deletesPods, deleted, removed, stopped, claims } = targetsOf(commands, world);

@@ -20,7 +20,10 @@ interface Acknowledged {
 const named = ({ key, revision, call }: Acknowledged): string =>
   `${call.verb} of ${key} by ${call.program}, acknowledged @${revision},`;
 
-/** Checks the store and its watchers: no acknowledged write is lost, no update overwrites an unseen one, and no event is missed. */
+/**
+ * Checks the store and its watchers: acknowledged writes survive, updates with a stale resourceVersion are not applied,
+ * and no watch event is missed.
+ */
 class StoreHolds implements Checker {
   readonly #context: CheckerContext;
   #revision = 0;

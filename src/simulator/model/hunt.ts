@@ -5,9 +5,9 @@ import { MUTANTS } from './mutants/index.ts';
 import type { Mutant } from './mutants/mutant.ts';
 
 /**
- * `hunt` checks only every 101st world (state of a StatefulSet and its pods), which is enough to expose the deliberate
- * bugs. From one world to the next, the first pod cycles through a list of states. If the stride were a multiple of
- * that list's length, the pod would always be sampled in the same state. A prime avoids that.
+ * `hunt` samples every 101st world (state of a StatefulSet and its pods), which is enough to catch the mutations. The
+ * number is prime because pod states repeat in cycles as the worlds are enumerated. A stride that is a multiple of the
+ * cycle length would always sample the first pod in the same state.
  */
 const SAMPLE = 101;
 

@@ -30,9 +30,9 @@ export const SAFETY_HEADERS = {
 } as const;
 
 /**
- * Guards against other web sites, which can make a browser send requests to loopback, even under the site's own name
- * (DNS rebinding). A site cannot forge the Host and Origin headers. Returns true if Host is this server, and Origin is
- * this server or absent.
+ * Accepts a request only if its Host header names this server, and its Origin does too or is absent. This blocks other
+ * web sites. They can make a browser send requests to loopback, directly or through DNS rebinding, but they cannot
+ * forge these headers.
  */
 export function isOwnRequest({ host, origin }: IncomingHttpHeaders, port: number): boolean {
   const isOwnHost = host === `${LOOPBACK}:${port}` || host === `localhost:${port}`;

@@ -13,8 +13,8 @@ interface Source {
   /** Whether this process is root and can chown files. */
   readonly root: boolean;
   /**
-   * Maps a file's host path to the UID and GID that the image gives the file. In rootless mode, Perdure cannot chown a
-   * volume's files from the host, so it collects their owners to apply inside the container.
+   * Looks up a file's UID and GID in the image, given its path on the host. Used in rootless mode, where files cannot
+   * be chowned from the host. The owners are applied later, inside the container.
    */
   readonly ownerOf: ((path: string) => readonly [number, number]) | null;
 }

@@ -37,8 +37,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   readonly moverImage: string | undefined;
   readonly keyFile: string | undefined;
   /**
-   * Set if this run undoes a failed in-place restore. `unused` means that no client has seen the data that the failed
-   * restore loaded, so this run replaces that data without saving it first.
+   * Set if this run undoes a failed in-place restore. The value says whether clients may have used the data from the
+   * failed restore. `unused` data is replaced without being saved first.
    */
   readonly undoes?: 'used' | 'unused' | undefined;
   /** Set during an in-place restore, until the new volumes are filled. */

@@ -37,9 +37,9 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // With `--accept-change NAME`, the user lets retention delete a backup that has data which newer backups lack. The
-  // acceptance extends to earlier backups of the same data. Mark the earlier backups before NAME. Otherwise a rerun
-  // after an interruption would find NAME already accepted, and would never mark the rest.
+  // Record `--accept-change NAME` in the store. The flag lets retention delete NAME and earlier backups of the same
+  // data, even though newer backups lack that data. NAME is marked last, in case this loop is interrupted: a rerun that
+  // found NAME marked would skip the others.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

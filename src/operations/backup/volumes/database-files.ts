@@ -81,8 +81,8 @@ export async function saveDatabaseFiles(
     const state = await backupMode.expect('stopped');
     onFixed();
     const both = [write('data', { member, command: files.rest, values: { state } }), readSnapshotsBack(mover)] as const;
-    // The caller discards the backup as soon as this function throws. So if the write or the read-back fails, wait
-    // until the other has stopped using the backup too.
+    // Let both tasks finish before throwing. On an error, the caller discards the backup at once, which would race with
+    // a task that is still running.
     await Promise.allSettled(both);
     const [data] = await Promise.all(both);
     return { data, databaseFiles: { ...snapshot, volumes: mounts.map(({ volume }) => volume) } };

@@ -30,7 +30,7 @@ export function sinceRestart({ restartCount, lastState }: ContainerStatus, world
 /** What follows the controller's name in a pod's name: a completion index, if any, and a random suffix. */
 const GENERATED_SUFFIX = /^(\d+-)?[a-z0-9]{5}$/;
 
-/** The names that a workload's pods have or had, as far as events mention them. */
+/** The names of a workload's current and former pods. Randomly generated names are collected from events. */
 export function podNamesInEvents(workload: Subject, world: World): readonly string[] {
   const { kind, namespace, name } = workload;
   if (kind === 'Pod') return [name];

@@ -1,5 +1,6 @@
--- The checks of pg_amcheck --heapallindexed, in a transaction that is rolled back, so that the extension is not left installed.
--- Before version 14 amcheck checks no tables. https://www.postgresql.org/docs/current/amcheck.html
+-- Runs the same checks as pg_amcheck --heapallindexed. The transaction is rolled back, so that the extension is not
+-- left installed. Before PostgreSQL 14, amcheck can check only indexes, not tables.
+-- https://www.postgresql.org/docs/current/amcheck.html
 begin isolation level repeatable read, read write;
 set local client_min_messages = error;
 set local session_replication_role = replica;
@@ -22,7 +23,8 @@ select to_regproc('verify_heapam') is not null as heaps, 0 as tables \gset
     end loop;
   end $$;
 \endif
--- amcheck does not notice rows that only an index still has, as after a table's file was cut short or zeroed.
+-- Count each table's rows twice: with a sequential scan, and with an index scan. If a table's file was truncated or
+-- zeroed, the lost rows are still in the index. amcheck does not detect that.
 set local enable_bitmapscan = off;
 set local max_parallel_workers_per_gather = 0;
 select count(set_config(name, 'off', true)) as ignored from pg_settings where name = 'jit' \gset

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Deletes the append-only file (AOF) that load.sh created, unless the server is writing to that file. A leftover AOF
-# would bring back outdated data if someone later turned appendonly on.
-# The file is in use if appendonly is on and there is no AOF directory. Redis 7 moves the AOF that it uses into such a
-# directory.
+# Deletes the append-only file (AOF) that load.sh created. A leftover AOF would bring back outdated data if someone
+# later turned appendonly on.
+# The file must stay if the server is writing to it, as Redis 6 does with appendonly on. Redis 7 and later write in
+# $aofDirectory instead.
 case $(cli INFO persistence) in *aof_enabled:1*) [ -d "$aofDirectory" ] || exit 0 ;; esac
 rm -f "$aof"

@@ -59,8 +59,8 @@ export const A3: CheckerDefinition = {
     return {
       on(entry) {
         if (entry.kind === 'write' && entry.event.key.startsWith('apps/statefulsets/')) {
-          // Remember when each member was last surplus, that is, had an ordinal of `spec.replicas` or higher. Use the
-          // spec from before this write, which was in effect until now.
+          // Record the last time at which each member was surplus (ordinal >= `spec.replicas`). The old spec applied
+          // until this write, so the members that it made surplus get the current time.
           const { metadata, spec } = entry.event.previous?.value ?? entry.event.entry.value;
           for (let at = spec.replicas; at < 10; at++) surplusAtMs.set(`${metadata.name}-${at}`, clock.monotonic());
         }
