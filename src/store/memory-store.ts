@@ -28,7 +28,7 @@ interface StoreOptions {
   readonly backend: Backend;
   readonly history?: HistoryLimits;
   /**
-   * Schedules a commit. By default, the commit runs at the end of the current event loop turn. A cluster passes a
+   * Schedules a commit. By default, the commit runs in a microtask. A cluster passes a
    * function that waits longer, to batch more writes.
    */
   readonly schedule?: (commit: () => void) => void;

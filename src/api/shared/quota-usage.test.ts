@@ -82,6 +82,10 @@ it('takes in what all scopes of a quota name', () => {
     false,
     true,
   ]);
+  const requesting = (name: string) => [{ resources: { requests: { [name]: '1' } } }];
+  const isBestEffort = (spec: object) => has({ scopes: ['BestEffort'] }, pod({}, spec));
+  expect(isBestEffort({ containers: requesting('ephemeral-storage'), initContainers: [] })).toBe(true);
+  expect(isBestEffort({ containers: [{}], initContainers: requesting('cpu') })).toBe(false);
   expect(has({ scopes: ['NotBestEffort'] }, pod(), { group: '', plural: 'services' })).toBe(false);
   expect([has(term('In', ['urgent']), urgent), has(term('In', ['urgent']))]).toEqual([true, false]);
   expect([has(term('NotIn', ['urgent']), urgent), has(term('Exists'), urgent)]).toEqual([false, true]);

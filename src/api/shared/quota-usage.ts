@@ -10,6 +10,7 @@ import {
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { podRequests } from './pod-requests.ts';
+import { qosClass } from './qos.ts';
 
 /** Usage by ResourceQuota resource name, as canonical quantities. */
 export type Usage = Record<string, string>;
@@ -158,12 +159,7 @@ interface ScopeTerm {
   readonly values?: readonly string[];
 }
 
-function isBestEffort(pod: KubeObject): boolean {
-  return (pod.spec?.containers ?? []).every(
-    (c: { resources?: { requests?: object; limits?: object } }) =>
-      Object.keys(c.resources?.requests ?? {}).length === 0 && Object.keys(c.resources?.limits ?? {}).length === 0,
-  );
-}
+const isBestEffort = (pod: KubeObject): boolean => qosClass(pod.spec ?? {}) === 'BestEffort';
 
 function hasPriorityClass(pod: KubeObject, { operator, values = [] }: ScopeTerm): boolean {
   const name: string = pod.spec?.priorityClassName ?? '';

@@ -10,18 +10,18 @@ it('keeps so many finished pods; evicted ones go first, then the oldest; what ru
   const client = new MemoryClient(clock);
   await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'n' }, spec: {} });
   const pods = { ...PODS, namespace: 'ns' };
-  const create = async (name: string, status: object) => {
+  const create = async (name: string, status: object, nodeName = 'n') => {
     await client.create(pods, {
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name },
-      spec: { nodeName: 'n', containers: [] },
+      spec: { nodeName, containers: [] },
       status,
     });
     await clock.advance(60_000);
   };
   await create('running', { phase: 'Running' });
-  await create('older', { phase: 'Failed' });
+  await create('older', { phase: 'Failed' }, '');
   await create('old', { phase: 'Succeeded' });
   await create('new', { phase: 'Succeeded' });
   await create('evicted', { phase: 'Failed', reason: 'Evicted' });

@@ -58,7 +58,7 @@ export function createPodGarbageCollector(
     if (pod === undefined) return undefined;
     const nodeName = pod.spec.nodeName ?? '';
     if (nodeName === '') {
-      if (isTerminating(pod)) await fail(pod, false);
+      if (isTerminating(pod) || isFinished(pod)) await fail(pod, false);
       return undefined;
     }
     if (nodes.get(undefined, nodeName) === undefined) {

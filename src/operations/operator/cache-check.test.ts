@@ -4,12 +4,12 @@ import { ManualClock } from '../../client/testing/manual-clock.ts';
 import { checkCaches } from './cache-check.ts';
 
 /** What the check reports in three minutes, with 20 policies and caches at revision 5. */
-async function reported(readMs: number, revisionOfLastSet: string): Promise<string[]> {
+async function reported(readMs: number, revisionOfLastSet: string, last?: object): Promise<string[]> {
   const clock = new ManualClock();
   const object = (name: string, resourceVersion = '5') => ({
     metadata: { namespace: 'n', name, uid: name, resourceVersion },
   });
-  const items = Array.from({ length: 20 }, (_, i) => object(`db${i}`));
+  const items = Array.from({ length: 20 }, (_, i) => ({ ...object(`db${i}`), ...(i === 19 && last) }));
   const client = {
     list: async () => ({ items }),
     get: (_: unknown, name: string) =>
@@ -29,6 +29,11 @@ it('keeps the Lease while each of many reads gets a response', async () => {
 
 it('notices a missed change of any StatefulSet', async () => {
   expect(await reported(2000, '6')).toEqual(['a watch has missed a change of StatefulSet n/db19']);
+});
+
+it('notices a missed change of a StatefulSet that a policy lists', async () => {
+  const policy = { metadata: { namespace: 'n', name: 'all', resourceVersion: '5' }, spec: { sets: ['other', 'db19'] } };
+  expect(await reported(2000, '6', policy)).toEqual(['a watch has missed a change of StatefulSet n/db19']);
 });
 
 it('gives up when a read gets no response', async () => {

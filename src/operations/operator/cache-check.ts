@@ -6,6 +6,7 @@ import { listInPages } from '../../client/paged-list.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
+import { setsOf } from '../base/data-policy.ts';
 import { DATA_POLICIES } from '../policy/index.ts';
 
 /**
@@ -44,15 +45,17 @@ async function readLive({ client, informers }: CacheCheckOptions, timely: Timely
   const policies = informers.informer(DATA_POLICIES);
   const sets = informers.informer(STATEFUL_SETS);
   const cachedBefore = policies.list().map(versionOf);
-  const { items } = await timely(listInPages(client, DATA_POLICIES, versionOf));
+  const withSets = (policy: KubeObject) => ({ ...versionOf(policy), names: setsOf(policy) });
+  const { items } = await timely(listInPages(client, DATA_POLICIES, withSets));
   const liveSets: ReturnType<typeof versionOf>[] = [];
-  for (const { key } of items) {
-    const { namespace, name } = splitKey(key);
-    try {
-      liveSets.push(versionOf(await timely(client.get({ ...STATEFUL_SETS, namespace }, name))));
-    } catch (error) {
-      if (!isStatus(error, 'NotFound')) throw error;
-    }
+  for (const { key, names } of items) {
+    const { namespace } = splitKey(key);
+    for (const name of names)
+      try {
+        liveSets.push(versionOf(await timely(client.get({ ...STATEFUL_SETS, namespace }, name))));
+      } catch (error) {
+        if (!isStatus(error, 'NotFound')) throw error;
+      }
   }
   const uids = new Set(items.map(({ uid }) => uid));
   const deleted = cachedBefore.filter(({ uid }) => !uids.has(uid));
