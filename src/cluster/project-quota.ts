@@ -6,8 +6,8 @@ const KIBIBYTE = 1024;
 /** Project IDs are 32-bit. */
 const NUMBERS = 2 ** 32;
 /**
- * A quota tool can succeed without setting any limit, so each quota is verified against the size that statfs reports.
- * This is the tolerance of that comparison, since sizes are rounded to blocks.
+ * How far the size that statfs reports may differ from the quota, due to rounding to blocks. `limit` compares the two
+ * because a quota tool can succeed without setting any limit.
  */
 const ROUNDING_BYTES = 64 * KIBIBYTE;
 

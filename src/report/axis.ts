@@ -10,8 +10,8 @@ export interface PlacedPanel extends Span {
 
 const GAP = 1;
 /**
- * This fraction of the plot's width is divided equally among the panels, regardless of their durations. The panel of a
- * short period therefore stays legible.
+ * The fraction of the plot's width that the panels share equally, so that even short periods stay legible. The rest of
+ * the width is divided according to the panels' durations.
  */
 const EQUAL_SHARE = 0.5;
 

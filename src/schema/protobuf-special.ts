@@ -6,8 +6,8 @@ import type { Scalar, StructInfo } from './types.ts';
 type MessageReader = (struct: StructInfo, reader: ProtobufReader) => unknown;
 
 /**
- * Reads all fields of a small message into a map from field number to occurrences. Each occurrence is a varint
- * (`number`) or a reader for its bytes (`inner`). If a scalar field occurs more than once, callers use the last value.
+ * Reads a small message into a map from each field number to the field's values. A varint's value is in `number`. A
+ * length-delimited value can be read from `inner`. If a scalar field has several values, the last one wins.
  */
 function fieldsOf(reader: ProtobufReader): Map<number, { readonly number: number; readonly inner: ProtobufReader }[]> {
   const fields = new Map<number, { number: number; inner: ProtobufReader }[]>();

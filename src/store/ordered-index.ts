@@ -1,6 +1,6 @@
 import type { Entry } from './store.ts';
 
-/** Holds a key's position in the sorted index, so that the key's entry can be replaced without a search. */
+/** A cell that the key map and the sorted pages share. Replacing its `entry` updates both, without a search. */
 interface Slot {
   readonly key: string;
   entry: Entry;

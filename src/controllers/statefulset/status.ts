@@ -35,9 +35,9 @@ export function aggregateStatus(observed: Observed, pods: readonly Pod[], now: n
 }
 
 /**
- * Decrements currentReplicas for each pod deleted for an update, whatever its revision (apps/v1 StatefulSetStatus). A
- * deleted pod that was at neither the current nor the update revision was never included in currentReplicas, so the
- * subtraction can go below zero. The result is clamped, because the API server rejects negative values.
+ * Subtracts the pods that were just deleted for an update from currentReplicas (apps/v1 StatefulSetStatus). This
+ * includes pods of older revisions, which currentReplicas never counted. The result is therefore clamped at zero,
+ * because the API server rejects negative values.
  */
 export function withoutUpdated(status: StatefulSetStatus, updateDeletes: number): StatefulSetStatus {
   return { ...status, currentReplicas: Math.max(0, status.currentReplicas - updateDeletes) };

@@ -57,9 +57,10 @@ function protect({ metadata: { finalizers = [] } }: VolumeSnapshot): SnapshotSte
 }
 
 /**
- * Decides the next step for a terminating VolumeSnapshot. Nothing happens while a PVC is being restored from the
- * snapshot. After that, a VolumeSnapshotContent with the Delete policy is deleted before the snapshot's finalizers are
- * removed.
+ * Decides the next step for a terminating VolumeSnapshot. The steps are:
+ * 1. Wait until no PVC is being restored from the snapshot.
+ * 2. Delete the VolumeSnapshotContent, if its deletionPolicy is Delete.
+ * 3. Remove the snapshot's finalizers.
  */
 function decideEnd(
   { metadata: { finalizers = [] } }: VolumeSnapshot,

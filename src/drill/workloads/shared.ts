@@ -31,7 +31,7 @@ export const envInput = (env: Settings): string =>
     .map(([name, value]) => `${name}=${value}\n`)
     .join('')}\n`;
 
-/** Runs a client script in a member, against that member, and returns its output. */
+/** Runs a client script in a member's pod, connected to that pod's own server. Returns the script's output. */
 export const runClient = (
   session: Session,
   member: Peer,
@@ -68,8 +68,8 @@ export function numbersIn(output: string, prefix = ''): readonly number[] {
 }
 
 /**
- * Builds one request of the line protocol that the drill's scripts and custom workloads use. The client answers `WORD`
- * with `ok WORD`, `refused WORD …` or `unknown WORD …`.
+ * Builds one request for a client script, and the parser for its reply. The request is a line with one word, such as
+ * `42`. The reply is `ok 42`, `refused 42 …` or `unknown 42 …`. Custom workloads use the same protocol.
  */
 export const lineExchange = (word: string | number): Exchange => ({
   send: `${word}\n`,

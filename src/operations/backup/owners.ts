@@ -20,7 +20,7 @@ const CLUSTER_WIDE = [
 const WITHIN_NAMESPACE =
   /^(meta\.helm\.sh\/.*|app\.kubernetes\.io\/managed-by|kubectl\.kubernetes\.io\/last-applied-configuration)$/;
 
-/** Whether a label or annotation key is one by which a deployment tool claims an object in any namespace. */
+/** Whether a label or annotation key marks an object as owned by a tool that works across namespaces. */
 export const isOwnerMark = (key: string): boolean => CLUSTER_WIDE.some((mark) => mark.test(key));
 
 export type Marks = Pick<KubeObject['metadata'], 'labels' | 'annotations'>;

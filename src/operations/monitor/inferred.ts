@@ -55,7 +55,8 @@ function earlierPods({ name, pod }: MemberNow, events: readonly Event[]): readon
 }
 
 /**
- * Infers the periods during which pods were already Ready before they were sampled, from each sample's `readySinceMs`.
+ * Extends the history backwards from each sample of a Ready pod, to the time at which the pod became Ready. An interval
+ * never reaches back past the previous sample.
  */
 export const readyBefore = (samples: readonly Sample<PodSample>[]): MemberInterval[] =>
   samples.flatMap(({ atMs: toMs, value }, index): MemberInterval[] => {

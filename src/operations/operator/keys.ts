@@ -44,8 +44,8 @@ const serves = (certificate: X509Certificate, hosts: readonly string[], untilMs:
   hosts.every((host) => (isIP(host) === 0 ? certificate.checkHost(host) : certificate.checkIP(host)) !== undefined);
 
 /**
- * Issues new CA and serving certificates. The CA keeps its private key, so an API server accepts both the old and the
- * new serving certificate, whichever CA bundle it has cached.
+ * Issues new CA and serving certificates, reusing the CA's private key. The old and new CA certificates are therefore
+ * interchangeable, so an API server that has cached the old one keeps working.
  */
 function renewed(old: Keys, hosts: readonly string[], nowMs: number): Keys {
   const around = () => ({ nowMs, serial: randomBytes(16) });

@@ -5,7 +5,7 @@ import { type Reason, reason, reasons } from '../base/reason.ts';
 import { counted, listed } from '../base/text.ts';
 import { HOW_TO_QUERY } from '../members/reasons.ts';
 
-/** A reason for the status or the timeline. */
+/** A `Reason` with its subject, as recorded in a DataPolicy's status or timeline. */
 export interface Statement extends Reason {
   /** The name of the pod or StatefulSet that the statement is about. */
   readonly subject: string;

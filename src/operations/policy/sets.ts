@@ -1,5 +1,6 @@
-// A database may consist of several StatefulSets. Each decision of its policy is about one of them (`facts`), and the
-// others are called `partners`. A partner is `governed` if the policy lists it.
+// A database may consist of several StatefulSets, but its policy works on one at a time. In a snapshot, `facts`
+// describes that one, and `partners` has the others. A partner is `governed` if the policy lists it, as opposed to
+// having been discovered by its labels.
 import { IDLE_PARTITION, type PolicyStatus } from '../base/data-policy.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
@@ -24,7 +25,7 @@ export const allMembers = ({ facts, partners = [] }: ObjectSnapshot): readonly M
 
 const owns = (facts: SetFacts, member: string | undefined): boolean => ordinalIn(facts.set, member ?? '') >= 0;
 
-/** The same snapshot, seen from the StatefulSet of this member. */
+/** Returns the snapshot with this member's StatefulSet as `facts`. The previous `facts` becomes a partner. */
 export function focusOn<T extends ObjectSnapshot>(member: string | undefined, snapshot: T): T {
   const { facts, partners = [] } = snapshot;
   const owner = partners.find((partner) => partner.governed && owns(partner.facts, member));

@@ -4,8 +4,8 @@ import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Call } from '../network/network-client.ts';
 
 /**
- * Computes upstream's definitions for StatefulSets, pods and PVCs from the API objects alone. The checkers use this
- * module instead of the controller's own helpers, so that they do not share the controller's bugs.
+ * Reimplements upstream's rules for StatefulSets, pods and PVCs, such as when a pod is available. The checkers avoid
+ * the controller's own helpers, so that they do not share its bugs.
  */
 
 /** Labels that the controller sets on the objects it creates. */

@@ -22,9 +22,8 @@ class Truth implements Checker {
   /** The storage that was kept after its API object was deleted, because the policy was Retain. */
   readonly #left = new Set<string>();
   /**
-   * The names of the volumes and snapshots that have had an API object at some time. If a PVC is deleted during
-   * provisioning, its storage may be left behind without ever getting an API object. Upstream has the same leak, so the
-   * leak check ignores storage that is not in this set.
+   * The volumes and snapshots that have ever had an API object. Only these are checked for leaked storage. Other
+   * storage can leak, as it does upstream, if a PVC is deleted before its PersistentVolume is created.
    */
   readonly #known = new Set<string>();
 

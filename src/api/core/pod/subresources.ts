@@ -44,8 +44,8 @@ const ephemeralContainers: UpdateStrategy = {
 };
 
 /**
- * Returns `info` with a `struct`, which describes the fields of the request body. A subresource needs this if its body
- * is not a Pod but, for example, an Eviction. `struct` is a getter, so that it is not built at startup.
+ * Adds the type of the request body to a subresource whose body is not a Pod, such as eviction. The type is built on
+ * first use, to keep startup fast.
  */
 function withStruct(info: SubresourceInfo, structName: string): SubresourceInfo {
   return Object.defineProperty({ ...info }, 'struct', { enumerable: true, get: () => structOf(structName) });

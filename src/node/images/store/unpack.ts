@@ -83,8 +83,8 @@ export async function unpackLayer(
 const FILES_PER_BATCH = 50_000;
 
 /**
- * Copies a layer's files whose owner is not root into `folder`. Each copy is owned by the subordinate ID that
- * represents the file's owner in a rootless container.
+ * Copies the files that belong to non-root users from a layer into `folder`. The copies get subordinate IDs (subuid(5))
+ * as their owners, so that a rootless container sees the owners that the image specifies.
  */
 export async function giveToOwners(
   layer: string,

@@ -1,8 +1,8 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * Host mounts of these file system types are left out of containers that run on the host's files:
- * - types that hold no binaries;
+ * Some containers use the host's files instead of an image. They do not get host mounts of these types:
+ * - file systems that hold no binaries;
  * - kernel file systems, which a container mounts itself;
  * - network file systems, where an unreachable server would block every container start.
  */

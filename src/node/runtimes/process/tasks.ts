@@ -53,8 +53,8 @@ export function begin(
 }
 
 /**
- * Returns an executable path of the shim. If the installed file is not executable, `runnableShim` needs a directory to
- * copy it into, so this function creates a temporary one. Call `giveBack` when done, to delete that directory.
+ * Returns a path from which the shim can be run. If the installed file is not executable, this is a temporary copy.
+ * Always call `giveBack` afterwards to clean up.
  */
 export function borrowShim(): { readonly shim: string; readonly giveBack: () => void } {
   const own = mkdtempSync(join(tmpdir(), 'perdure-shim-'));

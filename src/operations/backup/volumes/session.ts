@@ -13,8 +13,8 @@ import { type MoverOptions, Movers } from './mover.ts';
 
 interface SessionState extends JournalState {
   /**
-   * The post hook that still has to run. A backup that is killed between its hooks would leave the application frozen.
-   * So the post hook is recorded here before the pre hook starts, and the next backup runs any hook that it finds here.
+   * The post hook that still has to run. It is recorded before the pre hook freezes the application. If this backup is
+   * then killed, the next backup finds the hook here and runs it.
    */
   readonly postHook?: { readonly pod: string; readonly uid: string; readonly hook: Hook } | undefined;
 }

@@ -42,8 +42,8 @@ export function isBrokenUpdate(facts: SetFacts, world: World): boolean {
 const SAME_SECOND_MS = 1000;
 
 /**
- * Whether the pod has never been Ready, judged by its Ready condition not having changed since the pod started. The
- * opt-in `stuck-rollout: replace-never-ready` replaces only such pods.
+ * Whether the pod has never been Ready. This is assumed if its Ready condition has not changed since the pod started.
+ * The opt-in `stuck-rollout: replace-never-ready` replaces only such pods.
  */
 export function neverReady(pod: Pod): boolean {
   const changed = parseTime(conditionOf(pod, 'Ready')?.lastTransitionTime);

@@ -31,7 +31,7 @@ export interface Server extends Peer {
   outdatedAmong(holders: readonly string[]): Promise<string>;
 }
 
-/** Runs `work` with the safety checks directed at one of the database's StatefulSets. */
+/** Runs `work` with the journal's `focus` set, so that `look` reads the StatefulSet of that name. */
 export async function inSet<T>({ journal }: Run, focus: string, work: () => Promise<T>): Promise<T> {
   journal.state = { ...journal.state, focus };
   const result = await work();

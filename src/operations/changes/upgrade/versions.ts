@@ -15,8 +15,8 @@ export interface ReleaseRules {
   /** The previous upgrade must be finalized before the next can start. */
   readonly needsOwnFormat?: boolean;
   /**
-   * `series` is the first release series in which every member reports a data format. An older member that reports no
-   * format cannot be upgraded to that series or a later one. `advice` then tells the user what to do.
+   * Upgrading to `series` or later requires every member to report its data format. If a member reports none, the
+   * upgrade is refused with `advice`. For example, Kafka 4 requires KRaft rather than ZooKeeper.
    */
   readonly formatSince?: { readonly series: string; readonly advice: string };
   /** Whether even a patch upgrade is irreversible. */

@@ -63,7 +63,7 @@ export const heapTooLarge = check({
       // The heap size may be set in several places, and we cannot tell which setting the image's start script uses.
       // Take the smallest value, because the heap is at least that large.
       const [heap] = [...[commandLine(container), ...variables].join(' ').matchAll(HEAP)]
-        // A size without a unit means megabytes in a start script's setting, but bytes in a JVM option.
+        // The default unit is bytes for `-Xmx`, and megabytes for a variable such as MAX_HEAP_SIZE.
         .map(([, setting, size, unit = setting === '-Xmx' ? '' : 'm']) => ({
           text: size + unit,
           bytes: Number(size) * (UNIT_BYTES[unit.toLowerCase()] ?? 1),

@@ -21,8 +21,8 @@ export const onFiles = (...scripts: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1', ROWS, target, ...scripts], '{locations}');
 
 /**
- * Runs a Redis command, and fails if the reply is an error. redis-cli exits with 0 even after an error reply if the
- * command comes from stdin. The script therefore passes `--no-raw`, which prefixes such a reply with "(error)".
+ * Runs a Redis command, and fails if the reply is an error. When redis-cli reads commands from stdin, its exit status
+ * does not reveal errors. The script instead looks for the prefix "(error)", which `--no-raw` turns on.
  */
 const QUERY = `reply=$(printf '%s\\n' "$1" | cli -c --no-raw -n "\${2:-0}")
 reply=$(printf '%s\\n' "$reply" | sed '/^-> Redirected/d')

@@ -5,8 +5,8 @@ import type { Themes } from '../cluster.ts';
 import { NAMESPACE } from '../lookup.ts';
 
 /**
- * A scripted user scenario that runs after faults have stopped. Faults hide some bugs, because a restarted controller relists
- * everything and finds the changes that it missed. No restart happens during a scene, so checkers can verify its outcome.
+ * A scripted user scenario that runs after faults have stopped. Scenes catch bugs that faults would hide: if a
+ * controller misses a change, a crash and restart makes it relist and catch up. Nothing restarts during a scene.
  */
 export interface Scene {
   readonly name: string;
@@ -16,9 +16,7 @@ export interface Scene {
   run(stage: Stage): Promise<void>;
 }
 
-/**
- * Label on objects that belong to a scene. The cleanup in ../repair.ts runs at the same time, and skips labeled pods.
- */
+/** Marks a scene's objects. It protects the scene's pods from the concurrent cleanup in ../repair.ts. */
 export const OF_A_SCENE = 'example.com/scene';
 export const MARK: Readonly<Record<string, string>> = { [OF_A_SCENE]: 'true' };
 

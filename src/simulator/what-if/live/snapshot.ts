@@ -23,7 +23,7 @@ import { inferClasses, inferNodes, inferPriorityClasses, inferVolumes } from './
 const PRIORITY_CLASSES: ResourceId = { group: 'scheduling.k8s.io', version: 'v1', resource: 'priorityclasses' };
 const PAGE = 500;
 
-/** The resources on a node that are requested by pods that are not simulated. */
+/** The total resource requests of a node's pods that are left out of the simulation. */
 export interface Taken {
   readonly milliCpu: number;
   readonly memory: number;

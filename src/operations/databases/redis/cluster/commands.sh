@@ -10,7 +10,7 @@ case $1 in
     for _ in 1 2 3 4 5 6; do sleep 1; case $(cli ROLE) in master*) exit 0 ;; esac; done
     echo 'CLUSTER FAILOVER timed out' >&2; exit 1 ;;
   reshard | fix)
-    # Check for an earlier batch of slot moves, which keeps running even if its exec request has ended.
+    # Refuse to run while an earlier batch of slot moves is in progress. A batch can outlive its exec request.
     for process in /proc/[0-9]*; do
       if { read -r name <"$process/comm"; } 2>/dev/null && [ "$name" = "$client" ] && grep -qs -e --cluster "$process/cmdline"; then
         echo "another $client --cluster command is still running" >&2; exit 1

@@ -56,8 +56,8 @@ async function observe(session: Session): Promise<Record<string, Report>> {
 }
 
 /**
- * Makes the Sentinels forget `id`, the ID of a Sentinel that was removed or has restarted with a new ID. A Sentinel
- * remembers its peers until it is reset. Each call resets at most one Sentinel that still lists `id`.
+ * Makes the Sentinels forget a peer ID that is no longer in use. A Sentinel forgets peers only when it is reset. Each
+ * call resets at most one Sentinel, so the action repeats until none lists `id`.
  */
 const forget: Action = async (session, { id }) => {
   const { all, others } = await survey(session);
