@@ -44,8 +44,8 @@ export class LeaderElection {
   #timer: Timer | null = null;
   #leading = false;
   /**
-   * This counter is incremented when the Lease is released. If an election round is still in flight at that point, the
-   * round notices the new value, and then neither takes leadership nor schedules another round.
+   * Incremented by `#release`, to cancel any `#round` in flight. A round that finds the value changed neither takes
+   * leadership nor schedules another round.
    */
   #epoch = 0;
   #seen = { record: '', at: 0 };

@@ -9,8 +9,8 @@ const run = promisify(execFile);
 const IN_ENGLISH = { env: { ...process.env, LC_ALL: 'C' } };
 
 /**
- * The sets of cp options to try, in order. The first needs GNU cp, and uses reflinks and keeps sparse files sparse. The
- * fallback still preserves links, owners, modes and times.
+ * The cp options to try, in order. The first set makes reflinks and preserves sparse files, but needs GNU cp. Plain
+ * `-a` still preserves links, owners, modes and times.
  */
 const OPTIONS = [['-a', '--reflink=auto', '--sparse=auto'], ['-a']];
 

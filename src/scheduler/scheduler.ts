@@ -40,9 +40,9 @@ const NO_PLUGINS: ReadonlySet<string> = new Set();
 /** The number of pods to schedule before yielding the event loop, so that the API server stays responsive. */
 const PODS_PER_TURN = 64;
 /**
- * How many pods one retry counts as toward PODS_PER_TURN. A retried pod is waiting for something to change, such as a
- * node becoming ready, and until then each retry only produces another event and status write. This weight makes the
- * scheduler yield sooner, so that other components in the same process can make that change.
+ * A retry counts as this many pods toward PODS_PER_TURN, so that the scheduler yields sooner. A retried pod usually
+ * waits for another component in this process, such as a node agent. Until that component gets to run, retries only
+ * produce more events and status writes.
  */
 const RETRY_COUNTS = 16;
 

@@ -43,8 +43,8 @@ export async function linkToEtcd(etcd: string, timeoutMs = TIMEOUT_MS): Promise<
 }
 
 /**
- * Rejects when the etcd stub exits and does not come back, which means that the stored objects are gone. The caller
- * then ends the API server, because the parent process that would normally do so may have died along with the stub.
+ * Watches the etcd stub, and rejects if it exits and does not come back. The stored objects are then gone, so the
+ * caller shuts the API server down. It cannot leave that to the parent process, which may have died too.
  */
 export async function followEtcd(etcd: string, link: Link, timeoutMs = TIMEOUT_MS): Promise<never> {
   for (let current = link; ; current = await linkToEtcd(etcd, timeoutMs)) await current.ended;

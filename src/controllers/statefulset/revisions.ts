@@ -56,8 +56,8 @@ export function holdsTemplate(revision: ControllerRevision, set: StatefulSet): b
 }
 
 /**
- * Builds a ControllerRevision. The hash in its label uses `firstCount`, the collision count of the first attempt. The
- * hash in its name uses `count`, which increases after each name collision.
+ * Builds a ControllerRevision. If its name is taken, the caller retries with a higher collision count (`count`), which
+ * changes the hash in the name. The hash in the label does not change, because it uses `firstCount`.
  */
 export function newRevision(set: StatefulSet, number: number, firstCount: number, count: number): ControllerRevision {
   const bytes = templateBytes(set.spec.template);

@@ -136,9 +136,8 @@ function workload(flavor: Flavor): Workload {
         SLOW,
       );
       const settings = variablesIn(output.replace(/^(\w+)\t/gm, '@$1='));
-      // The semi-sync and group replication variables exist only if their plugins are loaded, and a rule is skipped if
-      // its variable is missing. A server with neither plugin should still be advised to enable semisynchronous
-      // replication, so add a placeholder value.
+      // If neither plugin is loaded, report semi-sync as "not installed". Otherwise its variable would be missing, and
+      // the rule that recommends semisynchronous replication would be skipped.
       const hasPlugin = Object.keys(settings).some((name) => /^(rpl_semi_sync|group_replication)_/.test(name));
       return hasPlugin ? settings : { ...settings, rpl_semi_sync_source_enabled: 'not installed' };
     },

@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '../../base/clock.ts';
 
 /**
- * The longest time that the timer sleeps, equal to the longest restart backoff. Wake-up times are wall clock times. If
- * the clock briefly jumps back an hour, a timer that is set just then would fire an hour late. With this limit, the
- * pod's worker wakes sooner and reads the clock again.
+ * Caps a timer's delay, in case the wall clock jumps. For example, a delay computed while the clock is briefly an hour
+ * behind would be an hour too long. With the cap, the worker wakes sooner and reads the clock again. The value equals
+ * the longest restart backoff.
  */
 const LONGEST_SLEEP_MS = 300_000;
 

@@ -151,10 +151,7 @@ export class Preparation {
     }
   }
 
-  /**
-   * Releases the network of a halted pod, that is, a pod whose containers the node stopped without terminating it.
-   * Returns whether a network was released.
-   */
+  /** Releases the pod's network after `PodWorker.halt` has stopped its containers. Returns whether it did so. */
   async releaseSandbox(): Promise<boolean> {
     const { runtime } = this.#host;
     await this.#creatingSandbox;

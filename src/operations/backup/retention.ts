@@ -13,8 +13,8 @@ export const newestBefore = (backups: readonly Backup[], moment: string): Backup
   byAge(backups).find(({ status }) => parseTime(status.endedAt ?? status.holdsUntil) <= parseTime(moment));
 
 /**
- * Whether a backup is good. A good backup's bytes were verified from source to store, and its latest restore test, if
- * any, did not fail. Version 1 of the backup format has no checksum from the source, so such a backup never passes.
+ * Whether a backup can be trusted. Its stored bytes must have been verified against a checksum taken at the source. Its
+ * latest restore test, if any, must not have failed. Backups in format 1 lack that checksum, so they never pass.
  */
 export const hasPassed = ({ status }: Backup): boolean =>
   status.source !== undefined && (status.readBack === true || status.verifiedAt !== undefined) && !status.testFailedAt;

@@ -33,9 +33,9 @@ export interface ResizeOptions extends ChangeOptions, CopyOptions {
 }
 
 /**
- * Whether a claim must grow or shrink to reach `size`. Growing is judged by the capacity, because a failed expansion
- * leaves the request above the capacity. Shrinking is judged by the request, because a driver may round the capacity
- * up.
+ * Whether a claim must grow or shrink to reach `size`.
+ * - It must grow if its capacity is smaller. The request would mislead, because a failed expansion leaves it raised.
+ * - It must shrink if its request is larger. The capacity would mislead, because a driver may round it up.
  */
 function directionOf(claim: KubeObject, size: string): 'grow' | 'shrink' | null {
   const [capacity, request] = [capacityOf(claim), requestOf(claim)].map((each) => compareQuantity(each, size));

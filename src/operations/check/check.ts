@@ -56,8 +56,8 @@ const podsOf = (sets: readonly StatefulSet[], world: World): readonly Pod[] =>
   sets.flatMap((set) => setFacts(set, world).members.flatMap(({ pod }) => pod ?? []));
 
 /**
- * Adds the facts that `perdure why` reads in addition to object lists: the members' reports, volume usage, and what the
- * pods need to start.
+ * Queries the databases, and reads volume usage and the Secrets, ConfigMaps and ServiceAccounts that the pods refer to.
+ * `perdure why` gathers the same facts.
  */
 async function withLiveFacts(sets: readonly StatefulSet[], world: World, context: Context): Promise<Observed> {
   const { client, clock, signal } = context;

@@ -20,8 +20,8 @@ export const isUpdated = ({ metadata, status }: KubeObject): boolean =>
   status?.observedGeneration === metadata.generation && (status.updatedReplicas ?? 0) === (status.replicas ?? 0);
 
 /**
- * Hands rollouts back to Kubernetes by resetting the StatefulSets' partitions, which nothing would lower once the
- * operator is gone.
+ * Hands rollouts back to Kubernetes by setting the StatefulSets' partitions to 0. Otherwise their rollouts would be
+ * stuck once the operator is gone.
  *
  * A rollout in progress may have been held for a reason, so its StatefulSet is skipped unless `evenIfRollingOut` is
  * set.

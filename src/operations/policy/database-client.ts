@@ -59,8 +59,10 @@ export class DatabaseClient {
   }
 
   /**
-   * Sends one of the profile's requests to the member `by`, and returns the error, if any. Success does not prove that
-   * the request took effect: only the members' next reports do. `exact` turns off the `otherwise` fallback.
+   * Sends one of the profile's requests to the member named `by`. Returns the error message, if any. Even without an
+   * error, query the members again to confirm that the request took effect.
+   *
+   * A request may define a fallback (`otherwise`) for when it is rejected. Set `exact` to skip that fallback.
    */
   async request(
     target: Target,

@@ -28,8 +28,8 @@ function configuredIn(container: Container, set: StatefulSet): readonly string[]
 }
 
 /**
- * Returns a reason if the member would no longer find its data with the new template. A member that does not respond
- * passes, because its current data path may be wrong, and the new template may be the fix.
+ * Returns a reason if the member would no longer find its data with the new template. The check is skipped for an
+ * unresponsive member: it may be down because of a wrong data path, which the new template fixes.
  */
 export function lossByTemplate(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { facts, profile, spec } = snapshot;

@@ -98,7 +98,10 @@ export function backupObjects(
   ];
 }
 
-/** The objects that a schedule created by `protect` still depends on, followed by the schedule itself. */
+/**
+ * Rebuilds the supporting objects for a schedule that `protect` created earlier, and appends the schedule. If the user
+ * has since changed its ServiceAccount or test namespace, only the store's claim is rebuilt.
+ */
 export function objectsAround(
   set: StatefulSet,
   schedule: BackupSchedule,

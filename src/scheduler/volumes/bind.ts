@@ -21,8 +21,8 @@ interface Waiter {
   readonly namespace: string;
   readonly node: NodeInfo;
   /**
-   * The claims on which the watch has shown the selected-node annotation for this node. If the annotation later
-   * disappears from such a claim, provisioning has failed.
+   * The claims that have been seen with their selected-node annotation set to `node`. A provisioner reports failure by
+   * removing that annotation. This set tells such a removal from a cache that has not caught up yet.
    */
   readonly seen: Set<string>;
   finish(error: Error | null): void;

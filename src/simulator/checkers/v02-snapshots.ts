@@ -145,9 +145,8 @@ class Snapshots implements Checker {
 }
 
 /**
- * Whether the content `base` was copied directly from `volume`. The simulator represents content by its copy history,
- * oldest source first, as `name:writes>name:writes>`. The last source must be `volume`, so a copy of a copy does not
- * match.
+ * Whether `base` is a direct copy of `volume`. The simulator describes content by its chain of sources, oldest first.
+ * For example, `a:5>b:2>` was copied from b after 2 writes, and b was copied from a after 5 writes.
  */
 function isCopyOf(base: string, volume: string): boolean {
   const last = base.split('>').at(-2) ?? '';

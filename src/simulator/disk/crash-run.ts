@@ -19,10 +19,7 @@ export interface CrashReport {
   readonly breaches: readonly string[];
   readonly counters: DiskCounters;
   readonly acknowledged: number;
-  /**
-   * Of the writes that the store accepted but had not acknowledged when it crashed, `lost` counts those that were gone
-   * afterwards, and `unacknowledgedSurvivors` counts the rest.
-   */
+  /** A write that is still unacknowledged at a crash may or may not survive. These two fields count each outcome. */
   readonly lost: number;
   readonly unacknowledgedSurvivors: number;
   readonly compacted: number;

@@ -39,7 +39,7 @@ export interface Themes {
   readonly workloads: boolean;
   /** Jobs and CronJobs run alongside the StatefulSets. */
   readonly jobs: boolean;
-  /** The dialect of a database that runs under a DataPolicy instead of the usual StatefulSets, or null for none. */
+  /** If set, the run simulates this type of database under a DataPolicy, instead of the usual StatefulSets. */
   readonly database: Dialect | null;
   /**
    * Like `database`, but the database is sharded. Its members report whether they may stop, and its DataProfile has

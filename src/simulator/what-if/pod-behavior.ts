@@ -30,10 +30,7 @@ interface Misconduct {
 export class PodBehavior implements PodOverrides {
   readonly #options: PodBehaviorOptions;
   readonly #misconduct: Misconduct[] = [];
-  /**
-   * Has an entry for each StatefulSet whose other pods crash while its first pod is not ready (see `needsLeader`). The
-   * entry holds the first pod's ordinal and readiness.
-   */
+  /** For each StatefulSet passed to `needsLeader`: the ordinal of its first pod, and whether that pod is ready. */
   readonly #led = new Map<string, { readonly first: number; ready: boolean }>();
   #listeners: (() => void)[] = [];
 

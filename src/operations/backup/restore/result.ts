@@ -18,8 +18,8 @@ export interface RestoreResult {
   /** `rtoSeconds`, rounded. */
   readonly seconds: number;
   /**
-   * The period whose writes are lost: from `holdsUntil` to `startedAt`, or to the target time of a point-in-time
-   * recovery.
+   * How many seconds of writes were lost. The period begins at `holdsUntil`. It ends at `startedAt`, or at the target
+   * time in a point-in-time recovery.
    */
   readonly rpoSeconds: number;
   /** Every write that was acknowledged by this time is in the restored data. */
@@ -81,9 +81,7 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
   readonly at: string | undefined;
   readonly test: boolean;
   readonly subject: string;
-  /**
-   * The event that ended the measurement of the recovery time (RTO), or the reason why the workload was not started.
-   */
+  /** What the workload did, such as "became Ready". If it was not started, `stopped` gives the reason. */
   readonly did: string | { readonly stopped: string };
 }
 

@@ -21,9 +21,9 @@ export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: S
   replicas - 1;
 
 /**
- * Returns a member that could start as the master instead of `leader`, the former master. The candidates are the member
- * that starts first, and `present`, the current master according to the Sentinels. If `present` is unknown, any replica
- * is a candidate.
+ * Returns a member that could become the master instead of `leader` when the old volumes are put back. That could be
+ * the first member, because it starts first. It could also be `present`, which the Sentinels now regard as the master.
+ * If `present` is unknown, the placeholder "A replica" is used.
  */
 export const rivalOf = (leader: string, set: StatefulSet, present: string | undefined): string | undefined =>
   [firstMemberOf(set), present ?? 'A replica'].find((each) => each !== leader);

@@ -4,9 +4,10 @@ import type { Member } from './member.ts';
 import { CommandFailed } from './transfer.ts';
 
 /**
- * The command that compresses data in the database's container. zstd counts against that container's memory limit, so
- * it runs with one thread, which needs 4 MiB instead of the 21 MiB for two. Perdure does not compress backups with gzip
- * in the container, because on incompressible data gzip is slower than the connection.
+ * The command that compresses data in the database's container. It is single-threaded because it shares the database's
+ * memory limit: one thread needs 4 MiB, and two need 21 MiB.
+ *
+ * There is no gzip equivalent. On incompressible data, running gzip would be slower than sending the data as it is.
  */
 export const ZSTD = 'zstd -1 -qc --single-thread';
 

@@ -11,9 +11,9 @@ export type Flavor = 'mysql' | 'mariadb';
 export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}`, CREDENTIALS, login];
 
 /**
- * A member's first answer (`before`) and latest answer (`now`). Writes continue between queries, so a member can seem
- * to lag just because it was queried earlier than another. To avoid that, one member's `now` is compared with the other
- * member's `before`.
+ * A member's first answer (`before`) and latest answer (`now`). Members are not queried at the same instant, so ongoing
+ * writes could make one appear to lag. Member A therefore counts as behind member B only if A's `now` is behind B's
+ * `before`.
  */
 export interface Sample {
   readonly peer: Peer;
