@@ -1,7 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Prints the current end position of the binary log, for log.ts. The arguments are the end positions from earlier runs,
 # as FILE:OFFSET.
-#
 # The order of the queries matters. The GTIDs are read after the time, so they cover every transaction up to that time.
 # The log files are listed last, so they contain all of those GTIDs.
 unavailable() { row unavailable "$1"; exit 0; }
