@@ -8,8 +8,8 @@ import type { SharedNetwork } from '../node/runtimes/process/shared-network.ts';
 const CHECK_DELAY_MS = 2_000;
 
 /**
- * Warns if the host's firewall seems to drop traffic from pods. The check runs once, from the first pod that lives long
- * enough. If that pod cannot reach the API server, a Node event explains how to open the firewall.
+ * Warns if the host's firewall seems to drop traffic from pods. Shortly after the first pod starts, this tests whether
+ * that pod can reach the API server. If it cannot, a Node event explains how to open the firewall.
  */
 export function warnAboutFirewall(
   network: SharedNetwork,

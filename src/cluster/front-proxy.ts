@@ -5,9 +5,9 @@ import { issue } from './pki/certificate.ts';
 const DAYS = 3650;
 
 /**
- * Creates the front-proxy CA and client certificate, by which extension API servers authenticate proxied requests. The
- * CA signs only this certificate and its key is discarded, so no other client can impersonate users. The CA and the
- * certificate are regenerated and republished on every start.
+ * Creates the front-proxy CA and client certificate. The API server presents the certificate when it proxies a user's
+ * request to an extension API server. The CA signs nothing else and its key is discarded, so no other client can
+ * impersonate users. The CA and the certificate are regenerated and republished on every start.
  */
 export function frontProxy(nowMs: number, random: Random): ProxyIdentity {
   const around = () => ({ nowMs, serial: random.bytes(16) });

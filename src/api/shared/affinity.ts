@@ -96,8 +96,9 @@ export function validateLabelKeys(term: Json, field: string, errors: FieldErrors
   validateKeys(match, labelSelector, `${field}.matchLabelKeys`, errors);
   validateKeys(mismatch, labelSelector, `${field}.mismatchLabelKeys`, errors);
   if (match.length === 0) return;
-  // Reject a key that the user put in both matchLabelKeys and the selector. Before a new pod is validated, the server
-  // itself adds the matchLabelKeys to the selector, so one occurrence there is expected. A second one is the conflict.
+  // Reject a key that the user put in both matchLabelKeys and labelSelector. For a new pod, core/pod/create.ts has
+  // already copied the matchLabelKeys into the selector. A conflicting key therefore appears in the selector twice:
+  // once from the user, and once as the copy.
   const repeated = repeats();
   for (const key in labelSelector?.matchLabels) repeated(key);
   for (const { key } of labelSelector?.matchExpressions ?? []) {

@@ -20,9 +20,9 @@ export function listMeta(listing: Listing): Record<string, unknown> {
 }
 
 /**
- * The JSON body of a list, assembled from the stored bytes of its objects. Each stored object starts with the same
- * `kind` and `apiVersion` fields. Kubernetes omits both from the list items of built-in kinds, so that prefix is cut
- * from each such item.
+ * The JSON body of a list, assembled from the stored bytes of its objects. For built-in kinds, Kubernetes omits `kind`
+ * and `apiVersion` from the list items. These two fields come first in the stored bytes, so they are removed by
+ * skipping the start of each item.
  */
 export class ListBody {
   readonly #head: Buffer;

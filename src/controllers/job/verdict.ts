@@ -85,7 +85,10 @@ export function verdictOf({ job, pods, failed, indexes }: Survey, now: number): 
   return indexes === null ? null : ofIndexes(job, indexes);
 }
 
-/** Returns success once enough pods have succeeded. `active` is the count after this pass's creations and deletions. */
+/**
+ * Returns success once enough pods have succeeded and none is active. `active` is the number of active pods after this
+ * reconcile has created and deleted pods.
+ */
 export function completion({ job, succeeded }: Survey, active: number): Verdict | null {
   const { completions } = job.spec;
   if (active > 0 || (completions === undefined ? succeeded === 0 : succeeded < completions)) return null;

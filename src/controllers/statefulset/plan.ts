@@ -18,8 +18,8 @@ export type Unit = readonly Action[];
 export interface Plan {
   readonly batches: readonly (readonly Unit[])[];
   /**
-   * The StatefulSet's status before any action runs. After the actions, the controller subtracts the pods that were
-   * deleted for an update from currentReplicas.
+   * The StatefulSet's status before any action runs. Afterwards, `withoutUpdated` lowers currentReplicas by one for
+   * each pod that the rolling update deleted.
    */
   readonly status: StatefulSetStatus;
 }
@@ -39,9 +39,9 @@ export interface Observed {
   readonly claim: (name: string) => PersistentVolumeClaim | undefined;
   /** The MaxUnavailableStatefulSet feature gate. */
   readonly maxUnavailable: boolean;
-  /** Whether the pod was observed to go from Ready to not Ready (opt-in stuck-rollout). */
+  /** Whether the pod was seen to go from Ready to not Ready. Used for the `perdure.dev/stuck-rollout` annotation. */
   readonly lostReadiness?: (pod: Pod) => boolean;
-  /** Consecutive failures at the ordinal of a missing pod (opt-in ordinal-backoff). */
+  /** How many pods with this name have failed in a row. Used for the `perdure.dev/ordinal-backoff` annotation. */
   readonly failures?: (podName: string) => number;
 }
 

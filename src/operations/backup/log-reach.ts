@@ -5,7 +5,10 @@ import { continues, isAfter, type LogPlace, startOf } from './log.ts';
 import { piecesOfLog } from './log-pieces.ts';
 import { AccessDenied, type BackupStore } from './stores/store.ts';
 
-/** How many pieces are checked in a restic store, where each read starts a process and takes about a second. */
+/**
+ * The maximum number of archived log pieces to check in a restic store. Each read from restic starts a process and
+ * takes about a second.
+ */
 const RESTIC_PIECES = 3;
 
 interface LogReach {

@@ -8,7 +8,8 @@ import { validateMetadata } from '../../schema/metadata.ts';
 import { groupVersion, type KubeObject } from '../../schema/object.ts';
 
 /**
- * Matches the apiVersions of built-in API groups that no CRD can use. An unknown kind in such a group must be a typo.
+ * Matches apiVersions such as `v1` and `apps/v1`. A CRD cannot add kinds to these API groups, so an unknown kind in one
+ * of them must be a typo.
  */
 const BUILT_IN_GROUP = /^((apps|batch|policy|autoscaling)\/)?[^/]*$/;
 

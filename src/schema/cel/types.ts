@@ -20,7 +20,7 @@ export interface CelType {
     | 'parameter';
   readonly name: string;
   readonly of: readonly CelType[];
-  /** The fields of an object type, by escaped name. Open objects accept any field. */
+  /** The fields of an object type, keyed by their names as escaped for CEL. */
   readonly fields?: () => ReadonlyMap<string, CelType>;
 }
 

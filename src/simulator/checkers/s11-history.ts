@@ -98,7 +98,10 @@ class RevisionHistory implements Checker {
     if (!unused) violated(`${what}, which a member still uses`);
   }
 
-  /** A new or renumbered revision must be numbered after all revisions that the controller can have seen. */
+  /**
+   * Checks that a new or renumbered ControllerRevision gets the highest existing number plus one. The controller's
+   * cache may be stale, so the number only has to be right for one of the states that the cache could have held.
+   */
   #numbered(decision: Decision, revision: KubeObject): void {
     const { history, evaluated, violated } = this.#context;
     const { set } = decision;

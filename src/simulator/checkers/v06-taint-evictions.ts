@@ -46,8 +46,8 @@ class TaintEvictions implements Checker {
   }
 
   /**
-   * Maps the key of each current or recently removed NoExecute taint of a node to the time from which the node was
-   * tainted without interruption.
+   * Returns when each of a node's NoExecute taints began, by taint key. Taints that were removed within the last
+   * `LATE_MS` are included.
    */
   #taintedSince(node: string, atMs: number): ReadonlyMap<string, number> {
     const began = new Map<string, number>();

@@ -23,8 +23,8 @@ export interface Step {
   readonly ordinal: number;
   readonly revision: Revision;
   /**
-   * A plan consists of batches, and a batch consists of units. The batches run in order. Within a batch, the units run
-   * concurrently, and each unit runs its steps in order.
+   * `batch` and `unit` locate this step in the plan: it belongs to `plan.batches[batch][unit]`. Batches run in order.
+   * The units of a batch run concurrently, and each unit runs its steps in order.
    */
   readonly batch: number;
   readonly unit: number;
@@ -36,7 +36,7 @@ export interface Pass {
   readonly steps: readonly Step[];
   readonly adopted: readonly Pod[];
   readonly released: readonly Pod[];
-  /** The status as first counted. Its counters still include the pods that this pass deleted for an update. */
+  /** The status before any step runs. It still counts the pods that this pass deletes for a rolling update. */
   readonly counted: StatefulSetStatus;
   /** The status as written. */
   readonly status: StatefulSetStatus;

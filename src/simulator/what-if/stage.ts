@@ -23,8 +23,8 @@ export interface Stage {
   /** Creates the initial objects, before any controller or kubelet starts. */
   prepare(world: World, podBehavior: PodBehavior): Promise<void>;
   /**
-   * Applies the manifests, which the report shows as its first step. Null if `prepare` has already created all objects.
-   * In that case, the report's time starts once the cluster has settled.
+   * Applies the manifests. The report shows this as the "start" step. Null for an imported cluster, because `prepare`
+   * creates all its objects. The report then begins with an "as found" step instead.
    */
   readonly bringUp: ((world: World) => Promise<void>) | null;
 }

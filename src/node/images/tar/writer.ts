@@ -12,7 +12,7 @@ export interface ArchiveEntry {
 const BLOCK = 512;
 const [NAME_BYTES, PREFIX_BYTES] = [100, 155];
 
-/** If a path is too long for ustar's name field, splits it at a slash between the prefix and name fields. */
+/** Returns the ustar header's prefix and name fields for a path. A long path is split in two at a slash. */
 function splitName(name: string): readonly [prefix: string, rest: string] {
   if (Buffer.byteLength(name) <= NAME_BYTES) return ['', name];
   for (const { index } of name.matchAll(/\/(?!$)/g)) {

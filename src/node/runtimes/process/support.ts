@@ -18,7 +18,7 @@ const SAFE_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin'
 /** The environment of helper processes. It inherits nothing from Perdure or the container. */
 export const HELPER_ENVIRONMENT: Readonly<Record<string, string>> = { PATH: SAFE_PATH, LC_ALL: 'C' };
 
-/** The steps that create namespaces like a container's, in which to check whether the host allows a mount. */
+/** The steps that create container-like namespaces. Callers then try a mount there, to see if the host allows it. */
 export const namespacesFor = ({ root }: Pick<Support, 'root'>): Step[] =>
   root
     ? [['unshare', 'muip']]

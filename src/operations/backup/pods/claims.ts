@@ -27,8 +27,8 @@ export const usersOf = (claim: string, pods: readonly Pod[]): readonly Pod[] =>
   );
 
 /**
- * Ensures that deleting a temporary claim also deletes its volume, even if the StorageClass retains volumes. Returns
- * false if the volume may be left behind.
+ * Tries to set the reclaim policy of a temporary claim's volume to Delete. The volume is then deleted with the claim,
+ * even if the StorageClass says Retain. Returns false if the volume may still be left behind.
  */
 export async function deleteVolumeWith({ client }: Context, { metadata, spec }: KubeObject): Promise<boolean> {
   // Change only a volume that was provisioned for this claim.

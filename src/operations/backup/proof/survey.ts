@@ -15,9 +15,9 @@ interface Placed {
 export interface Survey {
   /** The paths that the profile's `save` command backs up. Each `name` is the path's role, such as `wal`. */
   readonly data: readonly Placed[];
-  /** Other files that the database reads. */
+  /** Files that the database reads in addition to the paths in `data`. */
   readonly uses: readonly Placed[];
-  /** Other files on the volumes that hold its data. */
+  /** Files that share a volume with the paths in `data`, but lie outside those paths. */
   readonly others: readonly Placed[];
   readonly missing: readonly Omission[];
   /** The entries of `missing` that make the restored data differ from the source's. */

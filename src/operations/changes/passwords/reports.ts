@@ -1,4 +1,5 @@
-// Parses the output of the `inspect` script, which tries the old and the new password on one member.
+// Parses the output of the `inspect` script. During the rotation of an account's password, the script tries the old and
+// the new password on one member.
 
 export interface Report {
   /**
@@ -6,9 +7,9 @@ export interface Report {
    * result depends on the connection method.
    */
   readonly accepts: 'old' | 'new' | 'both' | 'neither' | 'mixed' | 'unknown';
-  /** The password must be changed on this member. Other members get it by replication. */
+  /** True if password changes are made directly on this member. Other members receive them by replication. */
   readonly isWritable: boolean;
-  /** The member's replication settings hold the account's password. */
+  /** True if the member's replication settings contain the password, and so must be updated too. */
   readonly follows: boolean;
   /** How many replicas are logged in as the account. */
   readonly replicas: number;

@@ -22,7 +22,8 @@ if [ -z "$secret" ] && [ "$(property 'com\.sun\.management\.jmxremote\.authentic
 fi
 [ -z "$secret" ] || set -- -u "$user" -pwf /dev/stdin "$@"
 
-# Do not pass the server's JVM options to nodetool, which would reserve a second heap and open the agents' ports again.
+# Clear the server's JVM options. With them, nodetool would reserve a heap as large as the server's, and try to open the
+# ports that the server's Java agents already use.
 unset JVM_EXTRA_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS JAVA_AGENT
 export MAX_HEAP_SIZE=128m HEAP_NEWSIZE=32m JVM_OPTS='-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData'
 output=$(printf '%s %s\n' "$user" "$secret" | timeout "$patience" nodetool "$@" 2>&1)

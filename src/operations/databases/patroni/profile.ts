@@ -8,7 +8,8 @@ import { derive } from './replication.ts';
 const switchover = (post: object) => ({ http: { port: 8008, path: 'switchover', post } });
 
 /**
- * Tries the pod's own PostgreSQL login first, because the policy's credentials might be meant for Patroni's REST API.
+ * Queries PostgreSQL with the credentials found in the pod, and falls back to the DataPolicy's credentials. The pod's
+ * are tried first, because the DataPolicy's might be meant for Patroni's REST API.
  */
 const ASK_POSTGRES = `ask() { login "$1"; printf '%s\\n' "$answer"; }
 unset PERDURE_PORT PERDURE_TLS PERDURE_TLS_CA PERDURE_TLS_CERT

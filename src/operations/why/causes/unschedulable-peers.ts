@@ -67,9 +67,9 @@ export const unschedulablePeers = cause({
 });
 
 /**
- * Suggests scaling down to the members that could be scheduled, either for good or while the anti-affinity rule is
- * relaxed. Editing the template alone is not enough: running pods keep the rule that they were created with
- * (kubernetes#110718), and that rule keeps new pods away until the running pods have been replaced.
+ * Suggests two fixes. Both scale down to the members that could be scheduled. The second then relaxes the anti-affinity
+ * rule, rolls out the change, and scales up again. Editing the template alone is not enough: running pods keep the old
+ * rule (kubernetes#110718), so they keep new pods away until they are replaced.
  */
 function scaleDownFixes(set: StatefulSet, world: World): Fix[] {
   const { namespace, name, members, replicas } = setFacts(set, world);

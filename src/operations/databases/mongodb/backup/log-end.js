@@ -1,5 +1,5 @@
-// Prints the end of the oplog, for log.ts. The time is read first, so the oplog up to the printed entry has every write
-// from before that time.
+// Prints the server's time and the position of the last oplog entry, for log.ts. The time is read before the position.
+// Every write made before that time is therefore at or before that position.
 const { earlier, purpose } = JSON.parse(env.PERDURE_REQUEST);
 const MAJORITY_MS = 30000;
 const isBefore = (a, b) => a.t < b.t || (a.t === b.t && a.i < b.i);
