@@ -20,8 +20,8 @@ interface ApiPlace {
 }
 
 /**
- * Updates the `kubernetes` Service, its endpoints and the default ServiceCIDR, which may be stale from an earlier
- * start. On a first start, most of these objects are already up to date.
+ * Writes this run's addresses to the `kubernetes` Service, its endpoints and the default ServiceCIDR. They may still
+ * hold the addresses of an earlier run. Objects that are already correct are not written.
  */
 export async function publishApi(client: Client, place: ApiPlace, clock: Clock): Promise<void> {
   const { address, port } = place;

@@ -4,8 +4,8 @@
  */
 export interface Domains {
   /**
-   * Encodes the constraint's node requirements. Constraints with the same key have the same domains as long as no node
-   * changes.
+   * A cache key that encodes which nodes are eligible. Constraints with the same cache key can share this object until
+   * a node changes.
    */
   readonly key: string;
   readonly of: ReadonlyMap<string, string>;

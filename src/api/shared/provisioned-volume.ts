@@ -8,8 +8,8 @@ export const statedPath = ({ spec }: KubeObject): string | undefined =>
   spec.local?.path ?? spec.hostPath?.path ?? spec.csi?.volumeAttributes?.path;
 
 /**
- * Whether Perdure provisioned the PersistentVolume's directory. If so, callers should locate the directory by the
- * volume's name rather than by the path in its spec, which is out of date if the cluster's data directory has moved.
+ * Whether Perdure provisioned the PersistentVolume's directory. If so, callers should derive the directory from the
+ * volume's name. The path in the spec becomes wrong when the cluster's data directory is moved.
  */
 export function isProvisionedHere(volume: KubeObject): boolean {
   const { name, annotations } = volume.metadata;

@@ -16,8 +16,8 @@ const TIMEOUT_SECONDS = 30;
 const GROUP = 'apiextensions.k8s.io';
 
 /**
- * Returns the converted object, `after`, with the original metadata from `before`. Only the labels and annotations come
- * from `after`, because a conversion webhook may change no other metadata (KEP-598).
+ * Puts the original metadata back on a converted object, except for the labels and annotations. Those are the only
+ * metadata that a conversion webhook may change (KEP-598).
  */
 function settled(before: KubeObject, after: Record<string, unknown>): KubeObject {
   const { labels: _labels, annotations: _annotations, ...metadata } = before.metadata;

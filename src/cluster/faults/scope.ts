@@ -47,7 +47,8 @@ export function scopeOf({ informers }: FaultHost, target: FaultTarget, isOwn: (n
 }
 
 /**
- * A pod as seen by its node. Two can share a name, because a force-deleted pod may still run next to its replacement.
+ * A pod that is running on a node. Its name may not be unique: a force-deleted pod can still be running when its
+ * replacement starts.
  */
 export interface RunningPod {
   readonly pod: KubeObject;

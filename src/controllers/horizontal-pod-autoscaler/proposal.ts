@@ -4,9 +4,7 @@ import type { Pod } from '../framework/objects.ts';
 
 /** During this period after a pod starts, its CPU usage may reflect startup, not load. */
 const CPU_INITIALIZATION_MS = 300_000;
-/**
- * If a pod became unready within this time of its start and is still unready, it is assumed never to have been ready.
- */
+/** An unready pod counts as "never ready" if its Ready condition last changed this soon after the pod started. */
 const INITIAL_READINESS_MS = 30_000;
 
 /** One pod's value for a metric, in thousandths of the metric's unit (millicores for CPU). */

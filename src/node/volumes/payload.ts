@@ -98,8 +98,8 @@ function userOf({ spec }: KubeObject): number | undefined {
 }
 
 /**
- * Adds a service account token (pkg/volume/projected). If the pod has a known user or an fsGroup, other users cannot
- * read the token.
+ * Adds a service account token (pkg/volume/projected). The file is hidden from other users if all containers share one
+ * runAsUser, or if the pod has an fsGroup.
  */
 async function addToken(payload: Payload, source: Source, defaultMode: number, context: PayloadContext): Promise<void> {
   const { pod, canChangeOwner } = context;

@@ -36,7 +36,10 @@ export function claimSizesOf(set: StatefulSet, claims: readonly KubeObject[]): R
   return Object.fromEntries(sizes);
 }
 
-/** The claims that the pod template names, without the fields that tie them to their present volumes. */
+/**
+ * Returns the claims that the pod template refers to by `claimName`. Fields that tie a claim to its current volume or
+ * data source are removed.
+ */
 export function namedClaimsOf(set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] {
   const named = volumesOf(set, '').filter((volume) => kindOf(set, volume) === 'claim');
   return claims

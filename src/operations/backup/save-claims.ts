@@ -15,9 +15,9 @@ import { writeBackup } from './write.ts';
 
 /**
  * Why claims are saved.
- * - `backup`: a backup of one workload. The workload must have a claim.
- * - `part`: a part of an application's backup. The workload need not have a claim.
- * - `replica`: the workload copies its data from another part. Only its manifests are saved.
+ * - `backup`: the workload is backed up on its own. It must have a claim.
+ * - `part`: the workload is one of several in an application's backup. It need not have a claim.
+ * - `replica`: the workload replicates from another workload in the same backup. Only its manifests are saved.
  * - `safety-copy`: preserves the files that a restore replaces, whichever database wrote them.
  */
 type Purpose = 'backup' | 'part' | 'replica' | 'safety-copy';

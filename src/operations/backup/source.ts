@@ -46,7 +46,7 @@ export interface Workload {
   readonly history?: readonly KnownData[] | undefined;
 }
 
-/** The member that a database's own backup is taken from. */
+/** The source of a backup that uses the database's own backup tool: the leader, and the commands to run on it. */
 export interface Source extends Workload {
   readonly profile: DataProfile;
   readonly commands: BackupProfile;

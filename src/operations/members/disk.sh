@@ -2,7 +2,8 @@
 # Prints the free space and inodes of the data directory $1. Part of the data may be stored outside that directory, for
 # example if pg_wal is a symbolic link. For each such part, the script prints "elsewhere=PATH".
 df -Pk -- "$1" && df -Pi -- "$1" || exit
-# linked LINK FILE...: prints the target of a link if one of the files exists.
+# linked LINK FILE...: prints "elsewhere=" and the target of LINK if any FILE exists. The FILEs are paths below LINK
+# that show that it leads to database files.
 linked() {
   link=$1; shift
   for file; do

@@ -8,8 +8,8 @@ import { assessData, type DataAssessment } from '../members/assess.ts';
 import { responds } from '../members/verdicts.ts';
 
 /**
- * Whether an entry in a DataPolicy's list of problems is only a fact that could not be read, as opposed to a real
- * problem.
+ * A DataPolicy's `status.health.problems` lists both real problems and facts that could not be read. Returns true for
+ * the second kind.
  */
 const isUnknownFact = ({ reason }: { readonly reason: string }): boolean => reason.endsWith('Unknown');
 

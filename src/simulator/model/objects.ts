@@ -154,8 +154,8 @@ function makePod(state: PodState, ordinal: number, mounts: boolean): Pod {
 }
 
 /**
- * Returns a pod's UID. Successive pods at one ordinal share a UID, except that a pod of another owner gets a different
- * one. A single pass needs no finer distinction.
+ * Returns a pod's UID, which depends only on the ordinal and on whether another set owns the pod. A recreated pod
+ * therefore reuses the old UID. That is harmless, because one reconcile never sees both pods.
  */
 export function podUid({ owner }: PodState, ordinal: number): string {
   return owner === 'other' ? `foreign-pod-${ordinal}` : `pod-${ordinal}`;

@@ -1,6 +1,6 @@
 /**
- * `process.exit` would deadlock during a transaction on LMDB's writer thread: the writer waits for the main thread,
- * while the exit waits for the writer. This promise settles when the latest transaction has ended.
+ * Settles when the latest transaction on LMDB's writer thread has ended. Calling `process.exit` before then would
+ * deadlock: the main thread would wait for the writer thread, which needs the main thread to finish the transaction.
  */
 let writing: Promise<unknown> = Promise.resolve();
 let leaving = false;

@@ -21,8 +21,8 @@ export function crashed({ pod }: Member): boolean {
 }
 
 /**
- * Returns the crashing followers, meaning members other than the lowest ordinal. The result is empty unless the pod
- * management policy is Parallel and at least half of the followers crash.
+ * Returns the followers that keep crashing. Every member except the first is assumed to be a follower. Returns an empty
+ * list for an OrderedReady set, or if fewer than half of the followers crash.
  */
 export function crashingFollowers({ ordered, members, replicas }: SetFacts): readonly Member[] {
   if (ordered) return [];

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Sends an HTTP request with curl from inside the pod. This is for requests that need credentials, a client certificate
-# or verification of the server, which the API server's pod proxy cannot provide.
+# Sends an HTTP request with curl from inside the pod. Unlike the API server's pod proxy, curl can send credentials,
+# present a client certificate and verify the server.
 # $1: port, $2: path, $3: body.
 quoted() { printf '%s' "$1" | sed 's/["\\]/\\&/g'; }
 option() { [ -z "$2" ] || printf '%s = "%s"\n' "$1" "$(quoted "$2")"; }

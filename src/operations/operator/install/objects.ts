@@ -99,7 +99,7 @@ function adapted(object: KubeObject, setup: OperatorSetup): readonly KubeObject[
   }
 }
 
-/** What the chart renders for the same values, without the CRDs and its hooks. */
+/** The objects that the Helm chart would render for these values, except for CRDs and Helm hooks. */
 export const operatorObjects = (setup: OperatorSetup): readonly KubeObject[] => [
   ...parseDocuments(MANIFESTS).flatMap((object) => adapted(object, setup)),
   ...growthPermissions(setup.namespace, setup.values),

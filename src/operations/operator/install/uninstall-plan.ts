@@ -9,7 +9,10 @@ import { isUpdated } from '../release.ts';
 
 export interface UninstallPlan {
   readonly namespace: string;
-  /** The StatefulSets whose partition is reset, as `namespace/name`. */
+  /**
+   * The StatefulSets whose rollouts the operator controls through `rollingUpdate.partition`, as `namespace/name`. The
+   * uninstall resets that field.
+   */
   readonly released: readonly string[];
   /** The operations that the uninstall would interrupt, or let continue without safety checks. */
   readonly risks: readonly Reason[];
@@ -86,8 +89,9 @@ export function planUninstall(facts: UninstallFacts): UninstallPlan {
 }
 
 /**
- * @throws OperationError if the uninstall would allow the restart or removal of pods that a policy may be holding to
- * protect their data
+ * Refuses to uninstall during a rollout or scale-down. A DataPolicy may be delaying it to protect data, and it would
+ * continue unchecked without the operator.
+ * @throws OperationError
  */
 export function refuseUngated({ risks }: UninstallPlan, state: string): void {
   const ungated = risks.filter(({ reason }) => reason === 'RolloutContinues' || reason === 'ScaleDownContinues');

@@ -17,8 +17,8 @@ export const orderedCreation: Invariant = {
 };
 
 /**
- * S6, S7: in one reconcile, an OrderedReady set creates, replaces or removes at most one pod. A reconcile that does so
- * deletes no pod for a rolling update.
+ * S6, S7: apart from rolling updates, an OrderedReady set creates or deletes at most one pod per reconcile. It never
+ * combines such a change with a rolling-update deletion in the same reconcile.
  */
 export const oneAtATime: Invariant = {
   id: 'S6',

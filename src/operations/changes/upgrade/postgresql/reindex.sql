@@ -1,4 +1,5 @@
--- Another C library or ICU may sort text differently, which would corrupt the indexes that use a collation.
+-- Rebuilds the indexes that use a collation, and records the new collation versions. The new image's C library or ICU
+-- may sort text differently, which would leave those indexes corrupt.
 select format('reindex index %s', indexrelid::regclass) from pg_index join pg_class on pg_class.oid = indexrelid
 where relkind = 'i' and indexrelid >= 16384 and exists (
   select from pg_collation where oid = any (indcollation::oid[]) and collname not in ('C', 'POSIX')) \gexec

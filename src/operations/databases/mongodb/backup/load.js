@@ -3,8 +3,8 @@ const { admin } = open(LOCAL);
 const { compatibility, port, loopback, concerns } = EJSON.parse(env.PERDURE_SETTINGS);
 const stage = env.PERDURE_REQUEST;
 
-// Restore the source's feature compatibility version. A new data directory defaults to the server's version, which
-// would rule out a downgrade that the source still allowed.
+// Set the feature compatibility version to the one recorded in the backup. A new data directory defaults to the
+// server's own version. If that is higher, the restored database could no longer be downgraded as the original could.
 if (stage === 'compatibility') {
   const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
   const confirmation = Number.parseInt(version, 10) >= 7 ? { confirm: true } : {};

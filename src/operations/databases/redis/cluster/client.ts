@@ -27,8 +27,8 @@ export function addressOf(session: Session, node: Node): string {
 }
 
 /**
- * Queries all members, and then queries the lagging replicas again. The masters' offsets are not read again, so a
- * replica can reach them even under write load.
+ * Queries all members, and then polls the lagging replicas to give them time to catch up. Each master is queried only
+ * once. Under write load, its replication offset would otherwise be a moving target for the replicas.
  */
 export async function survey(session: Session): Promise<Cluster & { readonly others: Record<string, Report> }> {
   const found = new Map<string, Node>();
