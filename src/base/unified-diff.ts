@@ -79,7 +79,10 @@ function changesOf(a: readonly string[], b: readonly string[]): Change[] {
   return changes;
 }
 
-/** Groups changes into hunks with `context` unchanged lines around them. Changes whose context touches share a hunk. */
+/**
+ * Groups changes into hunks, with `context` unchanged lines around each. Two changes share a hunk if at most `2 *
+ * context` lines separate them.
+ */
 function grouped(changes: readonly Change[], context: number): Change[][] {
   const groups: Change[][] = [];
   let group: Change[] = [];

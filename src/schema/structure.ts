@@ -3,8 +3,8 @@ import { fieldOf, type StructSource } from './structure-notation.ts';
 import type { FieldInfo, StructInfo } from './types.ts';
 
 /**
- * The offset of each definition's line in the generated type descriptions (the "facts", see structure-notation.ts). A
- * line is parsed when its struct is first requested.
+ * An index into `FACTS`, from definition name to the offset of its line. `FACTS` is a generated string that describes
+ * one API type per line (see structure-notation.ts). A line is parsed when its struct is first requested.
  */
 let lines: Map<string, number> | null = null;
 const built = new Map<string, StructInfo>();
@@ -56,8 +56,8 @@ class LazyStruct implements StructInfo {
 const structs: StructSource = { structOf };
 
 /**
- * Structure of an API type by its OpenAPI definition name (`io.k8s.api.core.v1.Pod`), from the facts generated out of
- * Kubernetes v1.36.3. Built on first use and cached. Throws on a name the facts do not have.
+ * Returns the structure of an API type, given its OpenAPI definition name (`io.k8s.api.core.v1.Pod`). It is parsed from
+ * `FACTS` on first use, and cached. `FACTS` is generated from Kubernetes v1.36.3. Throws for an unknown name.
  */
 export function structOf(definitionName: string): StructInfo {
   const known = built.get(definitionName);
@@ -70,14 +70,14 @@ export function structOf(definitionName: string): StructInfo {
   return struct;
 }
 
-/** Adds the structure of a type that is not in `k8s.io/api`, in the notation of the facts. */
+/** Adds the structure of a type that is not in `k8s.io/api`. `line` has the same format as a line of `FACTS`. */
 export function addStruct(line: string): StructInfo {
   const struct = new LazyStruct(line);
   built.set(struct.name, struct);
   return struct;
 }
 
-/** True when the facts have a struct of this definition name. */
+/** Whether `FACTS` describes a struct with this definition name. */
 export function hasStruct(definitionName: string): boolean {
   return index().has(definitionName);
 }

@@ -10,8 +10,9 @@ export interface HistoryLimits {
 export const DEFAULT_HISTORY: HistoryLimits = { maxEvents: 100_000, maxBytes: 32 * 1024 * 1024 };
 
 /**
- * The number of recent events that keep their parsed values and encoded watch frames, because most watches start among
- * them. Older events keep only their serialized bytes. For any event, `maxBytes` counts only the serialized bytes.
+ * How many of the newest events keep their parsed values and encoded watch frames. Most watches start from a recent
+ * revision, so these are the events that get replayed. Older events keep only their serialized bytes. The parsed values
+ * and frames do not count toward `maxBytes`.
  */
 const RECENT = 512;
 

@@ -67,7 +67,7 @@ export function getScale(core: Core, call: Call): Answer {
 
 const DEFAULT_PATH = ['spec', 'replicas'];
 
-/** Adds managedFields to the Scale: those entries of the parent object, `live`, that own the replicas field. */
+/** Copies the managedFields entries that own the replicas field from the parent object (`live`) to its Scale. */
 function withOwners(scale: KubeObject, live: KubeObject, { path = DEFAULT_PATH }: ScaleMapping): KubeObject {
   const managedFields = toScaleFields(live.metadata.managedFields ?? [], path);
   return managedFields.length === 0 ? scale : { ...scale, metadata: { ...scale.metadata, managedFields } };

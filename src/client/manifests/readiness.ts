@@ -23,8 +23,8 @@ const observed: Judge = ({ metadata, status }) =>
     : { text: 'not yet observed by its controller' };
 
 /**
- * A StatefulSet is ready when all replicas of its observed generation are Ready and no pod of an older revision
- * remains.
+ * A StatefulSet is ready when all its replicas are Ready and updated. Outdated pods are allowed below the partition,
+ * and with the OnDelete strategy.
  */
 const statefulSet: Judge = (set) => {
   const { replicas = 1, updateStrategy } = set.spec;

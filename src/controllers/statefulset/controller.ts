@@ -161,8 +161,8 @@ class StatefulSetController {
   }
 
   /**
-   * Whether an update of the set needs no new pass. That is the case if the update arrives while this controller is
-   * writing the set's status, and changes nothing that a pass reads.
+   * Whether a watch event is only the echo of this controller's own status write, and so needs no reconcile. The event
+   * must arrive while that write is in flight, and must change no field that a reconcile reads.
    */
   #isOwnStatusWrite(set: StatefulSet, previous: StatefulSet): boolean {
     if (!this.#writingStatus.has(keyOfSet(set))) return false;

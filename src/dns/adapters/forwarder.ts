@@ -12,8 +12,8 @@ export interface Nameserver {
 }
 
 /**
- * How long to wait for an upstream nameserver, as in CoreDNS. The timeout must be below five seconds, after which the
- * client's resolver gives up.
+ * How long to wait for an upstream nameserver, as in CoreDNS. The client's resolver gives up after five seconds, so
+ * this timeout must be shorter.
  */
 const TIMEOUT_MS = 2000;
 const MOST_AT_ONCE = 1000;

@@ -18,9 +18,9 @@ async function unchanged(files: FileSystem, root: string, payload: Payload): Pro
 }
 
 /**
- * Writes a volume's files so that readers see either all old or all new content (pkg/volume/util/atomic_writer.go). The
- * files go in a new directory, the `..data` symlink is switched to it, and each name links through `..data`. `root`
- * must exist. Returns false if nothing changed.
+ * Writes a volume's files so that readers see either all old or all new content (pkg/volume/util/atomic_writer.go).
+ * Each visible entry is a symlink, such as `token -> ..data/token`. The files are written to a new directory, and then
+ * the `..data` symlink is switched to that directory. `root` must exist. Returns false if nothing changed.
  */
 export async function writeAtomically(
   files: FileSystem,

@@ -88,8 +88,8 @@ async function serviceRisks(
 }
 
 /**
- * Plans the expansion of claims that are smaller than their new template. A smaller size or another class is only
- * reported as a risk, because applying either would require copying the claim's data.
+ * Plans to expand the claims whose new volumeClaimTemplate requests more storage. If the template requests less storage
+ * or a different StorageClass, the plan only reports a risk. Either change would require copying the claim's data.
  */
 async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const all = (await claimsIn(run.context, run.options.namespace)).filter(({ status }) => status?.phase === 'Bound');

@@ -32,8 +32,9 @@ function knownFacts(report: MemberFacts, data: SetDataFacts): Params {
 }
 
 /**
- * Builds `status.approval`, which records the facts on which the policy allowed a member to be disrupted. That member's
- * facts come first. If the user forced the disruption with an override (`LetGo`), no facts are recorded.
+ * Builds `status.approval`, the record of why the policy allowed a member to be disrupted. It lists the known facts
+ * about each member, starting with the member to be disrupted. If the user forced the disruption with an override
+ * (`LetGo`), no facts are recorded.
  */
 export function approvalOf(
   { member, reason, since: time }: Permit,

@@ -15,7 +15,7 @@ function mergeMaps(type: TypeRef, live: JsonRecord | null, config: JsonRecord | 
 
 interface Items {
   readonly order: readonly string[];
-  /** The first item for each path element. */
+  /** The items, keyed by their identity in the list (see `itemElement`). Among duplicates, the first is kept. */
   readonly first: ReadonlyMap<string, unknown>;
 }
 

@@ -113,7 +113,10 @@ class MemberNames implements Checker {
     if (wrong !== null) violated(wrong);
   }
 
-  /** An endpoint's readiness must match a state of the pod that the controller can have seen. */
+  /**
+   * Checks that each endpoint's readiness matches its pod. The controller's cache may be stale, so any version of the
+   * pod that the cache held during the reconcile is accepted.
+   */
   #published({ call, seen }: CallEntry): void {
     if (call.verb !== 'create' && call.verb !== 'update') return;
     const { history, decisions, evaluated, violated } = this.#context;

@@ -46,7 +46,10 @@ class Budgets implements Checker {
     if (entry.call.target.resource === 'poddisruptionbudgets') this.#checkStatusWrite(entry);
   }
 
-  /** The written status must be correct for some state that the controller can have seen. */
+  /**
+   * Checks the status that the controller writes. Its caches may be stale, so the status only has to be right for one
+   * of the states that they held during the reconcile.
+   */
   #checkStatusWrite({ call, seen, nowMs = 0 }: CallEntry): void {
     const { history, decisions, evaluated, violated } = this.#context;
     const budget = call.body as KubeObject;

@@ -1,6 +1,6 @@
 /** How a simulated database fails over by itself. A DataProfile does not describe this behavior. */
 export interface FailoverBehavior {
-  /** Interval between health checks, at which lagging members catch up and a missing leader is replaced. */
+  /** The interval between health checks. At each check, lagging members catch up, and a missing leader is replaced. */
   readonly lookMs: number;
   /** How long the leader must be missing before an up-to-date member takes over. Infinity disables failover. */
   readonly electAfterMs: number;

@@ -14,8 +14,8 @@ import {
 } from './world.ts';
 
 /**
- * Defines a walk, which visits every world (state of a StatefulSet, its pods and its PVCs) that is reachable from the
- * `initial` worlds. The walk runs once for each of the `settings`.
+ * Defines a walk of the state space. Each state, or "world", consists of a StatefulSet, its pods and its PVCs. The walk
+ * starts from the `initial` worlds and visits every reachable world. It runs once for each of the `settings`.
  */
 export interface Start {
   readonly name: string;

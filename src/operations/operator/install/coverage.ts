@@ -43,8 +43,8 @@ export async function missingPermissions(
 }
 
 /**
- * Checks a change of the namespaces that the operator serves. An undefined `before` or an empty `after` means all.
- *
+ * Checks a change to the list of namespaces that the operator serves. "All namespaces" is passed as undefined in
+ * `before`, and as an empty list in `after`.
  * @throws OperationError if the change drops a namespace that has a DataPolicy or BackupSchedule
  */
 export async function refuseNarrowing(

@@ -80,8 +80,8 @@ function interpret(error: string, pod: Pod, world: World): Omit<Found, 'severity
 }
 
 /**
- * Returns the FailedMount message of a volume whose ConfigMap, Secret or key is missing. Such a volume prevents all
- * containers from being created, so the event is ignored once any container exists.
+ * Returns the message of a FailedMount event about a missing ConfigMap, Secret or key. The kubelet creates no container
+ * until all volumes are mounted. If a container exists, the event is therefore out of date, and is ignored.
  */
 function mountError(pod: Pod, world: World): string | null {
   if (!isLive(pod, world) || containersOf(pod).some(({ status }) => status?.containerID !== undefined)) return null;

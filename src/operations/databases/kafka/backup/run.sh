@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Runs java/Main.java with the broker's JVM and libraries. Arguments: the jar in base64, the action, and a name under which the
-# report is kept. Without a name, the report is printed.
+# Runs java/Main.java with the broker's JVM and libraries. $1: the jar in base64, $2: the action, $3: an optional name.
+# Main.java writes a report. The report is saved in $scratch.$3.report if a name is given, and printed otherwise.
 report=/dev/fd/4
 [ -z "$3" ] || report=$scratch.$3.report
 work=$(mktemp -d "$scratch.XXXXXX") || exit 1

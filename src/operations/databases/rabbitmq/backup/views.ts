@@ -17,8 +17,9 @@ export function viewIn(output: string): View {
 }
 
 /**
- * Returns a reason unless the pods form one cluster in which every node is running. Otherwise an export could be
- * incomplete: it omits the queues of a node that is down, and a partitioned node has outdated definitions.
+ * Checks that the pods form one cluster in which every node is running. Returns the problem, or undefined if there is
+ * none. A complete export needs such a cluster: the queues of a stopped node would be omitted, and a partitioned node
+ * has outdated definitions.
  */
 export function whyNotOneCluster(views: readonly View[]): string | undefined {
   const nodes = views.map(({ node }) => node);

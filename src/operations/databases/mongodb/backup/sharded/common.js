@@ -3,8 +3,9 @@ const fs = require('node:fs');
 const { Buffer } = require('node:buffer');
 const pause = require('node:timers/promises').setTimeout;
 
-// The backup is written to, and read from, this file descriptor. It is a series of frames, each with a 32-bit length.
-// The first frame is the catalog in Extended JSON. Each collection follows as frames of BSON documents and an empty frame.
+// The file descriptor for writing or reading the backup. A backup is a series of frames, each with a 32-bit length. The
+// first frame is the catalog in Extended JSON. Then come the collections, as frames of BSON documents. An empty frame
+// marks the end of each collection.
 const STREAM = 3;
 // These options keep the BSON type of every value.
 const EXACT = { promoteValues: false, promoteLongs: false, bsonRegExp: true };

@@ -26,7 +26,10 @@ const setsOf = (router: Router): readonly string[] => [
   ...partsOf(router).map(({ statefulSet }) => statefulSet),
 ];
 
-/** Returns one responding pod from each StatefulSet of routers that serves the cluster of `access.set`. */
+/**
+ * Finds the mongos routers of the sharded cluster that `access.set` belongs to. Returns one responding pod per router
+ * StatefulSet.
+ */
 export async function findRouters(access: ClusterAccess): Promise<readonly [Router, ...Router[]]> {
   const session = await access.session();
   const routers: Router[] = [];
