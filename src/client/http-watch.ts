@@ -16,8 +16,8 @@ import type { Transport } from './http-transport.ts';
 const PERIOD_MS = 30_000;
 const GRACE_MS = 15_000;
 /**
- * Replaces PERIOD_MS for a watch that has no resourceVersion to start from, and so first receives all existing objects.
- * Such a watch cannot be resumed until the server sends a bookmark, so its request gets more time.
+ * The duration of the first request if the caller gave no resourceVersion. The server then starts by sending all
+ * existing objects, and the watch cannot be resumed until a bookmark arrives. The longer period leaves time for that.
  */
 const FIRST_PERIOD_MS = 300_000;
 const MAX_LINE_LENGTH = 64 * 1024 * 1024;

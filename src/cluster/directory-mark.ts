@@ -54,11 +54,11 @@ export function admitDirectory(path: string): void {
 }
 
 /**
- * Writes the marker file. Returns the directory's location and the instance ID that is used to name host networks and
- * cgroups.
+ * Writes the marker file in `path`. Returns the directory's location and the cluster's instance ID. Host networks and
+ * cgroups are named after that ID.
  *
- * `path` is where the directory is now. `dataDir` is where it was at the last start, if known. If there is no marker
- * yet, `settle` compares the two to detect a move or a copy.
+ * The directory may have been moved or copied since the last start. The previous marker normally shows where it was.
+ * Perdure's first release wrote no marker, so the caller also passes the last known path as `dataDir`.
  */
 export function markDirectory(path: string, dataDir: string | null): Place {
   const before = readIfThere(join(path, MARK));

@@ -128,8 +128,8 @@ export interface ActionStatus {
   readonly id?: string;
   readonly since: string;
   /**
-   * For `beforeStop`: when a rollout or client last requested the member's restart and passed the safety checks. The
-   * action is undone if this time is not renewed (see `PREPARATION_EXPIRES_MS`).
+   * For `beforeStop`: when a rollout or client last asked to restart the member. Only requests that pass the safety
+   * checks count. After a minute without such a request, the action is undone (see policy/action-state.ts).
    */
   readonly wantedAt?: string;
   /** This field and those below hold the result of the last step. */

@@ -73,8 +73,8 @@ export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: n
   whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
 
 /**
- * Detects split brain: several leaders in the same shard. For a profile with `verdicts`, leaders that report no data ID
- * (`identity`) are ignored.
+ * Detects split brain: several leaders in the same shard. In a profile with `verdicts`, roles may be only for display.
+ * Such a profile's leaders therefore count only if they also report which data they hold (`identity`).
  */
 export function whySplit(data: SetDataFacts): Reason | null {
   for (const shard of new Set(data.members.map((each) => each.shard))) {

@@ -24,8 +24,8 @@ export function withoutProfile({ facts }: ObjectSnapshot): Reason {
 }
 
 /**
- * Whether the database's container is running. Returns false if the pod is not Ready although all its containers are.
- * That combination is typical of a lost node, whose container statuses are stale.
+ * Whether the database's container is running. On a lost node, the container statuses are stale: the pod is marked not
+ * Ready, but every container still shows as ready. A pod in that state does not count as running.
  */
 export function isRunning(pod: Pod, { facts, profile }: ObjectSnapshot): boolean {
   const { containerStatuses = [] } = pod.status;
@@ -147,7 +147,8 @@ function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySn
   const remaining = allMembers(snapshot).flatMap(({ name }) => reportOf(name, snapshot) ?? []);
   const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   if (unwritable !== undefined) return unwritable;
-  // Skip the checks below if the database's driver gives verdicts. That driver moves the data off a leaving member.
+  // If the database gives its own verdicts, its `mayLeave` verdict replaces the checks below (see verdict-gates.ts).
+  // Data that only this member holds is no obstacle here, because the driver moves it off before the member leaves.
   if (data.verdicts === true) return report.soleCopies?.known === false ? whyUnique(report) : null;
   const { name: member, term, persistent } = report;
   const latestTerm = newestTerm(data.members);

@@ -52,9 +52,10 @@ export type Happening =
       readonly base?: string;
     }
   /**
-   * A write request, recorded when the server starts to process it. `seen` holds the client's cache revisions, and
-   * `nowMs` the time on the client's clock. The controller manager's revisions are read on arrival at the server. Other
-   * programs' revisions are read when the request is sent, or are left empty.
+   * The server starts to process a write request. `nowMs` is the time on the client's clock. `seen` depends on the
+   * client:
+   * - For the controller manager, it has the cache revisions at the moment the request arrives.
+   * - For other programs, it has the cache revisions at the moment the request was sent, or is empty.
    */
   | { readonly kind: 'call'; readonly call: Call; readonly seen: Seen; readonly nowMs?: number }
   /** The server responds to a write. The response can still be lost on its way to the client. */

@@ -45,8 +45,8 @@ export class SimulatedVolumes {
   /** Mounted volumes, by pod UID. */
   readonly #mounted = new Map<string, readonly string[]>();
   /**
-   * The names of deleted volumes, or null unless the constructor's `declared` is true. In that mode, `#of` creates
-   * unknown volumes on first use, and must not recreate a deleted one.
+   * The names of deleted volumes. With the `declared` option, `#of` creates any unknown volume on first use, and this
+   * set keeps it from bringing a deleted volume back. Null without that option.
    */
   readonly #deleted: Set<string> | null;
 

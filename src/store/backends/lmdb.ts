@@ -19,7 +19,8 @@ interface LmdbOptions {
 }
 
 /**
- * A revision that is still in the history. When the revision is trimmed, these fields identify the records to delete.
+ * A write that is still in the history. When `#trim` drops the write, it deletes the key's `previous` record. If the
+ * write was a deletion (`removed`), its own record is deleted too.
  */
 interface Kept {
   readonly revision: number;

@@ -196,8 +196,8 @@ function allMounts(what: Launch, absent: readonly string[]): MountSpec[] {
     .filter((path) => isUnder(path, absent))
     .map((path) => ({ hostPath: path, containerPath: path, readOnly: true }));
   const own = new Set(spec.mounts.map((mount) => mount.containerPath));
-  // readOnlyRootFilesystem also makes the pod's generated files read-only. /etc/hosts stays writable, as in Kubernetes.
-  // There, the setting covers only the container runtime's mounts, and /etc/hosts is a mount of the kubelet.
+  // readOnlyRootFilesystem also makes the pod's generated files read-only, except /etc/hosts. This matches Kubernetes:
+  // the container runtime applies the setting only to the mounts that it adds, and the kubelet adds /etc/hosts.
   const pod = what.podMounts
     .filter((mount) => !own.has(mount.containerPath))
     .map((mount) => ({ ...mount, readOnly: spec.readOnlyRoot && mount.containerPath !== '/etc/hosts' }));

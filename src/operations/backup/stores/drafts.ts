@@ -35,7 +35,7 @@ async function isAbandoned(path: string): Promise<boolean> {
   if (!files.every(isOwnFile)) return false;
   const text = await readFile(join(path, WRITER), 'utf8').catch(() => '');
   const writer: { readonly scope?: string; readonly pid?: number } = JSON.parse(text || '{}');
-  // Strip the line break before comparing: Perdure before 0.3.0 recorded one after the boot ID in `scope`.
+  // Perdure before 0.3.0 wrote `scope` with a line break after the boot ID. Ignore it when comparing.
   if (writer.pid !== undefined && writer.scope?.replace('\n', '') === processScope()) return !isAlive(writer.pid);
   const times = await Promise.all(['.', ...files].map(async (file) => (await stat(join(path, file))).mtimeMs));
   const isEmpty = text === '' && files.every((file) => file === WRITER);

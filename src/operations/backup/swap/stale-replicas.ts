@@ -21,9 +21,10 @@ export const hasStaleReplica = ({ spec: { replicas = 1 } }: StatefulSet, data: S
   replicas - 1;
 
 /**
- * Returns a member that could become the master instead of `leader` when the old volumes are put back. That could be
- * the first member, because it starts first. It could also be `present`, which the Sentinels now regard as the master.
- * If `present` is unknown, the placeholder "A replica" is used.
+ * Returns a member that could wrongly become the master when the old volumes are put back. The right master is
+ * `leader`, which led when those volumes were last used. Two members could take its place:
+ * - The first member, because it starts first.
+ * - `present`, the master that the Sentinels know now. If its name is unknown, the text "A replica" is used instead.
  */
 export const rivalOf = (leader: string, set: StatefulSet, present: string | undefined): string | undefined =>
   [firstMemberOf(set), present ?? 'A replica'].find((each) => each !== leader);

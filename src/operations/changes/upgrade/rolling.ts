@@ -82,8 +82,8 @@ async function upgradeMember(run: Run, name: string, target: Target): Promise<vo
 }
 
 /**
- * Checks, before the pod template is changed, that the members would keep their data and that the new image can read
- * that data. The safety checks before each restart test the same, but by then the template has already been changed.
+ * Checks that the members would keep their data with the new image, and that the image can read that data. Each restart
+ * checks this too. Checking it up front lets us refuse the upgrade while the pod template is still unchanged.
  * @throws OperationError
  */
 function checkTemplate(run: Run, view: View, { image, series }: Target): void {

@@ -96,8 +96,8 @@ export async function swapMember(
 }
 
 /**
- * Removes the pvc-protection finalizer from the deleted claims. Kubernetes would keep those claims for as long as the
- * stopped pod exists, but that pod must stay until the replacement claims have been created.
+ * Removes the pvc-protection finalizer from the deleted claims, which would otherwise remain until the stopped pod is
+ * gone. We cannot let the pod go first, because the StatefulSet would recreate it before our replacement claims exist.
  */
 async function freeClaims({ context }: Run, { namespace, member, bindings }: VolumeSet): Promise<void> {
   const others = (await podsIn(context, namespace)).filter(({ metadata }) => metadata.name !== member);

@@ -95,8 +95,8 @@ const action =
   };
 
 /**
- * This task state records that Perdure put the member into maintenance mode. Without this state, `revive` does nothing,
- * so that Perdure never ends maintenance that the user began.
+ * An action saves this value as its `state` just before it puts a member into maintenance mode. `revive` acts only if
+ * it finds the value, so Perdure never ends maintenance that the user began.
  */
 const OURS = 'maintenance';
 

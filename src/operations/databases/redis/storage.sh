@@ -54,8 +54,8 @@ persists() {
   case $persistence in *aof_enabled:1*) ! aof_is_gone || { echo false; return; } ;; esac
   case $persistence in
     *aof_enabled:1*aof_last_write_status:err*) echo false ;;
-    # Turning appendonly on at run time starts a rewrite. There has been no rewrite, so appendonly was already on at
-    # startup.
+    # The AOF is on, and has not been rewritten since startup. So it was on from the start, because turning it on with
+    # CONFIG SET would have triggered a rewrite.
     *aof_enabled:1*aof_rewrite_in_progress:0*aof_rewrite_scheduled:0*aof_last_rewrite_time_sec:-1*) echo true ;;
     *aof_enabled:1*)
       if [ "$(appends_at_start)" = yes ] || ! was_reconfigured || [ "$(saves_at_shutdown)" = true ]; then echo true; fi ;;
