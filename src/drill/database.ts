@@ -180,8 +180,8 @@ export class Database {
   }
 
   /**
-   * Stops tracking StatefulSets that seemed to belong to the database, but have no pod among the members in `facts`.
-   * Pass a result of `look()` from a time when the database was healthy, so that no real member is missing.
+   * Stops tracking StatefulSets that were wrongly taken for part of the database. A set is dropped if none of its pods
+   * appears in `facts`. Call this only with a `look()` at a healthy database, so that no real member is missing.
    */
   keepOnly({ facts }: Look): void {
     const reports = (set: StatefulSet): boolean =>

@@ -28,8 +28,8 @@ const SLICE_MS = 5;
  */
 const LEAP_MS = 2;
 /**
- * Limits how much a sped-up clock catches up after the process has been too slow. Any backlog beyond this many real
- * milliseconds is dropped.
+ * How far a sped-up clock may fall behind, in real milliseconds. It falls behind when the process cannot run events
+ * fast enough. It later makes up for this much of the delay, and no more.
  */
 const MOST_BEHIND_MS = 50;
 /**

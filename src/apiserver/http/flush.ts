@@ -5,9 +5,9 @@ export interface Flushable {
 }
 
 /**
- * Up to this number of watchers, a write's watch events are sent before its response. The order matters to an operator
- * that reads from an informer cache. If the response came first, the operator might not find its change in the cache,
- * and would repeat the write.
+ * If at most this many watchers have events waiting, the events are sent before the response to the API write. This
+ * helps an operator that reads from an informer cache. If the response came first, the operator might not find its
+ * change in the cache, and would repeat the write.
  */
 const FEW = 32;
 /**

@@ -10,8 +10,8 @@ const DNS_PORT = 53;
 const PROBES = 5;
 const PROBE_WAIT_MS = 50;
 /**
- * The expected number of dropped probes when a packet-loss fault is verified. For example, 10% loss takes 210 probes.
- * If the fault works, the chance that all of them arrive is below one in a billion.
+ * To verify a packet-loss fault, we send enough probes to lose this many on average. For 10% loss, that is 210 probes.
+ * The chance that a working fault drops none of them is below one in a billion.
  */
 const EXPECTED_DROPS = 21;
 
@@ -89,8 +89,8 @@ async function proveDrops(
 export async function partition(target: NetworkTarget, from: Scope | undefined, direction: Direction): Promise<void> {
   const { host, network, scope, attempt } = target;
   const hasPods = (await podsIn(host, scope)).length > 0;
-  // Skip the probes when isolating a node that has no pods, because `endsOf` would refuse the fault. It is still a
-  // valid fault: it cuts off the node's agent, so no pod can start there.
+  // Isolating a node without pods is a valid fault: it cuts off the node's agent, so no pod can start there. But there
+  // is no pod to probe, and `endsOf` would throw a Refusal. Skip the probes in that case.
   const ends = hasPods || scope.nodes.length === 0 || from !== undefined ? await endsOf(target, from) : null;
   let [inside, outside] = [new Set<string>(), new Set<string>()];
   const crosses = (near: string, far: string): boolean =>

@@ -96,8 +96,9 @@ interface Wanted {
 
 /**
  * Reads the manifests of a workload and of everything it needs to run elsewhere. Secrets are included only on request.
- * If the user is not allowed to read a kind that a restore can do without, such as NetworkPolicy, that kind is skipped
- * and listed in `unread`, because an incomplete backup is better than none.
+ *
+ * Some kinds, such as NetworkPolicy, are not essential for a restore. If reading one is forbidden, it is skipped and
+ * listed in `unread`. An incomplete backup is better than none.
  */
 export async function manifestsFor(client: Client, { set, pods, profile, withSecrets }: Wanted): Promise<Manifests> {
   const { namespace = '', name = '' } = set.metadata;

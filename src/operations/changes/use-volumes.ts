@@ -15,12 +15,13 @@ import { checkSwap } from './volumes/swap.ts';
 
 async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
   const { snapshot, set } = view;
-  // If the volume set is gone, this run has just finished an interrupted swap, and nothing is left to do.
+  // `runChange` finishes any interrupted swap before it calls this function. If `kept` no longer exists, that swap has
+  // already put its volumes back in use.
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
-  // Switching to the old volumes would lose any writes made since they were replaced, so refuse if there may be such
-  // writes. Even an unhealthy member receives writes as long as it is Ready, unless it is a follower.
+  // Refuse if the current volumes may have received writes, because the old volumes lack them. That includes an
+  // unhealthy member that is Ready and not a follower, because clients can still write to it.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
   if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
     refuse(

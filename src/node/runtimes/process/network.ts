@@ -30,7 +30,7 @@ export interface Network {
   reaches(uid: string, address: string, port: number): Promise<boolean | null>;
   /** The host's address on the pod network. Valid after `open`. */
   readonly gateway: string;
-  /** Call once before use. If a pod already exists, pass its address as `known`, so that its subnet is preferred. */
+  /** Call once before use. `known` is an existing pod's IP, if any. The network tries to reuse that IP's subnet. */
   open(known?: string | null): Promise<void>;
   /** The address with index `number` (0 to 65535) in the pod network. */
   address(number: number): string;

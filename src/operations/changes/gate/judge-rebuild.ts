@@ -55,9 +55,10 @@ function whyUnproven(
   const { name, term } = report;
   if (data.history?.some(({ survivors }) => survivors?.includes(name)))
     return rebuilding.RebuildDiscards({ cause: gate.MayHoldLostData({}).message });
-  // Even if all other members look healthy, a member that does not respond may hold the only copy of some data:
-  // - The leader may have lost that data, and the other followers have copied the loss.
-  // - The unresponsive member may have accepted writes as a second leader.
+  // A member that does not respond may hold the only copy of some data, even if all other members look healthy. That
+  // can happen in two ways:
+  // - The leader lost the data, and the other followers then resynced from the leader.
+  // - The unresponsive member accepted writes as a second leader.
   if (!responds(report))
     return rebuilding.RebuildDiscards({
       cause: `it does not answer, so its data was not examined${detail(errorOf(report).error)}`,

@@ -22,8 +22,8 @@ interface Exchange {
 /**
  * The safety checks for putting a member back on its old volumes, after it never became healthy on the new ones.
  *
- * A DataPolicy may refuse that restart to protect the data on the new volumes. Those volumes are kept, so it is safe to
- * override the refusals listed in `answers`.
+ * `answers` lists the DataPolicy refusals that this restart overrides. They protect the data on the new volumes. That
+ * data is not at risk, because the new volumes are kept too.
  */
 export const gateBackTo = ({ isRebuilt = false }: VolumeSet): Gate => ({
   judge: ({ name, pod }, snapshot) =>

@@ -127,9 +127,9 @@ export function whyNeeded(member: Member, set: ReplicaSet, removed = false): Rea
   if (member.config.arbiterOnly || (byCount === undefined && member.config.votes === 0)) return null;
   const others = writers.filter((each) => each !== member);
   const needed = byCount ?? Math.min(majority, writers.length);
-  // If the default write concern is `w: 1`, never require more members than will be left. This matters for a set with a
-  // primary, a secondary and an arbiter, which usually has that default. A majority write needs both of its
-  // data-bearing members, so neither could ever restart.
+  // With a default write concern of `w: 1`, it is enough that all the other data-bearing members are current, even if
+  // they are not a majority. The typical case is a primary, a secondary and an arbiter. If we insisted on a majority
+  // there, neither the primary nor the secondary could ever restart.
   const required = (set.defaultW ?? 1) === 1 ? Math.min(needed, others.length) : needed;
   const unavailable = others.filter(({ current }) => !current).map(({ peer, host }) => peer?.name ?? host);
   const current = others.length - unavailable.length;

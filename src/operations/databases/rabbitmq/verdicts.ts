@@ -97,8 +97,8 @@ export function whyNotLeave({ node, running, maintenance }: Broker, cluster: Clu
 }
 
 /**
- * Finds a RabbitMQ node that is unreachable but still has queues. If callers cannot match a pod to a RabbitMQ node by
- * name, they assume that it is this node.
+ * Finds a RabbitMQ node that is unreachable but still has queues. This is the fallback for a leaving pod whose name
+ * matches no RabbitMQ node: profile.ts assumes that the unreachable node belongs to that pod.
  */
 export const strayIn = (cluster: Cluster): Broker | undefined =>
   cluster.nodes.find(

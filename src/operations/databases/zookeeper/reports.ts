@@ -15,8 +15,8 @@ export const isWildcard = (host: string): boolean => /^[[\]0.:]+$/.test(host);
 /**
  * Whether two servers belong to different ensembles, because their configurations have no host in common.
  *
- * This test needs at least three servers, so it returns false for smaller ensembles. A server may list itself as
- * 0.0.0.0. In a healthy pair, A would then name only B, and B only A.
+ * An ensemble of fewer than three servers always yields false, because a server may list itself as 0.0.0.0. In a
+ * healthy pair, A's configuration would then name only B, and B's only A. The two would have no host in common.
  */
 function isForeign({ ensemble: own }: Server, { ensemble }: Server): boolean {
   if (own === undefined || ensemble === undefined || ensemble.length < 3) return false;

@@ -28,8 +28,9 @@ async function* afterFirstLine(stream: AsyncIterable<Buffer>): AsyncGenerator<Bu
 /**
  * Returns the timestamp of the last oplog entry in a backup.
  *
- * A mongodump archive is a magic number followed by blocks. Each block has a header, documents and a terminator. The
- * magic number and the terminators are negative when read as a document length, so they become 4-byte records here.
+ * A mongodump archive is a magic number followed by blocks. Each block has a header, documents and a terminator.
+ * Headers and documents start with their length. The magic number and the terminators are just 4 bytes, which read as a
+ * negative length. `Math.max` turns each of those into a 4-byte record, which signals that a new block follows.
  */
 export async function endOfDump(backup: AsyncIterable<Buffer>): Promise<bigint> {
   let block: 'new' | 'oplog' | 'other' = 'new';
@@ -114,8 +115,8 @@ export function changesOf(entry: Fields): readonly Change[] {
 }
 
 /**
- * Yields the changes after the timestamp `from`. Stops at the timestamp `to`, or at the first entry that is later than
- * `atMs`. No transaction is split.
+ * Yields the changes after the timestamp `from`, without splitting a transaction. Stops at the first entry that is
+ * later than `atMs`. If there is no such entry, throws unless the log ends exactly at the timestamp `to`.
  */
 export async function* changesIn(
   pieces: readonly (() => AsyncIterable<Buffer>)[],

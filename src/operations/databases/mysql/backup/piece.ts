@@ -10,8 +10,9 @@ interface LogFile {
 }
 
 /**
- * The events that cannot be replayed, by event type. They may have no ordinary GTID, so `pieceOf` also looks for them
- * outside the transactions that it selects.
+ * The events that cannot be replayed, by event type. `pieceOf` selects transactions by GTID, but these events may lack
+ * an ordinary GTID. It therefore rejects them anywhere in the new part of the logs, even outside a selected
+ * transaction.
  */
 const UNREPLAYABLE: Readonly<Record<number, string>> = {
   26: 'an incident, which means that changes were not logged',
