@@ -95,8 +95,8 @@ export const systemClock: Clock = {
     return { cancel: () => clearTimeout(handle) };
   },
   defer: (callback) => {
-    // The order of these two lines matters, because the simulator makes `setImmediate` throw. If the callback were
-    // queued first, it would stay in the queue with no `serve` call scheduled for it.
+    // Call `setImmediate` before queueing the callback. During a simulation, `setImmediate` is replaced by a function
+    // that throws. A callback that was already queued would then have no `serve` call to run it.
     setImmediate(serve);
     deferred.push(callback);
   },

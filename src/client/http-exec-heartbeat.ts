@@ -53,8 +53,8 @@ export class Heartbeat {
   /** Call when input is written to the socket. */
   sent(bytes: number): void {
     this.#inputSent += bytes;
-    // A server with a backlog of input cannot answer pings. But once the buffers are full, more input can be written
-    // only after the server has read some. This write therefore counts as a sign that the server is alive.
+    // While the server has a backlog of input, it cannot answer pings, so a completed write counts as a sign of life
+    // instead. If the server were dead, the buffers would fill up and writes would stop completing.
     if (this.#isBehindInput()) this.#silentMs = 0;
   }
 

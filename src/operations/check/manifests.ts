@@ -30,7 +30,7 @@ const MAX_PODS = 100;
 interface Decoded {
   readonly source: string;
   readonly object: KubeObject;
-  /** The paths of the manifest's fields that the API does not have, and that decoding therefore dropped. */
+  /** The paths of the manifest's unknown fields. Decoding dropped these fields. */
   readonly unknown: readonly string[];
 }
 

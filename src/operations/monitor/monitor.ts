@@ -58,7 +58,8 @@ export class Monitor {
       },
       onReplaced: () => {
         this.#namespaces = undefined;
-        // Rebuild all rows twice: when the first lists arrive, and again when all lists have arrived.
+        // The cache loads in two stages. Build all rows once the `FIRST` lists in cluster-cache.ts have arrived.
+        // Rebuild them once the remaining lists are there too.
         if (cache.isComplete || !table.hasRows) table.touchAll();
       },
     });

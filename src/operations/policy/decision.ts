@@ -81,8 +81,8 @@ export const permitFor = (
 });
 
 /**
- * Returns what replaces an unused permit to disrupt a member. If the pod is Ready, the permit is simply dropped. If the
- * pod is still down from an earlier disruption, it gets a `Stop` permit, so that the other members wait for it.
+ * Withdraws a permit that was never used. If the pod is Ready, returns undefined, so that another member may be
+ * disrupted. If the pod is down anyway, returns a `Stop` permit, which makes the other members wait until it is back.
  */
 export const lapsed = (permit: Permit, pod: Pod | null): Permit | undefined =>
   pod !== null && isReady(pod) ? undefined : { ...permit, reason: 'Stop', uid: '' };
@@ -144,13 +144,13 @@ export const isStale = (
 ): boolean => reason !== 'LetGo' && now - parseTime(since) >= intervals * spec.observeMs;
 
 /**
- * Handles a pod that was approved for deletion but still exists. That happens because the StatefulSet controller does
- * not delete a pod that is not Ready (kubernetes#67250), and backs off after a refused attempt. Returns:
- * - `remove`, if one observation interval has passed and the gates still pass or were overridden. The policy controller
- *   then deletes the pod itself.
- * - null, if two intervals have passed and a gate fails. This revokes the permit. By then, the admission webhook no
- *   longer honours it.
- * - `{}` otherwise, to keep waiting.
+ * Handles a pod that was approved for deletion but still exists. The StatefulSet controller does not delete a pod that
+ * is not Ready (kubernetes#67250), and it backs off after a refused attempt.
+ *
+ * For the first observation interval, returns `{}` to keep waiting. After that, the gates are checked again:
+ * - If they pass or were overridden, returns `remove`. The policy controller then deletes the pod itself.
+ * - If one fails, keeps waiting until the permit is two intervals old. The admission webhook no longer honours the
+ *   permit by then, and a result of null revokes it.
  */
 export function overdue(
   permit: Permit,

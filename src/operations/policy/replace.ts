@@ -7,8 +7,9 @@ import { gate } from './reasons.ts';
 import { dataImage, getsNewTemplate, type ObjectSnapshot, type PolicySnapshot } from './snapshot.ts';
 
 /**
- * Returns why an update of a StatefulSet is rejected, or null if it is accepted. Most changes are accepted, and checked
- * later, before each member is updated or removed. These are rejected at once, because they are irreversible:
+ * Returns why an update of a StatefulSet is rejected, or null if it is accepted. Most changes are accepted here,
+ * because the policy checks them before it updates or removes each member. Three changes are irreversible, and are
+ * rejected at once:
  * - an image that might be unable to read the members' data
  * - a scale-up that would start such an image
  * - a scale-down that deletes every volume

@@ -2,11 +2,14 @@ import { compareText } from '../../base/json.ts';
 import { firstState, type NodeState } from './shared-nodes.ts';
 
 /**
- * A set of field paths, stored as a tree in FieldsV1 form (KEP-555). For example, `{"f:spec": {"f:replicas": {}}}`
- * contains only the path `.spec.replicas`. A node is a "member", meaning that its own path is in the set, if it has no
- * keys or has the key `.`. Every other key leads to a child. The root is never a member, so `{}` is the empty set.
- * Nodes are immutable. Set operations work directly on the tree, so nothing is parsed or encoded, and results share
- * unchanged parts with their inputs.
+ * A set of field paths, stored as a tree in FieldsV1 form (KEP-555). A node whose own path is in the set is called a
+ * "member". Every leaf is a member. A node with children is a member only if it also has the key `.`:
+ * - `{"f:spec": {"f:replicas": {}}}` contains only `.spec.replicas`.
+ * - `{"f:spec": {".": {}, "f:replicas": {}}}` contains `.spec` too.
+ * - `{}` is the empty set, because the root is never a member.
+ *
+ * Nodes are immutable. Set operations work directly on the tree, so nothing is parsed or encoded. Their results share
+ * unchanged parts with the inputs.
  */
 export interface FieldSet {
   readonly [element: string]: FieldSet;

@@ -31,9 +31,9 @@ export class DiskBackend implements Backend {
   /**
    * Recovers the state from the log. Rejects with DiskError or LogDamaged.
    *
-   * A killed process may have left an unacknowledged batch in the page cache. Once that batch is recovered, clients can
-   * read it, so it has to survive the next crash. This method therefore syncs the cache first, and then reads only what
-   * is physically on the disk.
+   * Clients can read whatever is recovered, so all of it must survive the next crash. A killed process may have left
+   * its last batch only in the page cache, so the cache is synced first. The log is then read from the disk itself,
+   * because the cache can still hold pages whose sync failed.
    */
   async load(): Promise<BackendState> {
     await this.sync(this.#disk);

@@ -102,8 +102,8 @@ async function placement(
   const { set, profile, commands, storage } = target;
   if (commands.survey === undefined) return skipped('the profile has no survey');
   const { data, identity, missing } = await surveyOf(member, commands.survey, containerFor(set, profile)!);
-  // Refresh the list of missing data. The replayed log may have created objects whose data a backup cannot hold, such
-  // as unlogged tables.
+  // Update the list of data that was not restored. The log replay can add to it. For example, it may create an unlogged
+  // table, whose rows are in neither the backup nor the log.
   if (journal.state.logPieces > 0) found.missing = missing;
   const elsewhere = data.find(({ volume }) => !storage.writable.includes(volume ?? ''));
   if (elsewhere !== undefined) return failed(`the database uses ${elsewhere.path}, which this restore did not fill`);

@@ -122,8 +122,8 @@ export function loaderPod(target: Loading, group?: readonly StatefulSet[]): Kube
     metadata: {
       name,
       annotations: metadata?.annotations,
-      // Label a Deployment's pod at creation, to avoid a race. If the labels were added later, the ReplicaSet
-      // controller could count its pods before it saw them, and start a second pod.
+      // Give a Deployment's pod its labels at creation. Adding them later would race with the ReplicaSet controller: if
+      // its cache still had the unlabelled pod, it would start a second pod.
       ...(isDeployment(set) && { labels: memberLabels(set) }),
     },
     spec: { ...common, subdomain: set.spec.serviceName ?? spec.subdomain, initContainers },

@@ -137,8 +137,9 @@ export async function discardStaged(
  * Switches back to the old volumes after a failed restore. If `stays` is true, it only warns, and leaves the workload
  * on the restored data.
  *
- * The old volumes may not be enough, for example if the database kept data in memory. In that case, the result is
- * 'used' (see `Run.undoes`). The caller must then restore the backup that was taken before the database stopped.
+ * The old volumes may lack some data, such as what the database kept only in memory. The caller must then also restore
+ * the backup that was taken before the database stopped. This function requests that by returning 'used', the value of
+ * `Run.undoes` for that second restore.
  */
 export async function abortSwap({ context, target, journal }: Run, stays: boolean): Promise<Run['undoes']> {
   const { namespace, set } = target;

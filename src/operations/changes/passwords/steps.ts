@@ -79,8 +79,8 @@ export function patchSecret(run: Run, rotation: Rotation, object: KubeObject, dr
 }
 
 export async function publish(run: Run, rotation: Rotation): Promise<void> {
-  // An earlier run may have updated the Secret, and recorded which pods had the old password. If the Secret was
-  // reverted since, newer pods may have the old password too, so discard that record.
+  // Discard `published` if an earlier run set it. It lists the pods that existed when that run updated the Secret, and
+  // that may therefore use the old password. If someone has reverted the Secret since, the list is incomplete.
   if (rotation.published !== undefined) await updateRecord(run, { ...rotation, published: undefined });
   await waitUntil(run, 'the Secret is updated', async () => {
     await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));

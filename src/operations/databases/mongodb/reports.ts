@@ -49,8 +49,8 @@ function mayStop(member: Member, set: ReplicaSet): DatabaseVerdict {
   const risksRollback =
     member === set.primary &&
     set.members.some(({ config, current }) => config.priority > 0 && !config.arbiterOnly && !current);
-  // If all members are up, this member is needed only because of the replica set's topology, not because of a failure.
-  // A restart then causes only downtime, and writes resume as soon as the member returns.
+  // If all members are up, the replica set simply has no member to spare, and waiting would not change that. Unless it
+  // risks a rollback, the restart costs only downtime: writes resume as soon as the member returns.
   return { value: false, why, downtimeOnly: !risksRollback && set.members.every(({ reachable }) => reachable) };
 }
 
@@ -72,7 +72,10 @@ function ownFacts(answer: Answer): Report {
   };
 }
 
-/** The identity is null for an arbiter, which has no data, and for a standalone server, which has no replica set ID. */
+/**
+ * Reports which data a member holds (`identity`), whether it accepts writes, and whether it has the only copy of any.
+ * The identity is the replica set's ID. It is null for a standalone server, and for an arbiter, which has no data.
+ */
 function safetyFacts({ state, config, lock, lockError = 'no answer' }: Answer, set: ReplicaSet | Reason): Report {
   if (state === undefined || state === 'MONGOS') return {};
   if (state === 'REMOVED') return outside('it is not in the replica set');

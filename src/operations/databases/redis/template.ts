@@ -12,8 +12,8 @@ const setting = (name: string, container: Container): string | undefined =>
  * Returns a reason if a change to the container would make Redis start without its data. For example, if the change
  * turns appendonly on, Redis looks for an append-only file that does not exist yet, and starts empty.
  *
- * Only a master that restarts as a master is at risk, because a replica copies the data again. With Sentinel, or with a
- * replica in a Redis Cluster, a switchover demotes the master before the restart.
+ * A replica is safe, because it copies the data again. So is a master that becomes a replica before it restarts. That
+ * switchover happens under Sentinel, and in a Redis Cluster if the master has a replica.
  */
 export function whyUnreadable(
   { role, term, appends, soleCopies }: MemberFacts,

@@ -33,8 +33,11 @@ export const updateAbovePartition: Invariant = {
 };
 
 /**
- * S8: pods are updated from the highest ordinal down, without skipping an outdated pod. Only pods that an opt-in
- * exempts (`isFree`) may go out of turn. If maxUnavailable is not in effect, all higher pods must also be available.
+ * S8: pods are updated from the highest ordinal down, without skipping an outdated pod. If maxUnavailable is not in
+ * effect, all higher pods must also be available.
+ *
+ * Perdure's opt-in annotations make an exception: a pod that is already unavailable may be replaced out of turn (see
+ * `isFree` in ../view.ts).
  */
 export const updateDescending: Invariant = {
   id: 'S8',

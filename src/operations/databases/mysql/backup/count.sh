@@ -1,10 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # Counts the rows of each table. The script runs in two places:
-# - On the source, after the dump. $1 holds the counters that `activity` read before the dump. If the row counter has
-#   since grown by 10, the dump may lack up to 10 rows of any table.
+# - On the source, after the dump. $1 holds the server-wide write counters that `activity` read before the dump. If 10
+#   rows have been inserted or deleted since then, any table may have up to 10 more rows than the dump has.
 # - On a restored server. $1 is empty.
-# If the server is idle and runs no scheduled events, each table also gets a checksum. This catches data that changes
-# after the dump is loaded. The checksums inside the dump cannot, because they are checked during the load.
+# If the server is idle and runs no scheduled events, each table also gets a checksum. The dump has checksums too, but
+# they are verified during the load. The ones computed here also catch changes that happen after the load.
 values=$(sql -e "SELECT @@event_scheduler <> 'ON' OR NOT EXISTS (SELECT 1 FROM information_schema.events WHERE status = 'ENABLED')")
 if [ -n "$1" ]; then
   activity
@@ -33,6 +33,6 @@ fi
   elif [ "$gained" = 0 ]; then row "$name" "$count" "$count" exact ${unchanged:+"$checksum"}
   else row "$name" "$count" $((count - gained)); fi
 done
-# On a restored server, also list the tables whose rows are stored elsewhere, such as FEDERATED tables. They get no row
-# count, but older backups recorded them, so the comparison expects their names.
+# On a restored server, also list the tables whose rows are stored elsewhere, such as FEDERATED tables. Older backups
+# list these tables, so the comparison would otherwise report them as missing. Their rows are not counted.
 [ -n "$1" ] || sql -e "$session SELECT $table, '-' $tables AND $external"

@@ -1,9 +1,12 @@
 # shellcheck shell=sh
-# Prints the transaction log $1 while the server may be writing to it. ZooKeeper preallocates the file with zeros, and
-# overwrites them with records. A plain copy could read zeros for the start of a record and then data for the rest, and
-# ZooKeeper would refuse to load that copy. So this script finds the last non-zero byte by binary search, and copies up
-# to there. The server writes in order, so everything before that byte is final.
-# The search would mistake a read error for zeros, so first check that the whole file is readable.
+# Prints the transaction log $1 while the server may be writing to it. ZooKeeper fills a new log with zeros, and then
+# overwrites them with records. A plain copy races with those writes: it could get zeros for the first half of a record,
+# and data for the second half. ZooKeeper would refuse to load that copy.
+#
+# So this script finds the last non-zero byte by binary search, and copies up to there. The server writes in order, so
+# everything before that byte is final.
+#
+# First check that the whole file is readable, because the search would mistake a read error for zeros.
 cat "$1" >/dev/null || exit
 low=0 high=$(wc -c <"$1")
 while [ $((high - low)) -gt 1 ]; do
