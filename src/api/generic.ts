@@ -2,10 +2,7 @@ import type { KindDefinition } from '../schema/kind.ts';
 import { structOf } from '../schema/structure.ts';
 import type { StructInfo } from '../schema/types.ts';
 
-/**
- * The input of `defineKind`: a KindDefinition without `struct`, the description of the kind's fields. `struct` is
- * looked up by its OpenAPI definition name instead.
- */
+/** The input of `defineKind`. It omits `struct`, because `defineKind` looks up the kind's fields by `structName`. */
 type KindSource = Omit<KindDefinition, 'struct'> & {
   /** The OpenAPI definition name. By default it is derived from the group, version and kind. */
   readonly structName?: string;

@@ -10,7 +10,7 @@ export function nodesIn(directory: DataDirectory): string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }
 
-/** Opens the pod network of a data directory. Pods left by an earlier process keep their IPs, on every node. */
+/** Opens the pod network of a data directory. Pods that survived the previous Perdure process keep their IPs. */
 export async function openPodNetwork(
   directory: DataDirectory,
   mode: NetworkMode,
@@ -29,7 +29,7 @@ export interface ClusterNetwork {
   readonly pods: SharedNetwork;
   /** In CIDR notation. */
   readonly serviceRange: string;
-  /** The UIDs of pods whose networks were left by an earlier process. */
+  /** The UIDs of the pods whose networking was set up by a previous Perdure process. */
   readonly left: readonly string[];
 }
 

@@ -8,9 +8,7 @@ const MIB = 2 ** 20;
 const CHECK_EVERY_MS = 5000;
 const IDLE_UTILIZATION = 0.05;
 const THRESHOLD_BYTES = 32 * MIB;
-/**
- * No garbage collection is forced on a heap above this size, because it would pause the process for about 3 ms per MiB.
- */
+/** A forced collection pauses the process for about 3 ms per MiB, so heaps above this size are left alone. */
 const MAX_HEAP_BYTES = 400 * MIB;
 
 interface MemoryUse {

@@ -47,8 +47,8 @@ export function createEndpoint(options: EndpointOptions): Omit<NodeEndpoint, 'pa
       // There is no record if the node rejected the pod, or has already cleaned it up.
       if (record === undefined)
         throw badRequest(`container "${container}" in pod "${pod.metadata.name}" is not available`);
-      // While a container waits to restart, `--previous` selects the instance that just exited. The pod status treats
-      // that instance as the previous one too.
+      // While a container waits to restart, the pod status lists the instance that just exited under `lastState`.
+      // `--previous` selects that same instance.
       const waits = hasExited(record) && record.waiting !== null;
       if (wanted.previous && !waits && record.last === null) {
         throw badRequest(`previous terminated container "${container}" in pod "${pod.metadata.name}" not found`);

@@ -8,7 +8,10 @@ export interface NodeDns {
   readonly domain: string;
   /** Resolver options, which the pod's own options override. */
   readonly options?: readonly string[];
-  /** The node's resolv.conf. Pods with dnsPolicy Default use all of it, and cluster DNS pods inherit its search paths. */
+  /**
+   * The node's resolv.conf. A pod with dnsPolicy Default uses all of it. A pod that uses cluster DNS inherits only the
+   * search paths.
+   */
   readonly host?: ResolvConf;
 }
 

@@ -10,9 +10,9 @@ interface HostPort {
 }
 
 /**
- * Plans the listeners for a pod's `hostPort`s, once the pod has an IP. The listeners use the same addresses as node
- * ports. A `hostIP` can select one of those addresses, but any other address gets no listener, because a pod must not
- * decide on which addresses the host is exposed.
+ * Plans the listeners for a pod's `hostPort`s, once the pod has an IP. They listen on the same addresses as node ports.
+ * `hostIP` can select one of those addresses. Any other `hostIP` gets no listener, so that a pod cannot expose the host
+ * on additional addresses.
  */
 export function planHostPorts(pod: KubeObject, world: ProxyWorld): readonly ListenerPlan[] {
   const { spec, status } = pod;

@@ -41,7 +41,10 @@ async function causeOf(
   return causes.join('');
 }
 
-/** Resolves with the object once `condition` holds. Rejects after `timeoutMs` on `clock`, with the last state and its cause. */
+/**
+ * Resolves with the object once `condition` holds. Rejects once `clock` has advanced by `timeoutMs`. The error includes
+ * the object's last status and the explanation from `perdure why`.
+ */
 export async function waitFor<T extends KubeObject>(
   client: Client,
   clock: Clock,

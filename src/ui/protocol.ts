@@ -30,8 +30,8 @@ export interface WhatIfResult {
 }
 
 /**
- * Returns the patch that turns `before` into `after`. It is a JSON merge patch (RFC 7386), except that arrays are
- * copied unchanged, including any nulls in them.
+ * Returns the JSON merge patch (RFC 7386) that turns `before` into `after`. A changed array is sent whole. A null
+ * inside an array is an ordinary value, not a deletion.
  */
 export function patchBetween(before: JsonRecord, after: JsonRecord): JsonRecord {
   const patch: JsonRecord = {};

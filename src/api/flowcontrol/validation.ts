@@ -9,8 +9,8 @@ const VERBS = ['create', 'delete', 'deletecollection', 'get', 'list', 'patch', '
 const SUBJECTS = { Group: 'group', ServiceAccount: 'serviceAccount', User: 'user' } as const;
 const MAX_QUEUES = 10_000_000;
 /**
- * API Priority and Fairness picks `handSize` queues for each flow of requests from a hash of the flow. This is the
- * number of hash bits available for that choice, which limits `queues` and `handSize`.
+ * API Priority and Fairness hashes each flow of requests to pick `handSize` queues for it. Each pick consumes
+ * log2(`queues`) bits of the hash. All picks together may consume at most this many bits.
  */
 const HASH_BITS = 60;
 

@@ -18,9 +18,8 @@ export function nonNegative(value: number | undefined, field: string, errors: Fi
 }
 
 /**
- * Adds an `Unsupported value` error that lists the supported values in the given order. `errors.notSupported` adds the
- * same error, but sorts the values. To match upstream's message, use `errors.notSupported` where upstream's code keeps
- * the values in a set, and this function elsewhere.
+ * Adds an `Unsupported value` error that lists the supported values in the given order. The order must match upstream's
+ * message. If upstream keeps the values in a set, it prints them sorted: use `errors.notSupported` in that case.
  */
 export function notOneOf(field: string, value: unknown, supported: readonly string[], errors: FieldErrors): void {
   errors.add('notSupported', field, value, `supported values: ${supported.map(quote).join(', ')}`);

@@ -24,7 +24,10 @@ const DATA_DIR = '# Data directory: ';
 
 const checksumOf = (body: string): string => createHash('sha256').update(body).digest('hex').slice(0, 16);
 
-/** Quotes one word of a setting and escapes `%` specifiers (systemd.syntax(7), "Quoting"; systemd.unit(5)). */
+/**
+ * Quotes a path or argument for a unit file (systemd.syntax(7), "Quoting"). Doubles each `%`, which systemd would
+ * otherwise expand as a specifier (systemd.unit(5)).
+ */
 function word(text: string): string {
   if (/\p{Cc}/u.test(text))
     throw new Error(

@@ -54,8 +54,8 @@ export function createAttacher({ client, informers, clock, hooks, backend }: Att
       await setStatus(attachment, { ...attachment.status, detachError: failure(error) });
       throw error;
     }
-    // Read the attachment again before removing the finalizer. No other controller modifies it, but its status may have
-    // changed during the detach.
+    // Read the attachment again before removing the finalizer. Its status may have changed during the detach, and an
+    // update of the old copy would then conflict.
     const left = await client.get<VolumeAttachment>(VOLUME_ATTACHMENTS, name);
     if (left.metadata.uid !== attachment.metadata.uid) return;
     const metadata = {

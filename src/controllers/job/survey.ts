@@ -31,7 +31,7 @@ export interface Survey {
   readonly pods: readonly Pod[];
   readonly active: readonly Pod[];
   readonly terminating: readonly Pod[];
-  /** Pods that terminated since the last pass and are neither counted nor recorded in the status. */
+  /** Terminated pods that are not yet in the Job's status, either in its counters or in `uncountedTerminatedPods`. */
   readonly newlySucceeded: readonly Pod[];
   readonly newlyFailed: readonly Pod[];
   readonly succeeded: number;

@@ -20,8 +20,8 @@ const LOGIN = `properties=$(properties '' | tr '\\n' '\\037') bin=\${tool%/*} po
 ${printVariables('properties', 'bin', 'port', 'KAFKA_HEAP_OPTS', 'KAFKA_JMX_OPTS', 'KAFKA_JVM_PERFORMANCE_OPTS', 'KAFKA_LOG4J_OPTS', 'LOG_DIR')}`;
 
 /**
- * A script that runs Kafka's verifiable producer. As a child of the shell, the producer would keep writing after the
- * drill disconnects from the container. The script therefore replaces the shell with the producer (`exec`).
+ * A script that runs Kafka's verifiable producer. It uses `exec` to replace the shell. If the producer ran as the
+ * shell's child, it would keep writing after the drill disconnected from the container.
  */
 const PRODUCER = `${READ_ENV}
 unset JMX_PORT KAFKA_JMX_PORT KAFKA_OPTS KAFKA_DEBUG KAFKA_GC_LOG_OPTS JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS

@@ -1,4 +1,4 @@
-// This script is appended to the profile's connect.js. PERDURE_REQUEST selects the part to run.
+// This script is appended to src/operations/databases/mongodb/connect.js. PERDURE_REQUEST names the function to run.
 const COLLECTION = 'writes';
 
 function direct(address) {

@@ -102,7 +102,8 @@ const workload = (isCluster: boolean): Workload => ({
   },
   client: (endpoint) => ({
     kind: 'dialog',
-    // A writer inside a member must not follow redirects (-c), which would connect it to another member.
+    // `-c` makes redis-cli follow redirects to other members. Omit it if the client runs in a member's pod
+    // (`isBeside`), because that client must write only to its own member.
     command: clientScript(CLIENT, endpoint, ...(isCluster && !endpoint.isBeside ? ['-c'] : [])),
     ...(!isCluster || endpoint.isBeside ? { hello } : { hello: ping }),
     write: (value) => (isCluster && endpoint.isBeside ? withoutRedirection(write(value)) : write(value)),

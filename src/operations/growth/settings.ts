@@ -1,5 +1,5 @@
-// The annotations with which a StatefulSet opts in to growth. Users can write all of them, so their values are always
-// validated.
+// The annotations with which a StatefulSet opts in to automatic PVC expansion. Users can edit all of them, so their
+// values are always validated.
 import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
@@ -9,7 +9,7 @@ export const REQUESTER_ANNOTATION = 'perdure.dev/resize-by';
 export const LIMIT_ANNOTATION = 'perdure.dev/grow-limit';
 export const THRESHOLD_ANNOTATION = 'perdure.dev/grow-at';
 
-/** The ConfigMap, in the controller's own namespace, that lists the StatefulSets that it is recreating. */
+/** The name of a ConfigMap in the controller's namespace. It lists the StatefulSets that are being recreated. */
 export const RECREATING = 'perdure-recreating';
 
 /** Keyed by volumeClaimTemplate name. */

@@ -31,7 +31,10 @@ function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, { t
     : null;
 }
 
-/** Why the schedule does not count as current, even though its last backup was on time. */
+/**
+ * Returns why the schedule's `Current` condition cannot be True even though the last backup was on time. For example,
+ * the claim with the backups was deleted. Returns null if nothing is wrong.
+ */
 export function whyNotCurrent(
   schedule: BackupSchedule,
   status: ScheduleStatus,

@@ -173,8 +173,8 @@ class Checker {
     }
     const prefix = qualifiedName(target);
     const qualified = prefix === null ? undefined : this.#functions(`${prefix}.${name}`);
-    // If the text before the dot completes the name of a global function, as in `ip.isCanonical(x)`, call that
-    // function. Otherwise it is a receiver: `ip.family()` calls a method on a variable named `ip`.
+    // A dotted call is ambiguous. `ip.isCanonical(x)` calls a global function whose name contains a dot, whereas
+    // `ip.family()` calls a method on the variable `ip`. Try the global function first.
     if (qualified?.some(({ member }) => !member) === true) {
       node.global = true;
       return this.#resolve(node, `${prefix}.${name}`, qualified, types, false);

@@ -98,8 +98,8 @@ export function checkLiterals(node: Node, issues: Issue[]): void {
 }
 
 /**
- * Looks for a literal argument that makes the expression fail on every run. Returns the error, or null if there is
- * none.
+ * Finds a call that fails on every run because of a literal argument, such as `int('x')`. Returns that call's error
+ * message, or null if there is no such call.
  */
 export function neverRuns(node: Node): string | null {
   for (const { name, args, target, overloads } of calls(node)) {

@@ -25,9 +25,7 @@ export interface Dialect {
  * request.
  */
 export const EXEC = 'exec';
-/**
- * The data set identity that members report. It is a constant, because all simulated members hold the same data set.
- */
+/** The cluster ID that members report. It is constant, because all simulated members hold the same data. */
 const IDENTITY = '1';
 
 const unknown = (path: string): Error => new Error(`404 for ${path}`);

@@ -69,7 +69,8 @@ export type DatabaseOfPod = (namespace: string, pod: string) => Pick<Database, '
 
 /**
  * Creates the transport through which `program` queries database members. A real query passes through the API server
- * and the member's node, so a simulated query times out if `isCut` returns true or the node is unreachable.
+ * and the member's node, so a simulated query times out if either is unreachable. `isCut` returns true while `program`
+ * cannot reach the API server.
  */
 function memberTransport(
   program: Program,

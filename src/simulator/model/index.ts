@@ -15,9 +15,15 @@ import { STARTS, type Start } from './walks.ts';
 import { describeSetting } from './world.ts';
 
 interface ModelOptions {
-  /** When checking single reconciles, check only every n-th world (state of a set and its pods). Default: 1 (all). */
+  /**
+   * A world is one state of a StatefulSet and its pods. The model checks a single reconcile in each world. With a
+   * stride of n, it checks only every n-th world. Default: 1.
+   */
   readonly stride?: number;
-  /** A walk follows a set through successive reconciles. Walk only every n-th set configuration. Default: 1 (all). */
+  /**
+   * A walk follows a StatefulSet through successive reconciles. The model runs walks for many configurations of the
+   * StatefulSet. With a stride of n, it uses only every n-th configuration. Default: 1.
+   */
   readonly walkStride?: number;
   /** The decision functions under test. Mutation tests replace the real ones. */
   readonly decisions?: Decisions;

@@ -20,7 +20,7 @@ interface WatchStreamOptions<T extends KubeObject> {
   readonly onRequestFault: ((what: RequestFault, detail: string) => void) | undefined;
 }
 
-/** When a resumed watch repeats events, it goes back by at most this many revisions. */
+/** The `repeatEvents` fault starts a watch up to this many revisions too early, so the client gets events twice. */
 const MOST_REPEATED_REVISIONS = 20;
 /** The client abandons a silent stream after this long. */
 const SILENCE_MS = 30_000;

@@ -11,7 +11,7 @@ import { type Blockage, blockageOf, blocked, type Members } from './blockage.ts'
 import { CONDITIONS_GATE, conditionsOf } from './conditions.ts';
 import { ProgressWatch, reachedOf } from './progress.ts';
 
-/** The inputs and outcome of a pass. */
+/** The inputs and outcome of one reconcile of a StatefulSet. */
 export interface Passed {
   readonly observed: Observed;
   readonly plan: Plan;

@@ -42,7 +42,10 @@ const TIMEOUT_FACTOR = 5;
 
 const handlerOf = ({ exec, httpGet, tcpSocket, grpc }: Probe): object => ({ exec, httpGet, tcpSocket, grpc });
 
-/** The container's probes that timed out, plus any with the same handler and an equal or shorter timeout. */
+/**
+ * Returns the container's probes that need a longer timeout. A probe qualifies if it has timed out. Another probe that
+ * runs the same check qualifies too, unless its timeout is already longer.
+ */
 export function timedOutProbes(pod: Pod, container: Container, world: World): readonly ProbeField[] {
   const { namespace, name, uid } = pod.metadata;
   const events = world

@@ -7,12 +7,12 @@ export interface Case {
   readonly subject: Subject;
   readonly world: Observed;
   /**
-   * The expected cause IDs, from the subject down to the deepest cause. Findings form a tree, and the test checks the
-   * first branch that contains all these IDs.
+   * The expected chain of cause IDs, ending with the deepest cause. An explanation can have several branches. The test
+   * checks the first branch that contains all these IDs.
    */
   readonly path: readonly string[];
   readonly state: 'blocked' | 'waiting' | 'warned' | 'fine';
-  /** The reason and the message of the last cause on the path. */
+  /** `reason` and `says` are the expected reason code and message of the last cause in `path`. */
   readonly reason?: string;
   readonly says: string;
   /** Text that must not appear anywhere in the explanation. */

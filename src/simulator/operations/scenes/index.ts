@@ -23,7 +23,7 @@ const RARE = 4;
 export async function runScene(world: World, seed: number): Promise<void> {
   const random = new SeededRandom(seed).fork('scene');
   const themes = themesOf(seed);
-  // Scenes that need a theme can run in only a few seeds, so they get a higher weight in those seeds.
+  // Few seeds enable the theme that a scene needs. When this seed does, favor that scene.
   const scene = random.weighted(
     SCENES.map((one) => [one, one.fits === undefined ? 1 : one.fits(themes) ? RARE : 0] as const),
   );

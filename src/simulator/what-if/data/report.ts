@@ -30,7 +30,10 @@ export interface DataReport {
   readonly assumed: string;
   /** The periods in which each member accepted writes. */
   readonly leaders: readonly (Span & { readonly member: string })[];
-  /** The periods without writes, each with its last reason. The first start of a new set is not an outage. */
+  /**
+   * The periods in which no member accepted writes. If the reason changed during an outage, the last reason is given.
+   * The first start of a new StatefulSet is not an outage.
+   */
   readonly outages: readonly (Span & { readonly why: string; readonly reason: string; readonly params: Params })[];
   readonly stoppedMs: number;
   /** Acknowledged writes that were permanently lost. */

@@ -33,8 +33,8 @@ export class WriteHistory {
   }
 
   /**
-   * Returns the periods in which each leader accepted writes, and the outages, with times relative to `originMs`. A new
-   * set's wait for its first leader counts as an outage only if the set never got a leader.
+   * Returns the outages, and the periods in which each leader accepted writes. Times are relative to `originMs`. A new
+   * StatefulSet starts without a leader. That first period is not an outage, unless no leader ever appears.
    */
   spans(originMs: number, untilMs: number, isNew: boolean): Pick<DataReport, 'leaders' | 'outages' | 'stoppedMs'> {
     const since = (atMs: number): number => Math.round(Math.max(0, atMs - originMs));

@@ -43,7 +43,7 @@ const BETWEEN = '   ';
 const NARROWEST = 12;
 /** If a StatefulSet has more members than this, the report lists only the unready members individually. */
 const MANY = 12;
-/** A state must cover at least this fraction of a cell to be drawn in it. */
+/** Each character of a timeline covers a period. A state that lasts less than this fraction of it is not drawn. */
 const LEAST_SHARE = 0.1;
 
 const painted = (paint: Paint, state: MemberState, text: string): string => {

@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# Unpacks a snapshot so that its SSTables become the node's live data. Arguments: the survey's locations, and the role
-# of the data directory.
+# Unpacks a snapshot so that its SSTables become the node's live data. $1 lists the paths that the backup recorded. $2
+# selects the data directory from that list (see `location` in ../../shell/locations.sh).
 set -e
 LOCATIONS=$1
 directory=$(location "$2")

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Find the data directories by the lock file that the server keeps open in each. If the server runs as another user, its
-# open files cannot be listed, so only the images' default directories are checked.
+# The server keeps a node.lock file open in each data directory, so look for those files in /proc. That finds nothing if
+# the server runs as another user. In that case, try the default directories of the known images.
 locks=$(for file in /proc/[0-9]*/fd; do ls -l "$file"; done 2>/dev/null | sed -n 's|.* -> \(/.*/node\.lock\)$|\1|p')
 [ -n "$locks" ] || locks=$(for data in /usr/share/*search/data /bitnami/*search/data; do
   ls "$data/node.lock" "$data/nodes/0/node.lock" 2>/dev/null

@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# $header is what header.js printed. With --oplog, the dump includes the writes made while it runs, so a restore yields
-# the state at the end of the dump.
+# $header is the output of header.js. It contains 'perdure-mongodb||' if the server is standalone.
+# For a replica set, pass --oplog. The dump then includes the writes made while it runs, so a restore yields the state
+# at the end of the dump.
 case $header in *'perdure-mongodb||'*) set -- ;; *) set -- --oplog ;; esac
 printf '%s\n' "$header" | sed 1d
 dump "${header%% *}" --archive "$@"

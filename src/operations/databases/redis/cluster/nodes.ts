@@ -1,4 +1,4 @@
-// What the members of a Redis Cluster report, parsed.
+// Parses the status that the members of a Redis Cluster report.
 import type { Unknown } from '../../../base/fact.ts';
 import { mountHolding } from '../../../base/facts/lasting.ts';
 import type { Identity, Writes } from '../../../base/member-facts.ts';
@@ -34,7 +34,10 @@ export interface Node extends Entry, Pick<Peer, 'name' | 'leaving' | 'outdated'>
   readonly syncing: boolean;
   readonly linkUp: boolean;
   readonly offset: number;
-  /** The value of `min-replicas-to-write`. If it is set but unreadable, all connected replicas count as needed. */
+  /**
+   * The value of `min-replicas-to-write`. If the setting is enabled but its value cannot be read, assume that a write
+   * needs every connected replica.
+   */
   readonly minReplicas: number;
   readonly goodReplicas: number;
   readonly identity: Identity | Unknown;
