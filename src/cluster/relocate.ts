@@ -31,8 +31,8 @@ export function inRange(service: KubeObject, range: string): KubeObject | null {
 }
 
 /**
- * Updates PV paths and Service IPs after the data directory was moved or copied. `root` holds the volumes.
- * `serviceRange` is null if Service IPs are not served.
+ * Updates PV paths and Service IPs after the data directory was moved or copied. `root` is the directory that now holds
+ * the volumes. If `serviceRange` is null, the cluster has no pod network and Service IPs stay unchanged.
  */
 export async function relocate(store: MemoryStore, root: string, serviceRange: string | null): Promise<void> {
   const volumes = volumeDirectories(root);

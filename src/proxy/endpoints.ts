@@ -49,7 +49,7 @@ function endpointOf(from: SliceEndpoint, port: number): Endpoint {
 
 /**
  * Collects the distinct endpoints of a Service port from its EndpointSlices. Ports are matched by name and protocol.
- * `here` tells whether a node runs real pods. Endpoints on other, simulated nodes are unreachable and are skipped.
+ * Endpoints on simulated nodes are unreachable, so they are skipped. `here` returns true for nodes that run real pods.
  */
 export function endpointsOf(
   wanted: { readonly name: string; readonly protocol: string },

@@ -74,7 +74,10 @@ function readValue(type: TypeRef, reader: ProtobufReader, wireType: number): unk
   }
 }
 
-/** Reads a named slice type, which is encoded as a message with one repeated field. */
+/**
+ * Reads a list that has its own Go type, such as `type Verbs []string`. It is encoded as a message with one repeated
+ * field.
+ */
 function readWrapped(type: Extract<TypeRef, { kind: 'list' }>, reader: ProtobufReader): unknown[] {
   const out: unknown[] = [];
   while (!reader.done) {

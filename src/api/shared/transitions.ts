@@ -11,8 +11,8 @@ export function keepOld(draft: Draft, old: KubeObject, field: string): void {
 }
 
 /**
- * Sets `metadata.generation` on update: to the stored value, plus one if `changed` is true (by default, if the spec
- * changed). Any generation that the client sent is ignored (apimachinery pkg/api/validation/objectmeta.go).
+ * Sets `metadata.generation` on update. Starts from the stored generation, and increments it if `changed` is true. Any
+ * generation that the client sent is ignored (apimachinery pkg/api/validation/objectmeta.go).
  */
 export function carryGeneration(draft: Draft, old: KubeObject, changed = !deepEqual(draft.spec, old.spec)): void {
   const before = old.metadata.generation;

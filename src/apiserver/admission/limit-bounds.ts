@@ -19,8 +19,8 @@ interface Requirements {
 }
 
 /**
- * Checks both the requests and the limits against a LimitRange's minimum or maximum, and returns the violations.
- * `needed` says whether a request or a limit must be set. If that value is missing, it counts as a violation.
+ * Checks requests and limits against a LimitRange's minimum or maximum, and returns the violations. `needed` selects
+ * the mandatory value. With `request`, for example, a missing request is a violation, but a missing limit is not.
  */
 function boundViolations(
   amounts: Requirements,
@@ -68,9 +68,10 @@ const greater = (left: Amounts, right: Amounts): Amounts =>
   combined(left, right, (a, b) => (compareQuantity(a, b) < 0 ? b : a));
 
 /**
- * Returns a pod's total requests or limits: the peak over its init and running phases, or the pod-level value if set.
- * Unlike `podRequests` in src/api/shared, it excludes the pod overhead, and omits an unspecified resource instead of
- * reporting zero.
+ * Returns a pod's total requests or limits. A pod-level value takes precedence. Otherwise the total is the most that
+ * the containers need at any one time.
+ *
+ * This differs from `podRequests` in src/api/shared: pod overhead is excluded, and an unset resource is absent, not 0.
  */
 function podTotal(spec: Json, list: 'requests' | 'limits'): Amounts {
   let sidecars: Amounts = {};

@@ -25,8 +25,8 @@ export class Injector implements Faults {
   readonly #network: FaultNetwork | null;
   readonly #active = new Map<string, Active>();
   /**
-   * The running power cuts that were requested through a Node annotation. They bypass `#queue`, because a queued call
-   * may itself be waiting for such a power cut.
+   * The `cutPower` calls in progress. They bypass `#queue` to avoid a deadlock: a call in the queue may be waiting for
+   * one of them to finish.
    */
   readonly #cuts = new Set<Promise<unknown>>();
   #facts: Promise<HostFacts> | null = null;
@@ -66,8 +66,9 @@ export class Injector implements Faults {
   }
 
   /**
-   * Cuts a node's power when its `perdure.dev/failure` annotation requests that. Unlike an injected `power-off` fault,
-   * this works without root or loop volumes. Resolves with a message that lists where the cut fell short of a real one.
+   * Cuts the power of a node that is annotated with `perdure.dev/failure=power-off`. Unlike `inject`, this also works
+   * without root or loop volumes, but the cut is then less realistic. The returned message lists any differences from a
+   * real power cut, such as unsynced writes that survived.
    */
   cutPower(node: string): Promise<string> {
     const cut = this.#cutAsFarAsPossible(node);

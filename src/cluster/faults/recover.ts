@@ -14,7 +14,10 @@ import { Volume } from './volume.ts';
 const volumesIn = async (directory: DataDirectory): Promise<Volume[]> =>
   (await loopVolumesIn(directory.file('volumes'))).map((path) => new Volume(directory, basename(path)));
 
-/** Thaws and unthrottles the volumes of a Perdure that was killed during a fault. The directory must be locked. */
+/**
+ * Thaws and unthrottles volumes if the previous Perdure process was killed during a fault. The caller must hold the
+ * lock on the data directory.
+ */
 export async function releaseDisks(directory: DataDirectory): Promise<void> {
   if (!existsSync(directory.file(FAULT_MARKER))) return;
   // Ignore failures. Thawing fails for a volume that is not mounted, which is harmless because such a volume cannot be

@@ -84,7 +84,10 @@ class CronJobController {
     wakeOwners({ owners: this.#crons.informer, dependents: this.#jobs, queue, kind: 'CronJob', selects: () => false });
   }
 
-  /** Requeues an updated CronJob at once or, if its schedule or time zone has changed, at its next start time. */
+  /**
+   * Requeues an updated CronJob. If its schedule or time zone changed, it is queued for its next start time. Otherwise
+   * it is queued at once.
+   */
   #changed(cron: CronJob, previous: CronJob): void {
     const { queue } = this.reconciler;
     const { schedule, timeZone } = previous.spec;

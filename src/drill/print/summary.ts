@@ -55,9 +55,8 @@ export const detailsOf = ({ findings, measured, settingsToChange }: RoundReport)
 const TEST_FOR = { crash: 'a power cut of all members', failover: 'a fault that causes a failover' };
 
 /**
- * Returns a line for each of these unsafe settings:
- * - a setting that no round tested, with a hint on how to test it
- * - a tested setting that no round already lists in `settingsToChange`
+ * Returns a line for each unsafe setting. If no round tested the setting, the line says how to test it. A tested
+ * setting is skipped if a round already reports it in `settingsToChange`.
  */
 export const otherSettings = ({ unsafeSettings, unexercisedSettings, rounds }: DrillReport): readonly string[] =>
   unsafeSettings.flatMap((unsafe) => {

@@ -8,9 +8,12 @@ import type { PodState } from './pod-state.ts';
 const LEAST_MS = 2_000;
 
 /**
- * Stops one running container: Killing event, preStop within the grace period, SIGTERM, then SIGKILL at the deadline
- * (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go). `message` is the event's text, or null for no
- * event. Resolves when the container has exited.
+ * Stops one running container (killContainer in pkg/kubelet/kuberuntime/kuberuntime_container.go):
+ * 1. Records a Killing event, unless `message` is null.
+ * 2. Runs the preStop hook, then waits for `after`. The deadline cuts both short.
+ * 3. Sends SIGTERM, and SIGKILL at the deadline.
+ *
+ * Resolves when the container has exited.
  */
 export async function stopRecord(
   host: PodHost,

@@ -31,7 +31,10 @@ export interface SwitchoverOptions extends ChangeOptions {
   readonly to?: string | undefined;
 }
 
-/** Profiles whose `beforeStop` does nothing but make the single leader step down. */
+/**
+ * These profiles switch over by running `beforeStop`, the action that normally prepares a member to stop. For them,
+ * that action only makes the leader step down.
+ */
 const STEPPING_DOWN = ['mongodb', 'mysql-group-replication', 'etcd-secure'];
 const MANAGERS: Readonly<Record<string, string>> = {
   postgresql: 'Patroni',

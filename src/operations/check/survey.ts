@@ -21,8 +21,8 @@ export interface CheckFinding {
   /** A CamelCase code that is stable across releases. One check may produce several different codes. */
   readonly reason: string;
   /**
-   * The values that appear in the message. An unconfirmed finding also has the key `caveat`, and its severity has been
-   * lowered.
+   * The values that appear in the message. If the check could not confirm the finding, `params.caveat` says why, and
+   * the finding has a lower severity.
    */
   readonly params: Params;
   /** The message. Its wording may change. */
@@ -39,7 +39,8 @@ interface Survey {
 }
 
 /**
- * Checks every StatefulSet, or just those in `only`. `reports` is what their members reported, if they were queried.
+ * Checks the StatefulSets in `only`, or all of them if `only` is empty. `reports` holds the results of any queries to
+ * their databases.
  */
 export function survey(
   observed: Observed,

@@ -27,7 +27,10 @@ const configMapsOf = ({ spec }: StatefulSet): readonly string[] =>
 const sharesService = (a: StatefulSet, b: StatefulSet): boolean =>
   Boolean(a.spec.serviceName) && a.spec.serviceName === b.spec.serviceName;
 
-/** Whether the first StatefulSet's template names a pod of the second, or has the second in a `…HOST` variable. */
+/**
+ * Whether the first StatefulSet's pod template mentions the second StatefulSet. If the second is named `db`, this
+ * matches a pod address such as `db-0.db`, or a variable such as `PRIMARY_HOST=db`.
+ */
 export function refersTo({ spec }: StatefulSet, { metadata }: StatefulSet): boolean {
   const name = (metadata.name ?? '').replace(/[^\w-]/g, '\\$&');
   const pattern = `(?<![\\w-])${name}-\\d+\\.|HOST","value":"${name}[".]`;
@@ -61,7 +64,7 @@ export const votingSets = (set: StatefulSet, world: World): readonly StatefulSet
 export const totalReplicas = (sets: readonly StatefulSet[]): number =>
   sets.reduce((count, { spec }) => count + (spec.replicas ?? 1), 0);
 
-/** A caveat if the StatefulSet's role depends on settings, and some of those were not read. */
+/** Returns a caveat if `roleOf` may be wrong because an `envFrom` source or a configuration file was not read. */
 export function roleCaveat(set: StatefulSet, world: World): Caveat | undefined {
   const known = databaseOf(set);
   if (known?.database.role === undefined) return undefined;

@@ -9,7 +9,10 @@ const [NAME, INSTANCE, COMPONENT] = ['name', 'instance', 'component'].map((key) 
   string,
 ];
 
-/** The labels that other components of the same installation have. Null if the StatefulSet is not labelled as a component. */
+/**
+ * Returns the name and instance labels that all components of a chart installation share. Returns null unless the
+ * StatefulSet has both of them and a component label.
+ */
 export function installationLabels({ metadata: { labels = {} } }: StatefulSet): Record<string, string> | null {
   const [name, instance, component] = [labels[NAME], labels[INSTANCE], labels[COMPONENT]];
   return name && instance && component ? { [NAME]: name, [INSTANCE]: instance } : null;

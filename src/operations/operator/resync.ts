@@ -7,9 +7,9 @@ const KEY = 'all';
 
 interface ResyncOptions {
   readonly clock: Clock;
-  /** Any event from these informers triggers a pass. The caller starts and stops them. */
+  /** Changes seen by these informers trigger a call to `pass`. The caller starts and stops the informers. */
   readonly informers: readonly Informer[];
-  /** A pass also runs this often, in case a watch has stalled. */
+  /** `pass` is also called at this interval, in case a watch has stalled. */
   readonly everyMs: number;
   readonly pass: () => Promise<void>;
   readonly onError: (error: Error) => void;

@@ -54,7 +54,7 @@ async function writeOf({ request }: Review, client: Client): Promise<GuardedWrit
   };
 }
 
-/** Ignores an object that has been deleted in the meantime, because the API server reports that error itself. */
+/** Turns NotFound into null. If the object is gone, the webhook allows the request and the API server rejects it. */
 const unlessGone = (error: unknown): null => {
   if (isStatus(error, 'NotFound')) return null;
   throw error;

@@ -61,8 +61,8 @@ export function hasProfile(set: StatefulSet, world: World): boolean {
 }
 
 /**
- * Builds the entry of `Observed.unseen` (what could not be read) that lists the StatefulSets whose members were not
- * queried, although a database profile matches them.
+ * Reports the StatefulSets that have a database profile but whose members were not queried. The result is an entry for
+ * `Observed.unseen`, the record of what could not be read.
  */
 export function unqueried(sets: readonly StatefulSet[], world: World, why: string): Observed['unseen'] {
   const skipped = sets.filter(

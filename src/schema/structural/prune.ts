@@ -33,7 +33,10 @@ export function prune(value: unknown, schema: Schema, path: string, unknown: str
  */
 const isGap = (value: unknown, schema: Schema): boolean => value === null && schema.nullable !== true;
 
-/** Fills defaults of the schema in place. With `keepNulls`, a null that has no default stays. */
+/**
+ * Applies the schema's defaults to `value` in place. If a non-nullable field is null and has no default, the field is
+ * removed, unless `keepNulls` is set.
+ */
 export function fillDefaults(value: unknown, schema: Schema, keepNulls = false): void {
   if (Array.isArray(value)) {
     if (schema.items !== undefined) for (const item of value) fillDefaults(item, schema.items, keepNulls);

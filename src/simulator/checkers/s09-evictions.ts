@@ -77,7 +77,10 @@ export class Evictions implements Checker {
     }
   }
 
-  /** The status that the disruption controller writes must be consistent with what it can have observed. */
+  /**
+   * Checks a status write by the disruption controller. The status must not count more healthy pods than the
+   * controller's cache could have shown during that reconcile.
+   */
   #called(entry: CallEntry): void {
     const { call, seen, nowMs = 0 } = entry;
     if (call.part !== 'disruption' || call.subresource !== 'status' || call.target.resource !== BUDGETS_RESOURCE)

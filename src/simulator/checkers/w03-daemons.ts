@@ -20,9 +20,9 @@ const GENERATION_LABEL = 'pod-template-generation';
 const GENERATION_ANNOTATION = 'deprecated.daemonset.template.generation';
 
 /**
- * Whether an adopted pod counts as up to date by coincidence. An earlier DaemonSet created the pod, but the pod's
- * template generation happens to equal this DaemonSet's. Upstream accepts a matching generation even if the hash
- * differs (IsPodUpdated in pkg/controller/daemon/util), so the pod is not replaced.
+ * Whether an adopted pod looks up to date by coincidence. Upstream does not replace a pod that has the DaemonSet's
+ * template generation, even if its hash differs (IsPodUpdated in pkg/controller/daemon/util). A pod from an earlier
+ * DaemonSet can happen to have that generation number.
  */
 function countsAsNew(set: KubeObject, { metadata }: KubeObject): boolean {
   const isAdopted = parseTime(metadata.creationTimestamp) < parseTime(set.metadata.creationTimestamp);

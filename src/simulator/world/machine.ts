@@ -36,7 +36,7 @@ interface MachineOptions {
   readonly events: boolean;
   /** Supplies extra `simulate.perdure.dev/…` annotations, which are added to those of the node's pods. */
   readonly podOverrides: PodOverrides;
-  /** The registry to which the kubelet's informer caches are added. */
+  /** The kubelet's informer caches are registered here, so that the simulator's checkers can inspect them. */
   readonly caches: Caches;
   readonly growFileSystem: GrowFileSystem;
   readonly heartbeatMs: number;
@@ -174,7 +174,7 @@ export class Machine {
     this.#containers.agentGone();
   }
 
-  /** Kills one running container without involving the kubelet. `turn` selects the container. */
+  /** Kills one container without involving the kubelet. `turn` indexes the running containers, and wraps around. */
   killContainer(turn: number): void {
     const id = this.#containers.nth(turn);
     if (id !== null) void this.#runtime.stopContainer(id, 0);

@@ -15,8 +15,8 @@ export const asText = (path: string): string => Buffer.from(path, 'latin1').toSt
 export const asArchived = (path: string): string => Buffer.from(path).toString('latin1');
 
 /**
- * Yields the path and owner of those files in a layer that do not belong to root. Each file is preceded by its parent
- * directories, including directories that root owns.
+ * Yields the path and owner of each non-root-owned file in a layer. A file's parent directories are yielded before the
+ * file, even if root owns them.
  */
 export function* filesOfOthers(layer: string, owners: Owners): Generator<{ path: string; owner: Owner }> {
   const visited = new Map<string, boolean>();

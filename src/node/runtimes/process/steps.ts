@@ -4,8 +4,10 @@ type Word = string | number;
 
 /**
  * One instruction for the shim, the native helper that sets up and supervises containers (`native/`). A step has a name
- * and arguments, and some steps end with a list. Steps before the `fork` step run in the shim itself. Steps between
- * `fork` and `init` build the container from outside. The container's first process runs the rest.
+ * and arguments. Its last argument may be a list. Three processes run the steps in turn:
+ * 1. The shim runs the steps up to `fork`.
+ * 2. Its child runs the steps up to `init`, which set up the container.
+ * 3. The container's first process runs the rest.
  */
 export type Step = readonly [name: string, ...words: (Word | readonly Word[])[]];
 

@@ -28,8 +28,8 @@ export async function readFacts(
   clusterTime: number | undefined,
 ): Promise<RetentionFacts> {
   const { metadata, spec } = taken.backup;
-  // List the log before the backups. In the opposite order, a concurrent run could add a backup and a log piece in
-  // between, and the piece would be listed without its base backup.
+  // List the archived log (such as WAL) before the backups, to avoid a race. Another run may add a backup and its log
+  // between the two listings. In the opposite order, that log would seem to have no base backup.
   const log = await store.list(logsOf(spec.statefulSet));
   const entries = await store.list(spec.statefulSet);
   const { found, errors } = await readBackups(store, entries, spec.statefulSet);

@@ -35,8 +35,8 @@ async function resticStore(repository: string): Promise<BackupStore> {
 }
 
 /**
- * Rejects a `pvc:` address. `perdure protect` accepts such addresses, but here the address would be mistaken for an
- * empty directory.
+ * Rejects a `pvc:NAME` address, which users may know from `perdure protect`. Without this check, it would be treated as
+ * a local path, and the store would appear to be empty.
  */
 function refuseClaim(address: string): void {
   if (address.startsWith('pvc:') && !existsSync(address.split('/')[0]!))

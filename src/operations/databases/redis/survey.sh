@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 field() { printf '%s\n' "$1" | tr -d '\r' | sed -n "s/^$2://p"; }
 configuration=$(field "$server" config_file)
-# setting NAME [ARGUMENT]: prints a server setting. If CONFIG is disabled, the value comes from the command line, or
-# else from the configuration file.
+# setting NAME [VALUE]: prints a server setting. VALUE is what the server's command line sets it to, if anything. Tries
+# CONFIG GET first. If that is disabled, uses VALUE, and then the configuration file.
 setting() {
   value=$(cli CONFIG GET "$1" 2>/dev/null | sed -n 2p)
   : "${value:=${2:-}}"

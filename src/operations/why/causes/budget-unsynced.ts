@@ -15,7 +15,7 @@ const RULE = {
   source: 'PodDisruptionBudget status.conditions (DisruptionAllowed)',
 };
 
-/** Maps each built-in workload kind that has no scale subresource to a label that identifies that kind's pods. */
+/** The built-in workload kinds without a scale subresource. Each value is a label key found on that kind's pods. */
 const UNSCALABLE: Readonly<Record<string, string>> = { Job: 'job-name', DaemonSet: 'pod-template-generation' };
 const SCALABLE: readonly string[] = ['StatefulSet', 'ReplicaSet', 'ReplicationController'];
 
@@ -24,8 +24,8 @@ function unscalablePods(budget: PodDisruptionBudget, message: string, world: Wor
   return world.observed.pods.flatMap((pod) => {
     const owner = controllerOf(pod);
     if (owner === undefined || SCALABLE.includes(owner.kind) || !isForPod(budget, pod)) return [];
-    // Whether a custom resource is scalable shows only in the disruption controller's error, so look for the owner's
-    // API group there.
+    // A custom owner kind may or may not have a scale subresource. The only evidence is the disruption controller's
+    // error, so check whether it names the owner's API group.
     const isNamed = message.includes(`.${owner.apiVersion.split('/')[0]} does not implement the scale subresource`);
     return Object.hasOwn(UNSCALABLE, owner.kind) || isNamed ? [{ pod, owner }] : [];
   });

@@ -11,8 +11,8 @@ import { listedAre, namesOf } from '../../base/text.ts';
 const MAX_EXPLAINED = 3;
 
 /**
- * Reports unavailable members that are not holding up the StatefulSet controller. With Parallel, that can be any
- * member. With OrderedReady, they are the members above the ordinal that the controller is waiting for.
+ * Reports unavailable pods that the StatefulSet controller is not waiting for. For example, an OrderedReady set waits
+ * for web-0, but web-2 is down too. With Parallel pod management, any pod can be reported here.
  */
 export const unreadyPods = cause({
   id: 'unready-pods',

@@ -157,8 +157,8 @@ const forms = (run: Run, ...texts: readonly string[]): Record<string, Run> =>
   Object.fromEntries(texts.map((text) => [text, run]));
 
 /**
- * Declares the CEL operators. The declarations of `&&`, `||` and `?:` are used only for type checking. Like
- * comprehensions, these operators short-circuit, so run.ts evaluates them itself.
+ * Declares the CEL operators. `&&`, `||` and `?:` are declared only for the type checker. They must short-circuit, so
+ * ../run.ts evaluates them directly and never calls their `fail` placeholder.
  */
 export function declareOperators(into: Functions): void {
   declareGlobals(into, {

@@ -3,8 +3,8 @@ import { isAdoptable, isClaimed, isInRange, type View } from '../view.ts';
 import type { Invariant } from './invariant.ts';
 
 /**
- * S13: the set deletes a pod, repairs it or creates its PVCs only if the set owns the pod. Pods created in this pass
- * count as owned.
+ * S13 (src/simulator/README.md): the controller must own a pod before it deletes the pod, updates it or creates its
+ * PVCs. Pods created in the same reconcile pass count as owned.
  */
 export const ownPodsOnly: Invariant = {
   id: 'S13',

@@ -28,8 +28,8 @@ const WORK = 'perdure-upgrade';
 const START_MS = 15 * 60_000;
 const IDLE = 'trap "exit 1" TERM; while :; do sleep 60 & wait $!; done';
 /**
- * The converter pod's resource requests. They are small because the pod starts beside the running member, and is idle
- * until the member stops.
+ * The converter pod's resource requests. They are small because the pod must be scheduled while the database pod is
+ * still running. The converter stays idle until the database stops.
  */
 const REQUESTS = { cpu: '10m', memory: '64Mi' };
 const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_size(c.oid)

@@ -59,7 +59,8 @@ export async function save(access: SaveAccess): Promise<Saved<Index>> {
       `the brokers advertise ${listed(foreign)}, which would lead a restore to this cluster. Select a listener that advertises the pods, with spec.connection.port in the DataPolicy`,
     );
   const suspects = hiddenTopics(description, directories);
-  // List the directories again, because a topic that seems hidden may just have been deleted since the first listing.
+  // A topic that is on disk but not in the description may be hidden from this login. It may also have just been
+  // deleted. List the directories again to rule out that race.
   const hidden =
     suspects.length === 0
       ? []

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
-# Writes the epoch files and myid of a restored member. $2 is the epoch, and $3 is the member's ID. Bitnami's image
-# creates myid only if the data directory is empty, so it would not do so after a restore.
+# Writes the epoch files and myid of a restored member. $2 is the epoch, and $3 is the member's ID. myid must be written
+# here, because Bitnami's image creates it only in an empty data directory.
 snapshots=$(location snapshots) logs=$(location logs) myid=$(location myid)
 printf %s "$2" >"$snapshots/currentEpoch"
 printf %s "$2" >"$snapshots/acceptedEpoch"

@@ -16,7 +16,7 @@ final class Save {
   private final DataOutputStream out;
   private final Report report;
   private final Map<String, Map<TopicPartition, OffsetAndMetadata>> groups = new TreeMap<>();
-  /** Maps each committed offset to its value after a restore, which is the number of saved records before it. */
+  /** Maps old consumer offsets to restored ones. An offset with n saved records before it is restored as n. */
   private final Map<TopicPartition, Map<Long, Long>> translations = new HashMap<>();
 
   Save(Cluster cluster, DataOutputStream out, Report report) {
