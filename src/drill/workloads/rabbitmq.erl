@@ -8,7 +8,8 @@ Connect = fun() ->
   {ok, Channel} = amqp_connection:open_channel(Connection),
   Channel
 end,
-% RabbitMQ counts each read of a message as a delivery. The reads of a drill must not exhaust the delivery limit.
+% Declares the queue, and returns the number of ready messages. The delivery limit is high because the drill reads the
+% same messages repeatedly, and each read counts as a delivery.
 Declare = fun(Channel, Passive) ->
   Arguments = [{<<"x-queue-type">>, longstr, <<"quorum">>}, {<<"x-delivery-limit">>, long, 1000000}],
   {'queue.declare_ok', _, Ready, _} = amqp_channel:call(Channel, {'queue.declare', 0, Queue, Passive, true, false, false, false, Arguments}),
@@ -37,7 +38,8 @@ Take = fun Next(Channel, Count) ->
     {_, {amqp_msg, _, Payload}} -> io:format("~s~n", [Payload]), Next(Channel, Count + 1)
   end
 end,
-% Each basic.get costs a Raft commit, so it is used only for the messages beyond the consumer's prefetch limit.
+% Reads Count messages through a subscription. This is faster than Take, where each basic.get costs a Raft commit. A
+% subscription can prefetch at most 65535 messages, so Take reads the rest.
 Consume = fun
   (_, 0) -> 0;
   (Channel, Count) ->
@@ -46,7 +48,8 @@ Consume = fun
     [receive {{'basic.deliver', _, _, _, _, _}, {amqp_msg, _, Payload}} -> io:format("~s~n", [Payload]) end || _ <- lists:seq(1, Count)],
     Count
 end,
-% The next reader must find every message in the queue again.
+% Prints all messages without acknowledging them, then closes the channel to requeue them. Waits until they are all back
+% in the queue, so that the next reader misses none.
 Read = fun(Channel) ->
   Count = Take(Channel, Consume(Channel, min(Declare(Channel, true), 65535))),
   ok = amqp_channel:close(Channel),

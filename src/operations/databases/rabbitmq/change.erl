@@ -1,4 +1,5 @@
-% Adds and deletes replicas, as rabbitmq-queues and rabbitmq-streams do for one queue at a time. Input is base64 of JSON.
+% Adds and deletes replicas of many queues in one call. The rabbitmq-queues and rabbitmq-streams commands make the same
+% changes, but for one queue at a time. profile.ts sets the variable Input to the changes, as base64-encoded JSON.
 Apply = fun(#{<<"change">> := Change, <<"kind">> := Kind, <<"vhost">> := VHost, <<"name">> := Name, <<"node">> := Text}) ->
   Node = binary_to_existing_atom(Text),
   case {Change, Kind} of

@@ -1,4 +1,5 @@
-% Runs on one node, and describes the whole cluster. It sends no fun to another node, whose Erlang may be another version.
+% Runs on one node, and describes the whole cluster. Remote calls use only named functions. An anonymous function (fun)
+% might not run on a node with a different Erlang version.
 Call = fun(Node, M, F, A) -> rpc:call(Node, M, F, A, 3000) end,
 Members = rabbit_nodes:list_members(),
 Reachable = [N || N <- Members, lists:member(N, [node() | nodes()]), is_list(Call(N, rabbit_misc, version, []))],
@@ -14,7 +15,8 @@ Nodes = [case lists:member(N, Reachable) of
 States = maps:from_list([{{element(1, Row), N}, Row} || N <- Running, Rows <- [Call(N, ets, tab2list, [ra_state])], is_list(Rows), Row <- Rows]),
 StateOf = fun(Id) -> case States of #{Id := Row} -> element(2, Row); _ -> down end end,
 Metric = fun({_, N} = Id, Key) -> case Call(N, ra, key_metrics, [Id]) of #{Key := Value} -> Value; _ -> null end end,
-% The leader's position is read first, so that a replica can reach it under load.
+% Polls a replica's log position up to four times, until it reaches Target. Target is the leader's position, read once
+% beforehand. Under load the leader keeps advancing, so even a healthy replica would trail a fresh reading.
 Reach = fun(Target, Read) ->
   lists:foldl(fun(Wait, Last) when Last =:= first; is_integer(Target), is_integer(Last), Last < Target -> timer:sleep(Wait), Read(); (_, Last) -> Last end, first, [0, 20, 100, 200])
 end,
@@ -53,14 +55,15 @@ Queue = fun(Q) ->
     _ -> #{kind => classic, size => 1, replicas => [#{node => amqqueue:qnode(Q), state => leader}]}
   end)
 end,
-% rabbit_amqqueue:list() omits the queues of nodes that are down, and Mnesia keeps those only in its durable table.
+% Read both queue tables, because rabbit_amqqueue:list() omits queues whose node is down. With Mnesia, such queues are
+% only in the durable table.
 Records = maps:from_list([{amqqueue:get_name(Q), Q} || Q <- rabbit_db_queue:get_all_durable() ++ rabbit_db_queue:get_all()]),
-% An exclusive queue ends with its connection.
+% Skip exclusive queues, because RabbitMQ deletes them when their connection closes.
 Queues = [Q || Q <- maps:values(Records), not is_pid(amqqueue:get_exclusive_owner(Q))],
 Internal = [#{kind => internal, vhost => <<>>, name => Name, size => 0, replicas => Raft(Name, [N || {_, N} <- Ids])}
   || Name <- [rabbit_stream_coordinator | [rabbitmq_metadata || rabbit_feature_flags:is_enabled(khepri_db) =:= true]],
   Ids <- lists:sublist([Known || N <- Running, StateOf({Name, N}) =/= down, Known <- [Call(N, ra_leaderboard, lookup_members, [Name])], is_list(Known)], 1)],
-% Slow replicas are waited for side by side, in 64 processes.
+% Inspect the queues in up to 64 parallel processes, so that the waits for slow replicas overlap.
 Self = self(),
 Workers = [spawn_link(fun() -> Self ! {self(), [Queue(Q) || Q <- Part]} end)
   || Part <- maps:values(maps:groups_from_list(fun(Q) -> erlang:phash2(amqqueue:get_name(Q), 64) end, Queues))],

@@ -1,8 +1,10 @@
 /*
- * Each pod that shares the host's network has an address in 127.0.0.0/8. A wildcard bind would take the port from all
- * other pods, so the shim redirects the bind to the pod's address. Connections to that port on 127.0.0.1 are redirected
- * too. The kernel blocks the container's bind(2) and connect(2) calls until a process outside the container responds
- * (seccomp_unotify(2)).
+ * Lets pods that share the host's network use the same port numbers. Each such pod has its own address in 127.0.0.0/8.
+ * A bind to 0.0.0.0:80 would take port 80 from all other pods, so the shim binds to the pod's address instead. If the
+ * pod then connects to 127.0.0.1:80, the shim redirects that connection too.
+ *
+ * The shim intercepts bind(2) and connect(2) with seccomp_unotify(2). The kernel suspends each call until a helper
+ * process outside the container has handled it.
  */
 #include "shim.h"
 
@@ -44,7 +46,10 @@ union address {
   struct sockaddr_in6 six;
 };
 
-/* Before Linux 5.9, the seccomp listener is not notified when the last filtered process exits. */
+/*
+ * Whether this is Linux 5.9 or later. Older kernels do not tell the seccomp listener that the container's last process
+ * has exited, so the helper process would never exit.
+ */
 static int kernel_can(void) {
   struct utsname system;
   int major = 0, minor = 0;
@@ -64,7 +69,10 @@ int hold_addresses(void) {
   struct sock_fprog filter = {sizeof steps / sizeof *steps, steps};
   unsigned long flags = SECCOMP_FILTER_FLAG_NEW_LISTENER;
   if (!kernel_can()) return -1;
-  /* A signal must not restart a call that was already handled. Linux 5.19 and later can prevent that. */
+  /*
+   * WAIT_KILLABLE_RECV keeps a signal from restarting a call that the helper has already performed. The flag needs
+   * Linux 5.19, so retry without it on failure.
+   */
   int fd = (int)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags | SECCOMP_FILTER_FLAG_WAIT_KILLABLE_RECV, &filter);
   return fd >= 0 ? fd : (int)syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, flags, &filter);
 }
@@ -104,7 +112,10 @@ static int is_taken(int kind, in_addr_t address, in_port_t port) {
   return taken;
 }
 
-/* Whether the port is bound on the pod's address specifically. A wildcard listener belongs to the host. */
+/*
+ * Whether the pod itself has bound this port. A host process that listens on 0.0.0.0 would also make the port look
+ * taken. To rule that out, check that the port is free on an unrelated loopback address.
+ */
 static int is_served(int kind, struct in_addr own, in_port_t port) {
   return is_taken(kind, own.s_addr, port) && !is_taken(kind, inet_addr("127.255.255.254"), port);
 }
@@ -114,7 +125,10 @@ static int narrow(union address *asked, int fd, struct in_addr own) {
   uint32_t *four = four_in(asked);
   if (four == NULL && IN6_IS_ADDR_UNSPECIFIED(&asked->six.sin6_addr)) {
     if (option(fd, IPPROTO_IPV6, IPV6_V6ONLY) == 1) {
-      /* Pods have no IPv6 address. Bind an ephemeral loopback port, which leaves the requested port free for other pods. */
+      /*
+       * An IPv6-only socket cannot use the pod's IPv4 address. Bind it to an ephemeral port on ::1 instead. The call
+       * then succeeds, and the requested port stays free for other pods.
+       */
       asked->six.sin6_addr = (struct in6_addr)IN6ADDR_LOOPBACK_INIT;
       asked->six.sin6_port = 0;
       return 1;

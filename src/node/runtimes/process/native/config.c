@@ -100,7 +100,7 @@ int read_config(int fd, struct words *into) {
   }
   size_t count = 0;
   for (size_t i = 0; i < length; i++) count += text[i] == 0;
-  /* Allocate one extra slot: an argument list is terminated by writing NULL after its last word. */
+  /* Allocate one extra slot, so that a final `exec` or `run` step can append NULL to its argument list. */
   char **word = calloc(count + 1, sizeof *word);
   if (word == NULL) return -1;
   char *next = text;

@@ -74,7 +74,7 @@ static int open_volume(const char *directory, const char *image) {
 static int scratch_file(int volume) { return openat(volume, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600); }
 
 static int freeze(int volume) {
-  /* Freezes the volume until the fault ends. Only SIGKILL prevents this process from thawing it. */
+  /* Block signals, so that this process survives to thaw the volume when the fault ends. Only SIGKILL can kill it. */
   sigset_t all;
   sigfillset(&all);
   sigprocmask(SIG_SETMASK, &all, NULL);
@@ -83,14 +83,14 @@ static int freeze(int volume) {
   return ioctl(volume, FITHAW, 0) < 0 ? complain("thaw") : 0;
 }
 
-/* Allocates blocks without writing them, so that no space is used on the host's disk. */
+/* Fills the volume until the fault ends. The blocks are allocated but never written, so they use no host disk space. */
 static int fill(int volume) {
   struct statfs space;
   int ballast = scratch_file(volume);
   if (ballast < 0 || fstatfs(volume, &space) < 0) return complain("create the ballast");
   /*
-   * Fill the volume twice, because the first fsync can free space. Delayed allocations reserve more blocks than they
-   * use, and deleted files free their blocks only at a journal commit.
+   * Fill the volume, sync it, then fill it again. The sync can free space in two ways. ext4 returns surplus blocks that
+   * it reserved for delayed writes, and the journal commit releases the blocks of deleted files.
    */
   off_t size = 0;
   for (int pass = 0; pass < 2; pass++) {

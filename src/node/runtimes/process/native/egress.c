@@ -1,7 +1,9 @@
 /*
- * Relays the pods' outbound TCP and UDP traffic (src/cluster/egress/egress.ts). The hub is the network namespace that
- * holds the pod bridge. It delivers the pods' packets to transparent sockets, which preserve the original destination.
- * The relay sends each flow on from an ordinary host socket, so the host needs no IP forwarding or NAT.
+ * Relays the pods' outbound TCP and UDP traffic (src/cluster/egress/egress.ts).
+ *
+ * The relay listens in the hub, the network namespace that holds the pod bridge. Its sockets use IP_TRANSPARENT, so it
+ * sees each packet's original destination. It then connects to that destination from an ordinary host socket. The host
+ * therefore needs no IP forwarding or NAT.
  */
 #include "shim.h"
 
@@ -46,9 +48,9 @@ static int transparent_socket(int type, const struct sockaddr_in *at) {
 }
 
 /*
- * Whether the host routes an address to another host. Nothing is relayed to the host's own addresses or to the pods of
- * any cluster on this host, because those destinations trust connections from the host. Routes can change, so the route
- * is checked for each flow.
+ * Whether the routing table sends this address to another machine. Only such addresses are relayed. Relayed traffic
+ * appears to come from the host, so the host's own services and the pods of its clusters would wrongly trust it. Routes
+ * can change, so this is checked for each flow.
  */
 static int is_outside(struct in_addr address) {
   struct {
@@ -141,8 +143,8 @@ static struct pollfd watched[FIRST_FLOW + MOST_FLOWS];
 static struct flow {
   struct sockaddr_in client, destination;
   /*
-   * The socket that sends replies to the pod. It is bound to the destination's address in the hub, so that replies have
-   * that source address.
+   * The socket in the hub that sends replies to the pod. It is bound to `destination`, so that replies appear to come
+   * from the server that the pod addressed.
    */
   int reply;
   int64_t used_us;

@@ -1,6 +1,7 @@
 /*
- * A container that shares a PID namespace can leave processes behind. They are identified by their mount namespace. The
- * kernel reuses the ID of a destroyed namespace at once, so the ID is valid only while the namespace is held open.
+ * Kills the processes that a container leaves behind in a shared PID namespace. They are recognized by the ID of the
+ * container's mount namespace. The shim keeps that namespace open, because the kernel could otherwise give its ID to
+ * another container.
  */
 #include "shim.h"
 
@@ -13,8 +14,8 @@
 #include <unistd.h>
 
 /*
- * Scan several times. Processes can fork while others are being killed, and a process that is blocked on disk I/O exits
- * late.
+ * The maximum number of scans of /proc. One scan is not enough: a process can fork during the scan, and a killed
+ * process does not exit while it is blocked on disk I/O.
  */
 #define LOOKS 100
 #define PAUSE_MS 2
@@ -28,7 +29,7 @@ const char *hold_mounts(int fd) {
   return held;
 }
 
-/* Returns false if no process was found. */
+/* Sends SIGKILL to every process in the container's mount namespace. Returns false if there was none. */
 static int kill_all(void) {
   int found = 0;
   DIR *processes = opendir("/proc");

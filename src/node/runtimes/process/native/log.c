@@ -58,7 +58,10 @@ static void flush(void) {
     if (count <= 0) break;
     done += (size_t)count;
   }
-  /* A full disk must not block the container. These lines are dropped, and no partial line is left. */
+  /*
+   * If the write was incomplete, drop the whole batch, because a full disk must not block the container. Truncate the
+   * file so that no partial line remains.
+   */
   if (log_file >= 0 && done < batched && ftruncate(log_file, log_size) == 0) done = 0;
   log_size += (off_t)done;
   batched = 0;

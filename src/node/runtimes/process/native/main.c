@@ -21,9 +21,8 @@
 #endif
 
 /*
- * Re-executes this binary from an immutable copy. A process in a container can open another process's binary through
- * /proc/PID/exe, so the running binary must not be the file that Perdure executes for the next container
- * (CVE-2019-5736).
+ * Re-executes the shim from an immutable copy in memory. Otherwise a container could overwrite the shim's binary
+ * through /proc/PID/exe, and Perdure would run the modified binary for the next container (CVE-2019-5736).
  */
 static void become_copy(char **argv) {
   char self[32] = "";

@@ -129,9 +129,8 @@ static struct datagram datagram_between(struct in_addr from, struct in_addr to) 
 }
 
 /*
- * Sends datagrams from one end to the other. Prints the number that arrived and the lowest latency in milliseconds.
- * Packet sockets bypass the NetworkPolicy rules of both pods, so the result depends only on the hub (the network
- * namespace that holds the pod bridge).
+ * Sends test datagrams between two pods. Prints the number that arrived and the lowest latency in milliseconds. The
+ * probe uses packet sockets to bypass the pods' NetworkPolicy rules, so it measures only the network between them.
  */
 int probe_link(char **from_words, char **to_words, int count, int wait_ms) {
   int from_namespace = open(from_words[0], O_RDONLY), to_namespace = open(to_words[0], O_RDONLY);

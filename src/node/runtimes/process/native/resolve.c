@@ -11,7 +11,10 @@
 #define MOST_LINKS 40
 #define DEEPEST 256
 
-/* The directories traversed so far, root first. `..` returns to the previous one, even if a directory has been moved since. */
+/*
+ * A stack of the directories opened so far, root first. `..` pops the stack instead of asking the kernel for the
+ * parent. It therefore cannot escape the root if a directory is moved during the walk.
+ */
 struct way {
   int fd[DEEPEST];
   int depth;

@@ -29,9 +29,12 @@
 #define MOST_GROUPS 256
 #define MOST_NAMESPACES 8
 
-/* The prefix of error messages, set by a step. */
+/* The prefix of the error messages from fail_errno. The `label` step sets it. */
 static const char *label = "";
-/* The staging directory for the container's root, on a separate file system. If -1, this process's root is used. */
+/*
+ * A descriptor of the tmpfs in which the container's root is assembled (see step_stage). It is -1 before the `stage`
+ * step and after the `pivot` step. Paths are then resolved from this process's own root.
+ */
 static int stage = -1;
 static int sealed[MOST_SEALED];
 static int sealed_count;
@@ -47,10 +50,10 @@ static const char *address;
 /* The cgroup files to which the container's PID is written. */
 static const char *cgroups[MOST_CGROUPS];
 static int cgroup_count;
-/* The container's mount namespace if the shim must hold it open, otherwise -1. */
+/* A descriptor of the container's mount namespace, or -1. The shim uses it to find stray processes (leftovers.c). */
 static int mounts = -1;
 
-/* Error text is lower case, as in container engines. */
+/* Returns the text of an errno. It starts in lower case, to match the messages of container engines. */
 static const char *reason(int error) {
   static char text[128];
   snprintf(text, sizeof text, "%s", strerror(error));
@@ -98,11 +101,14 @@ static unsigned long mount_flags(const char *letters) {
   return flags;
 }
 
-/* Adds flags to a mount and keeps its existing flags, because a user namespace may not clear them. */
+/*
+ * Remounts `path` with additional flags. The existing flags are passed again, because the kernel can refuse to clear
+ * them inside a user namespace.
+ */
 static int restrict_mount(const char *path, unsigned long flags) {
   struct statfs info;
   if (statfs(path, &info) < 0) return -1;
-  /* ST_RDONLY, ST_NOSUID, ST_NODEV, ST_NOEXEC, ST_NOATIME, ST_NODIRATIME and ST_RELATIME of statfs(2). */
+  /* Translate each ST_* flag of statfs(2) to the MS_* flag of the same name. */
   unsigned long has = (unsigned long)info.f_flags;
   if (has & 0x0001) flags |= MS_RDONLY;
   if (has & 0x0002) flags |= MS_NOSUID;
@@ -116,7 +122,7 @@ static int restrict_mount(const char *path, unsigned long flags) {
 
 static int make_read_only(const char *path) { return restrict_mount(path, MS_RDONLY); }
 
-/* Also restricts submounts, if the kernel supports that (Linux 5.12). */
+/* Makes a mount and all mounts below it read-only or nodev. Before Linux 5.12, only the top mount is changed. */
 static int restrict_tree(const char *path, unsigned long flags) {
   struct {
     uint64_t set, clear, propagation, user_namespace;
@@ -126,8 +132,9 @@ static int restrict_tree(const char *path, unsigned long flags) {
 }
 
 /*
- * Each mount is created and configured in the private staging directory, then moved into place, so that its target path is
- * resolved only once. `from` is a name in the staging directory.
+ * Moves a mount from the entry `from` in the staging directory to `target`. Mounts are fully configured before this
+ * move, so that the target path is resolved only once. If `letters` has a `k`, the `seal` step later makes the mount
+ * read-only.
  */
 static void put_in_place(const char *from, int target, const char *letters) {
   int made = openat(stage, from, O_PATH | O_CLOEXEC);
@@ -156,8 +163,8 @@ static void step_pipes(char **word) {
     supervisor.output[stream] = output[0];
     supervisor.inner[1 + stream] = output[1];
     /*
-     * The container's user, and any user that it switches to, must be able to reopen the pipe through /dev/stdout. In a
-     * rootless container, the user already owns the pipe.
+     * Opening /dev/stdout reopens this pipe, which needs write permission. Grant it to all users, because the container
+     * may switch users. fchown can fail in a rootless container, but the user already owns the pipe there.
      */
     if (fchown(output[1], owner, group) < 0 && errno != EPERM && errno != EINVAL) fail_errno("standard output");
     fchmod(output[1], 0622);
@@ -179,8 +186,8 @@ static void step_listen(void) {
 }
 
 /*
- * Forks a child that builds the container. Meanwhile the shim moves the child into its cgroups, which takes the kernel
- * longer than all the other steps.
+ * Forks a child that runs the next steps to build the container. The parent moves the child into its cgroups and then
+ * supervises the container. The move runs in parallel with the child's steps because it is slower than all of them.
  */
 static void step_fork(void) {
   int pair[2];
@@ -230,7 +237,10 @@ static void step_join(char **word) {
   close(fd);
 }
 
-/* Joins several namespaces of a process. After opening them all, checks that its PID has not been reused. */
+/*
+ * Joins the named namespaces of another process. The arguments are its PID and start time. The start time is checked
+ * after the namespaces are opened, in case the PID has been reused.
+ */
 static void step_enter(char **word, char **names, size_t count) {
   char path[64], text[1024];
   int fd[MOST_NAMESPACES];
@@ -265,7 +275,7 @@ static void step_unshare(char **word) {
   if (strchr(word[0], 'p')) flags |= CLONE_NEWPID;
   if (strchr(word[0], 'c')) flags |= CLONE_NEWCGROUP;
   if (unshare(flags) < 0) fail_errno("namespaces");
-  /* Mounts propagate neither to nor from the host. */
+  /* In a new mount namespace, make all mounts private, so that nothing propagates to or from the host. */
   if (!(flags & CLONE_NEWNS)) return;
   if (mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0) fail_errno("mount namespace");
   if (supervisor.files != WITH_MOUNTS) return;
@@ -284,15 +294,20 @@ static void step_map(char **word, uid_t outer_uid, gid_t outer_gid) {
 }
 
 /*
- * Helper processes write the ID maps of a new user namespace from outside that namespace. Each helper first waits for
- * one byte on `gate`.
+ * A user namespace with several IDs must be mapped from outside. That takes three steps:
+ * 1. `mapper` forks a helper, which waits on the `gate` pipe.
+ * 2. `unshare` creates the namespace. The helpers stay outside it.
+ * 3. `mapped` writes to `gate`, and waits until the helpers have written the ID maps.
  */
 #define MOST_MAPPERS 2
 static int gate[2] = {-1, -1};
 static pid_t mappers[MOST_MAPPERS];
 static int mapper_count;
 
-/* Root of a user namespace can map that namespace's IDs without newuidmap or newgidmap. */
+/*
+ * Writes a process's uid_map or gid_map directly, and returns true on success. A caller that is root in the parent user
+ * namespace can do this without newuidmap or newgidmap.
+ */
 static int write_map(const char *pid, const char *file, char **list, size_t count) {
   char path[64], text[4096];
   size_t used = 0;
@@ -303,8 +318,8 @@ static int write_map(const char *pid, const char *file, char **list, size_t coun
 }
 
 /*
- * Forks a helper that runs `program PID lines…`. If `program` is not an absolute path, it names a map file in /proc/PID,
- * which the helper writes directly.
+ * Forks a helper that writes the ID ranges in `list` to one of this process's ID maps. If word[0] is an absolute path,
+ * the helper runs that program (newuidmap or newgidmap). Otherwise word[0] names the file in /proc/PID to write.
  */
 static void step_mapper(char **word, char **list, size_t count) {
   char go, pid[16];
@@ -341,7 +356,15 @@ static void step_mapped(void) {
   close(gate[1]);
 }
 
-/* Overlay upper and work directories go in `u` and `w` under the given directory, or in memory if the argument is empty. */
+/*
+ * Creates the staging directory, a tmpfs with these entries:
+ * - `m` is the mount point of the container's root.
+ * - `d` and `f` are temporary mount points for a directory and a file (see put_in_place).
+ * - `l` holds symlinks to the overlays' lower layers.
+ * - `u` and `w` hold the overlays' upper and work directories.
+ *
+ * If the argument names a directory, `u` and `w` are symlinks into it. If it is empty, they stay in memory.
+ */
 static void step_stage(char **word) {
   if (mkdir("root", 0700) < 0 && errno != EEXIST) fail_errno("root");
   if (mount("tmpfs", "root", "tmpfs", 0, "mode=755") < 0) fail_errno("root");
@@ -368,9 +391,14 @@ static void step_upper(char **word) {
 }
 
 /*
- * Mounts an overlay. The arguments are a name, the target, the mount options, a fallback switch and flag letters. If
- * the overlay fails and the switch is set, the first layer is bind-mounted read-only instead. Layers are referenced
- * through short symlinks, because the mount options must fit in one page.
+ * Mounts an overlay of the `lower` layers. The arguments are:
+ * 0. a name for the overlay's directories in the staging directory
+ * 1. the target path
+ * 2. extra mount options
+ * 3. "1" to fall back to a read-only bind mount of lower[0] if the overlay fails
+ * 4. flag letters (see mount_flags)
+ *
+ * Layers are referenced through short symlinks, because the mount options must fit in one memory page.
  */
 static void step_overlay(char **word, char **lower, size_t count) {
   char name[64], options[4096];
@@ -393,8 +421,8 @@ static void step_overlay(char **word, char **lower, size_t count) {
   snprintf(name, sizeof name, "u/%.32s", id);
   mkdir(name, 0755);
   /*
-   * The overlay's root gets its owner and mode from the upper layer, so give the upper layer the owner and mode of the
-   * topmost lower layer.
+   * Copy the owner and mode of the top lower layer to the upper directory. overlayfs takes the attributes of its root
+   * from the upper directory, so they would otherwise be lost.
    */
   if (count > 0 && stat(lower[0], &info) == 0 && chown(name, info.st_uid, info.st_gid) == 0)
     chmod(name, info.st_mode & 07777);
@@ -451,7 +479,7 @@ static void step_bind(char **word) {
   put_in_place(at, target, word[3]);
 }
 
-/* Sets the mode, owner and group of an existing path. -1 leaves a value unchanged. */
+/* Sets the mode, owner and group of an existing path. An owner or group of -1 is left unchanged. */
 static void step_own(char **word) {
   int place = inside(word[0], MAKE_NOTHING, 0);
   if (chown(by_number(place), (uid_t)number(word[2], 10), (gid_t)number(word[3], 10)) < 0 ||
@@ -509,7 +537,10 @@ static void step_seal(void) {
     if (make_read_only(by_number(sealed[i])) < 0) fail_errno("read-only root");
 }
 
-/* Switches roots and detaches the old root, which never has a path inside the new one. */
+/*
+ * Switches to the container's root and unmounts the old one. pivot_root(".", ".") stacks the two roots, so the old root
+ * never appears in a directory of the container.
+ */
 static void step_pivot(void) {
   int root = open_root();
   if (fchdir(root) < 0 || syscall(SYS_pivot_root, ".", ".") < 0) fail_errno("pivot_root");
@@ -520,7 +551,10 @@ static void step_pivot(void) {
   stage = -1;
 }
 
-/* The container's first process is the shim's child. It continues once the shim has recorded its PID. */
+/*
+ * Forks the container's first process, sends its PID to the shim, and exits. CLONE_PARENT makes the new process a child
+ * of the shim. The new process waits until the shim has recorded the PID, then runs the remaining steps.
+ */
 static void step_init(void) {
   char text[16];
   pid_t child = (pid_t)syscall(SYS_clone, CLONE_PARENT | SIGCHLD, 0, 0, 0, 0);
@@ -600,7 +634,10 @@ static void become_user(void) {
   }
   for (int one = 0; one < 64 && prctl(PR_CAPBSET_READ, one) >= 0; one++)
     if (!(capabilities >> one & 1) && prctl(PR_CAPBSET_DROP, one) < 0) fail_errno("capabilities");
-  /* A rootless namespace may map only the current user, in which case groups cannot be set. */
+  /*
+   * Switch IDs only if there was a `user` step. Rootless containers omit that step: their user namespace may have just
+   * one mapped user, and setgroups would then fail.
+   */
   if (group_count >= 0) {
     if (setgroups((size_t)group_count, groups) < 0) fail_errno("groups");
     if (setresgid(gid, gid, gid) < 0 || setresuid(uid, uid, uid) < 0) fail_errno("user");
@@ -637,7 +674,7 @@ static void __attribute__((noreturn)) step_exec(char **list, size_t count) {
   sigset_t none;
   if (count == 0) fail("no command specified");
   const char *name = list[0];
-  /* `exec` is the last step, so the slot after its last word can terminate the argument list. */
+  /* execve needs a NULL-terminated list. The slot after the list is free, because `exec` is always the last step. */
   list[count] = NULL;
   take_streams();
   become_user();
@@ -675,14 +712,17 @@ static void __attribute__((noreturn)) step_exec(char **list, size_t count) {
   fail("exec: \"%s\": %s", name, reason(errno));
 }
 
-/* PID 1 of a pod with a shared PID namespace. It has no signal handlers, so processes in the pod cannot kill it. */
+/*
+ * Runs as PID 1 of a pod's shared PID namespace, and reaps orphans. Processes in the pod cannot kill it: the kernel
+ * delivers their signals to PID 1 only if it has a handler, and this process installs none.
+ */
 static void __attribute__((noreturn)) step_wait(void) {
   sigset_t child;
   sigemptyset(&child);
   sigaddset(&child, SIGCHLD);
   /*
-   * Containers need access to this process's namespaces in order to join them. This process holds nothing else that
-   * needs protection.
+   * Make this process dumpable again, so that containers can open /proc/PID/ns to join its namespaces. That is safe,
+   * because this process holds nothing else worth protecting.
    */
   prctl(PR_SET_DUMPABLE, 1);
   send_sync('x', "", 0, NULL, 0);
@@ -755,7 +795,7 @@ void run_steps(struct words *steps) {
       no_new_privileges = word[1][0] == '1';
     } else if (IS("address")) address = word[0];
     else if (IS("env")) {
-      /* Copy the list, because the slot after its last word holds the next step. */
+      /* `environ` must end with NULL. Use a copy, because a NULL after `list` would overwrite the next step. */
       environ = calloc(count + 1, sizeof *environ);
       if (environ == NULL) fail_errno("env");
       memcpy(environ, list, count * sizeof *environ);

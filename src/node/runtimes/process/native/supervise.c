@@ -23,9 +23,11 @@
 struct supervisor supervisor = {{-1, -1}, -1, 0, {-1, -1, -1}, -1, -1, -1, -1, -1, 0};
 
 /*
- * Attached clients exchange frames: a type letter, a four-byte little-endian length, and the payload. The shim sends o
- * (stdout), e (stderr), p (PID and start time) and x (exit code). Clients send i (input), z (end of input), a (attach to
- * stdin) and w (window columns and rows, two bytes each).
+ * An attach or exec client. It exchanges frames with the shim. A frame has a type letter, a four-byte little-endian
+ * length, and a payload.
+ *
+ * From the shim: o (stdout), e (stderr), p (PID and start time), x (exit code).
+ * From the client: i (input), z (end of input), a (attach to stdin), w (terminal columns and rows, two bytes each).
  */
 struct client {
   int fd;
@@ -153,7 +155,7 @@ static void pass_input(struct client *from) {
     ssize_t count = fd < 0 ? -1 : write(fd, from->waiting + from->done, from->length - from->done);
     if (count < 0 && errno == EINTR) continue;
     if (count < 0 && fd >= 0 && errno == EAGAIN) return;
-    /* The container will never read this input. */
+    /* The container's stdin is closed or broken, so discard the rest of the input. */
     if (count < 0) break;
     from->done += (size_t)count;
   }
@@ -177,7 +179,7 @@ static void obey(struct client *from) {
   from->length = from->done = 0;
 }
 
-/* Returns false if the client has disconnected. */
+/* Reads and handles the next part of a client's frame. Returns false if the client disconnected or sent a bad frame. */
 static int listen_to(struct client *from) {
   if (from->head_length < sizeof from->head) {
     ssize_t count = recv(from->fd, from->head + from->head_length, sizeof from->head - from->head_length, MSG_DONTWAIT);
@@ -199,8 +201,8 @@ static int listen_to(struct client *from) {
 }
 
 /*
- * Waits until a client can take more output. Returns false if the client has disconnected or is too slow. The input of
- * an exec command is still forwarded during the wait.
+ * Waits until a client can take more output. Returns false if the client should be dropped. An attach client gets
+ * PATIENCE_MS. An exec client has no time limit, and its input is still forwarded during the wait.
  */
 static int wait_for_room(struct client *to) {
   struct pollfd set[2] = {{to->fd, POLLOUT, 0}, {-1, POLLOUT, 0}};
@@ -234,8 +236,8 @@ static void carry_rest(void) {
 }
 
 /*
- * Closing a socket that has unread input makes the peer lose its own unread data. So wait for each client to close first,
- * and discard anything that it still sends.
+ * Waits for each client to close its connection, and discards any further input. If the shim closed first with input
+ * still unread, the connection would be reset and the client could lose the last output.
  */
 static void part(void) {
   static char unread[32768];
@@ -268,7 +270,7 @@ static void leave(int code) {
   exit(0);
 }
 
-/* Reads field 22 of /proc/PID/stat, which distinguishes a process from a later one with the same PID. */
+/* Reads the container's start time (field 22 of /proc/PID/stat). It is used to detect a reused PID. */
 static void read_start_time(void) {
   char path[64], text[1024];
   snprintf(path, sizeof path, "/proc/%d/stat", container);
@@ -291,7 +293,10 @@ static void begin(pid_t pid, int mounts) {
   if (mounts >= 0) write_file("mnt", hold_mounts(mounts));
   if (supervisor.files) {
     write_file("pid", text);
-    /* A restarted Perdure cancels this start by creating the same directory. Only one mkdir can succeed. */
+    /*
+     * This start can race with a restarted Perdure that wants to cancel it (claimStart in ../container.ts). Both try to
+     * create the directory `go`. If Perdure gets there first, the container must not run.
+     */
     if (mkdir("go", 0700) < 0) {
       kill(pid, SIGKILL);
       exit(71);
@@ -305,7 +310,10 @@ static void read_container_message(void) {
   char text[sizeof trouble];
   int files[2] = {-1, -1};
   ssize_t length = receive_sync(text, sizeof text, files);
-  /* If the child exits with a message unread, the kernel reports ECONNRESET first, then delivers the child's last message. */
+  /*
+   * ECONNRESET means that the child exited without reading a message from the shim. Keep the socket open, because the
+   * next read can still return the child's last message.
+   */
   if (length < 0 && (errno == EINTR || errno == ECONNRESET)) return;
   if (length <= 0) {
     close(supervisor.sync);
@@ -366,7 +374,10 @@ void supervise(void) {
       blocked |= waits;
       set[6 + i] = (struct pollfd){clients[i].fd, waits ? 0 : POLLIN, 0};
     }
-    /* The first process can be killed before its PID is known, so do not reap children until then. */
+    /*
+     * Do not reap children until the container's PID is known. If the container were killed before then, reap_children
+     * would not recognize it and would discard its exit status.
+     */
     set[0] = (struct pollfd){container > 0 ? children : -1, POLLIN, 0};
     set[1] = (struct pollfd){supervisor.sync, POLLIN, 0};
     set[2] = (struct pollfd){supervisor.terminal >= 0 ? supervisor.terminal : supervisor.output[STDOUT], POLLIN, 0};

@@ -16,8 +16,10 @@
 #define MOST_DEPTH 256
 
 /*
- * Perdure parses an image layer's archive and sends it as records on standard input. They are little-endian, like all
- * supported architectures. No path can escape the layer's directory: symlinks are resolved as if it were the root.
+ * The header of one unpack instruction, such as "create this file". Perdure parses a layer's archive and sends these
+ * records on standard input. The fields are little-endian, so no supported architecture needs to convert them.
+ *
+ * Paths and symlinks are resolved as if the layer's directory were `/`, so they cannot escape it.
  */
 struct record {
   uint32_t kind;
@@ -72,7 +74,7 @@ static void take(void *into, size_t length) {
   }
 }
 
-/* Opens a path's parent directory, creating it if requested, and returns the base name. */
+/* Opens a path's directory as the global `parent`, and returns the base name. `make` can create the directory. */
 static const char *place_of(const char *whole, int make) {
   const char *slash = strrchr(whole, '/');
   const char *name = slash == NULL ? whole : slash + 1;
@@ -131,7 +133,7 @@ static void own(int folder, const char *name, const struct record *is) {
 
 static void date(int folder, const char *name, const struct record *is) {
   struct timespec times[2] = {{is->number, is->nanoseconds}, {is->number, is->nanoseconds}};
-  /* The timestamp may be outside the file system's range. */
+  /* Ignore errors, because the timestamp may be outside the file system's range. */
   utimensat(folder, name, times, AT_SYMLINK_NOFOLLOW);
 }
 
@@ -149,7 +151,7 @@ static void make_folder(const struct record *is) {
     }
     if (!there && mkdirat(parent, name, 0700) < 0) broken();
     made = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    /* A directory that this layer deleted and recreated is opaque: it hides the lower layers' contents. */
+    /* This layer deleted the directory and now recreates it. Mark it opaque, so that its old contents stay hidden. */
     if (made >= 0 && hides) hide_below(made);
   }
   if (made < 0) broken();
@@ -193,7 +195,7 @@ static void write_file_part(const struct record *is) {
   }
 }
 
-/* The last record's `number` is the file size, which is needed because a file may end in a hole. */
+/* Finishes the open file and sets its size to `is->number`. A sparse file may extend beyond the last data written. */
 static void end_file(const struct record *is) {
   struct stat info;
   if (fstat(file, &info) < 0 || (info.st_size != is->number && ftruncate(file, is->number) < 0)) broken();
@@ -240,7 +242,10 @@ static void make_pipe(const struct record *is) {
   date(parent, name, is);
 }
 
-/* A whiteout hides an entry of the lower layers. */
+/*
+ * Hides `path` in the lower layers by creating an overlayfs whiteout. If this layer already has a directory there,
+ * marks that directory opaque instead.
+ */
 static void hide(void) {
   const char *name = place_of(path, MAKE_DIRECTORY);
   struct stat info;
@@ -271,7 +276,9 @@ static void set_attribute(size_t length) {
   int one = openat(parent, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
   if (one < 0 || used > length) refuse("cannot set an extended attribute on this entry");
   snprintf(by_number, sizeof by_number, "/proc/self/fd/%d", one);
-  /* Some file systems have no extended attributes, and unprivileged users may not set all of them. */
+  /*
+   * Skip the attribute if the file system does not support it, or if an unprivileged unpack is not allowed to set it.
+   */
   if (setxattr(by_number, value, value + used, length - used, 0) < 0 && errno != ENOTSUP && (owners || errno != EPERM)) broken();
   close(one);
 }
