@@ -53,8 +53,8 @@ export class Heartbeat {
   /** Call when input is written to the socket. */
   sent(bytes: number): void {
     this.#inputSent += bytes;
-    // While the server has a backlog of input, it cannot answer pings, so a completed write counts as a sign of life
-    // instead. If the server were dead, the buffers would fill up and writes would stop completing.
+    // While the server has a backlog of input, it cannot answer pings, so each write counts as a sign of life instead.
+    // If the server were dead, the buffers would fill up, and backpressure would stop the writes.
     if (this.#isBehindInput()) this.#silentMs = 0;
   }
 
