@@ -214,8 +214,9 @@ export class ResourceHandler {
   }
 
   /**
-   * Tells the pod's node agent that a client is about to delete the pod. The agent sees a deletion on its watch before
-   * `Resources.delete` returns, so this method must be called before the delete.
+   * Tells the pod's node agent that a client is about to delete the pod. The agent then delays the pod's final removal,
+   * in case the client looks the pod up right afterwards. Call this before `Resources.delete`, because the agent
+   * already sees the deletion while that call is running.
    */
   #announceDeletion(kind: ServedKind, { info }: ApiRequest): void {
     const { store } = this.#resources.core;

@@ -40,8 +40,8 @@ type Copied = { readonly data: StoredFile; readonly messages?: string } & Pick<B
 
 /**
  * Copies a database into the store, in one of two ways:
- * - If possible, restic reads the volumes directly from a mover pod. `onFixed` is then called as soon as no further
- *   database write can enter the backup.
+ * - If possible, restic reads the volumes directly from a mover pod. `onFixed` is called once the backup's contents are
+ *   final, so that the caller can start counting rows without waiting for the rest of the copy.
  * - Otherwise the output of the profile's `save` command streams through Perdure, and `onFixed` is not called.
  */
 async function copyDatabase(
@@ -111,9 +111,9 @@ export async function copyOtherClaims(
 }
 
 /**
- * Switches from gzip to zstd where possible. An old Node.js cannot write zstd, so the destination may have fallen back
- * to gzip. But the member's container can do the compressing if it has zstd. All files of a backup must use the same
- * compression, so this works only if they all come from that container.
+ * Switches the backup from gzip to zstd if the member's container can do the compressing. This helps on an old Node.js,
+ * which cannot write zstd itself. All files of a backup must use the same compression, so gzip stays if any other claim
+ * is copied too.
  */
 async function destinationFor(
   { set, member, container, survey }: Surveyed,
@@ -131,9 +131,9 @@ async function destinationFor(
 export async function saveDatabase(context: Context, given: Source, order: SaveOrder): Promise<Backup> {
   const { name, holdsUntil, options } = order;
   const { set, leader } = given;
-  // `beginSpan` and `finishSpan` record the log's position before and after the copy, and each commits a transaction to
-  // do so. If such a transaction fell between the survey and the final count, an idle database would appear to have
-  // been written to. So the order is: `beginSpan`, survey, copy, count, `finishSpan`.
+  // The order must be: `beginSpan`, survey, copy, count, `finishSpan`. The first and last steps record the log's
+  // position, and each commits a transaction to do so. The count checks for writes since the survey. If it saw one of
+  // those transactions, it would take an idle database for a busy one.
   const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given);

@@ -105,8 +105,8 @@ function memberGates(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
 }
 
 /**
- * Uses the policy's status to resolve a gate whose state is `unknown`. The policy controller may have reached members
- * that the caller could not. If the status says that the gate blocks `next`, the gate gets that reason.
+ * Fills in an `unknown` gate from the policy's status. A gate is unknown if we did not query the members, but the
+ * policy controller may have queried them. If the controller is holding `next` at that gate, its reason is shown.
  */
 function withStatus(gates: readonly Gate[], next: Member, status: PolicyStatus): readonly Gate[] {
   const { phase, subject, reason = '', message = '', params: { lag, unit } = {} } = status;

@@ -9,8 +9,9 @@ import { allMembers } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from './snapshot.ts';
 
 /**
- * Whether a directory in the database container survives the pod's deletion. Returns null if the image may declare a
- * VOLUME that keeps the files off the claim, but we cannot tell for this image.
+ * Whether a directory in the database container survives the pod's deletion. Returns null if that depends on an image
+ * that we recognize only by name. For example, `registry.example/team/postgres` may or may not declare the same VOLUME
+ * as the official image.
  */
 function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnapshot): boolean | null {
   const container = containerFor(facts.set, profile, pod.spec.containers);

@@ -21,8 +21,8 @@ interface Waiter {
   readonly namespace: string;
   readonly node: NodeInfo;
   /**
-   * The claims that have been seen with their selected-node annotation set to `node`. A provisioner reports failure by
-   * removing that annotation. This set tells such a removal from a cache that has not caught up yet.
+   * The claims whose selected-node annotation has shown up in our cache. If a claim in this set loses the annotation,
+   * the provisioner removed it to report a failure. For any other claim, the cache may simply not have our patch yet.
    */
   readonly seen: Set<string>;
   finish(error: Error | null): void;

@@ -364,9 +364,11 @@ class Estimator {
   }
 
   /**
-   * Returns the `place` of a field or element. `from` is the parent's declaration, and `to` is the child's. A parent
-   * such as a literal has no `place` at all. Its child gets the root declaration, so that the estimates match
-   * upstream's.
+   * Returns the `place` of a field or element: its declaration `to`, or null if the schema has none. `from` is the
+   * parent's `place`.
+   *
+   * If the parent does not come from a variable, as with a list literal, `from` is undefined. The result is then the
+   * root declaration. That does not describe the child, but it makes the estimates match upstream's.
    */
   #below(from: Declaration | null | undefined, to: Declaration | undefined): Declaration | null {
     return from === undefined ? this.#root : (to ?? null);
@@ -383,8 +385,8 @@ class Estimator {
       const cost = add(range.known.cost, start.known.cost, result.known.cost);
       return { ...result.known, cost, ...sizeIf(sizeOf(result)) };
     }
-    // Drop the declaration (`place`). Only values read from a variable have a declaration, and the loop's accumulator
-    // is not such a value.
+    // The accumulator does not inherit the schema declaration (`place`) of its initial value. A declaration describes a
+    // part of the input, such as `self.spec`, whereas the loop computes the accumulator.
     const { place: _place, ...carried } = carriedBy(start);
     this.#locals.push({ name: node.accumulator, known: carried });
     this.#locals.push(...this.#variables(node, range));

@@ -224,8 +224,8 @@ export class ProcessContainer {
 }
 
 /**
- * Prevents a shim from starting its container, and returns false if it is too late. This function and the shim both try
- * to create the directory `go`, and the shim starts the container only if its own mkdir succeeds.
+ * Prevents a shim from starting its container, and returns false if it is too late. This function races with the shim
+ * to create a directory named `go`. The shim starts the container only if it wins.
  */
 function claimStart(directory: string): boolean {
   try {

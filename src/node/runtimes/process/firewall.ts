@@ -8,8 +8,8 @@ const TABLE = 'table inet perdure';
 const NODE_PORTS = '30000-32767';
 
 /**
- * Addresses on the host for which a pod's firewall makes exceptions to NetworkPolicies. Traffic to Services is still
- * subject to the policies, because the Service proxy enforces them.
+ * The host addresses that a pod's firewall exempts from NetworkPolicies. A pod can always connect to Service IPs and
+ * node ports. The Service proxy then applies the policies, once it has chosen an endpoint.
  */
 interface HostAddresses {
   /** The host's address on the pod network. */

@@ -95,8 +95,8 @@ export async function startPause(support: Support, shim: string, directory: stri
 }
 
 /**
- * Whether the container can have more than one UID. It cannot if it joins a user namespace that maps only one UID.
- * Earlier Perdure releases created such namespaces.
+ * Whether the container can have more than one UID. A rootless container that joins a PID namespace also joins its user
+ * namespace. If an earlier Perdure release created that user namespace, it may map only one UID.
  */
 export function mayHaveOthers(shared: SharedProcesses | 'none'): boolean {
   if (shared === 'none' || shared === null) return true;

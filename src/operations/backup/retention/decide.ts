@@ -111,9 +111,9 @@ const hasLog = ({ backup }: Candidate): boolean => backup.status.log !== undefin
 const isApplication = ({ backup }: Candidate): boolean => backup.spec.method === 'application';
 
 /**
- * Returns the time that retention treats as now. One clock could be ahead, so this is the earlier of two times: the new
- * backup's timestamp and the API server's time. If the API server's time is unknown, the previous backup's timestamp is
- * used in its place.
+ * Returns the time that retention treats as now. A clock that runs fast would make backups expire too soon, so two
+ * sources are compared and the earlier time wins. One is the new backup's timestamp. The other is the API server's time
+ * or, if that is unknown, the previous backup's timestamp.
  */
 function agreedTime({ taken, others, clusterTime }: RetentionFacts): number {
   const second = clusterTime ?? Math.max(...others.map(timeOf).filter((time) => time < timeOf(taken)));
@@ -161,8 +161,8 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
   const reasonFor = (older: Candidate, successors: readonly Candidate[]): RetentionReason => {
     if (!successors.includes(taken)) return 'Changed';
     if (successors.length < keep) return 'WithinCount';
-    // A restore to `since`, the start of the retention period, needs a backup from that time or earlier on which to
-    // replay the log. Keep `older` until one of the backups that replace it can serve that purpose.
+    // `since` is the start of the retention period. A restore to that time loads a backup that is at least as old, and
+    // then replays the log. Keep `older` until one of its successors can be used for that.
     const needsLog = hasLog(older) && hasLog(taken);
     if (!successors.some((each) => timeOf(each) <= since && (hasLog(each) || !needsLog))) return 'WithinPeriod';
     if (isVerified(older) && !successors.some(isVerified)) return 'LastVerified';
@@ -221,9 +221,9 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
     const owner = name.slice(0, name.length - part.length);
     if (subject !== taken.backup.spec.statefulSet) return false;
     if (listing.get(owner)?.includes(DESCRIPTION)) return part !== '' && reasons.get(owner) === 'Outdated';
-    // A backup without a description is unfinished. After `ABANDONED_MS`, delete its parts. Delete its top-level entry
-    // only in a restic store. Other stores clean up unfinished backups themselves, so a top-level entry that is still
-    // there may belong to the user.
+    // A backup without a description is unfinished. After `ABANDONED_MS`, delete its per-workload parts, such as
+    // `NAME.sts.db`. Delete the entry `NAME` itself only in a restic store. Other stores clean up their unfinished
+    // entries themselves, so a `NAME` that is still there may be the user's own.
     return (part !== '' || isRestic) && parseTime(`${year}-${month}-${day}T23:59:59Z`) < now - ABANDONED_MS;
   });
   return [...ofBackups, ...markersIn(listing).flatMap(({ name, expiresAt }) => (expiresAt <= now ? name : []))];

@@ -29,9 +29,9 @@ export function isCaughtUp(cluster: Cluster, id: number): boolean {
 }
 
 /**
- * Returns the partition's `min.insync.replicas`. If the topic does not set it, Kafka may report the default from the
- * answering broker's configuration. Other brokers may have a higher default. A value that matches any broker's default
- * may not be the topic's own, so the highest default is returned to be safe.
+ * Returns the partition's `min.insync.replicas`, erring on the high side. For a topic without its own setting, Kafka
+ * may report the default of whichever broker answered. Suppose it reports 1, and the brokers' defaults are 1 and 2. The
+ * 1 may be just one broker's default, so this returns 2. A value that matches no default is returned as it is.
  */
 function minimumOf({ minInSync }: Partition, { nodes }: Cluster): number {
   const configured = [...nodes.values()].filter((node) => node.isBroker).map((node) => node.minInSync);
@@ -68,9 +68,9 @@ function whyPartitionsNeed(id: number, cluster: Cluster): Reason | null {
     }));
   const last = held.filter(({ replicas, others, own }) => replicas > 1 && own === 1 && others === 0);
   if (last[0]) return WHY.KafkaLastInSync({ partition: last[0].partition, count: last.length });
-  // Find the partitions that would have fewer in-sync replicas than `min.insync.replicas` without this broker. That
-  // includes partitions where this broker is out of sync, because its replica may be the first to catch up. Partitions
-  // that have no spare replica even when healthy are left to `whyNoSpare`.
+  // Find the partitions that have fewer than `min.insync.replicas` in-sync replicas on other brokers. They need this
+  // broker even if its replica is out of sync, because that replica may be the first to catch up and restore writes.
+  // `whyNoSpare` handles partitions that have no spare replica even when healthy.
   const short = held.filter(({ replicas, minimum, others }) => replicas > minimum && others < minimum);
   if (short[0] === undefined) return null;
   const { partition, minimum, others, own } = short[0];

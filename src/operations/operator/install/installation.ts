@@ -12,10 +12,7 @@ import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
  */
 export const RECORD_ANNOTATION = 'perdure.dev/installation';
 const CLUSTER_ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'clusterrolebindings' };
-/**
- * A ClusterRole that `perdure up` creates and the operator's manifests do not. If it exists, the cluster has the
- * controllers built in.
- */
+/** Only `perdure up` creates this ClusterRole. A cluster that has it runs the controllers without an operator. */
 const BUILT_IN_ROLE = 'system:perdure:view-datapolicies';
 
 /**

@@ -53,8 +53,9 @@ export const valuesOf = (layout: string, key: string): readonly string[] =>
  * Returns a reason if a restored copy could find the source cluster through its seed list. The copy has the source's
  * host IDs, so its nodes would replace the source's nodes on contact.
  *
- * A restore rewrites the names of the StatefulSets' own Services, so seeds that use those names are safe. Any other
- * name would stay as it is. The node's own address is also accepted, because the images use it as the default seed.
+ * A seed is safe if it names a pod or Service of these StatefulSets, because a restore points such names at the copy.
+ * Any other host name would still lead to the source. The node's own address is accepted too: the images fill it in
+ * when no seed is configured.
  */
 export function whySeedsUnsafe(layout: string, address: string, sets: readonly StatefulSet[]): string | null {
   const seeds = valuesOf(layout, 'seeds').flatMap((each) => each.match(/[^\s,]+/g) ?? []);

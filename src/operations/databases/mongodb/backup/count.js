@@ -1,6 +1,8 @@
 // Counts the documents after the dump, and works out how many of them the dump must contain: the current count, minus
-// the inserts since the dump began. The inserts are measured from `before`, which is the oplog position or the server's
-// counters, as survey.js read them before the dump.
+// the inserts since the dump began.
+//
+// survey.js recorded `before` ahead of the dump. For a replica set, it is an oplog position. For a standalone server,
+// it holds the server's write counters.
 const before = env.PERDURE_REQUEST ? EJSON.parse(env.PERDURE_REQUEST) : undefined;
 // Sums a hash of each document's BSON, so the order of the documents does not matter. The code is a string because
 // mongosh rewrites ordinary code, which makes it slow.

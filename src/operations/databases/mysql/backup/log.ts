@@ -47,8 +47,8 @@ function valueIn(text: string, kind: string, column = 0): string {
 }
 
 /**
- * Returns the start of the log file at which archiving must resume. Each file begins with the GTIDs that were logged
- * before it. The search picks the newest file whose preceding GTIDs are all archived.
+ * Returns the start of the log file at which archiving must resume. Each file's header lists the GTIDs of all earlier
+ * files. If those are all archived, the earlier files can be skipped. The newest file with such a header is chosen.
  */
 async function findStart(
   flavor: Flavor,

@@ -24,10 +24,10 @@ schema() {
   text=$(definitions "$@" --no-data --routines --events --triggers --skip-comments) || return
   printf '%s\n' "$text" | LC_ALL=C sed -E '/^(SELECT|DO) SETVAL/d; s/ AUTO_INCREMENT=[0-9]+//'
 }
-# The snapshot does not cover table names. If two tables swap names during the dump, one table's rows are saved under
-# the other's name. To detect renames, the statement counters and the table IDs are compared before and after the dump.
-# Both are needed: the counters miss a rename that was already waiting for its lock when the dump began, and the IDs
-# miss a table that was renamed and then renamed back.
+# Renames are not isolated by the snapshot. If two tables swap names during the dump, one table's rows are saved under
+# the other's name. To detect that, two things are compared before and after the dump:
+# - The RENAME and ALTER statement counters. They miss a rename that was already waiting for its lock at the start.
+# - The name of each table ID. This misses a table that was renamed and then renamed back.
 case $version in *MariaDB* | 5.*) dictionary=innodb_sys_tables ;; *) dictionary=innodb_tables ;; esac
 table_ids() {
   sql -e "$session SHOW GLOBAL STATUS WHERE Variable_name IN ('Com_rename_table', 'Com_alter_table');
