@@ -26,9 +26,12 @@ it.each([
   ['host=db-0.db.shop.svc.cluster.local', 'host=db-0.db.copy.svc.cluster.local'],
   ['postgres://db.shop:5432/shop', 'postgres://db.copy:5432/shop'],
   ['$(SERVICE).shop.svc $SERVICE.shop.svc', '$(SERVICE).copy.svc $SERVICE.copy.svc'],
+  ...['shop.svc.cluster.local', 'DOMAIN=.shop.svc', '"$HOST".shop.svc', '%s.shop.svc', 'db.shop.$DOMAIN'].map(
+    (text) => [text, text.replace('shop', 'copy')],
+  ),
   ['--archive-mode=always', '--archive-mode=off'],
   ...['$(MODE)', '$MODE', 'ON'].map((value) => [`archive_mode=${value} -c`, 'archive_mode=off -c']),
-  ...['shop', 'other-db.shop.svc', 'db.shop.example.com', 'db.shop-2.svc'].map((text) => [text, text]),
+  ...['shop', 'other-db.shop.svc', 'my-shop.svc', 'db.shop.example.com', 'db.shop-2.svc'].map((text) => [text, text]),
 ])('in a copy %s is %s', (text, expected) => {
   const [set, settings, secret] = moved([
     setWith({ args: [text], env: [{ name: 'A', value: text }] }),
@@ -51,6 +54,14 @@ it('tells a copy its own namespace, also where the source was told none', () => 
     { name: 'PATRONI_KUBERNETES_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
   ]);
   expect(changed).toEqual(['variable POD_NAMESPACE']);
+});
+
+it("rewrites DNS search domains and aliases of the source's Services", () => {
+  const set = setWith({});
+  set.spec.template.spec.dnsConfig = { searches: ['shop.svc.cluster.local', 'db.shop.svc', 'example.com'] };
+  const [copy, alias] = moved([set, object('Service', { spec: { externalName: 'db.shop.svc' } })]).objects;
+  expect(copy.spec.template.spec.dnsConfig.searches).toEqual(['copy.svc.cluster.local', 'db.copy.svc', 'example.com']);
+  expect(alias.spec.externalName).toBe('db.copy.svc');
 });
 
 it('finds a leader lock outside of the namespace', () => {

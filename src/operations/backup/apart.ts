@@ -50,7 +50,7 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
     return edited;
   };
   const objects = saved
-    .map((object) => withTexts(object, edit))
+    .map((object) => withDomains(withTexts(object, edit), edit))
     .map((object) => (editArguments && isWorkload(object) ? withArguments(object, editArguments) : object))
     .map((object) => (from === to ? object : { ...object, metadata: movedTo(to, object.metadata) }))
     .map((object) => {
@@ -77,7 +77,9 @@ function addressRules(
   const services = saved.filter(({ kind }) => kind === 'Service').map(({ metadata }) => `(?<![\\w-])${metadata.name}`);
   return [
     { match: `(?<=(?:[)}]|\\$\\w+)\\.)${from}(?=\\.svc\\b)`, to },
-    ...services.map((service) => ({ match: `(?<=${service}\\.)${from}(?=\\.svc\\b|[^\\w.-]|$)`, to })),
+    // The namespace's domain by itself, as in `DOMAIN=shop.svc.cluster.local` or `"$HOST".shop.svc`.
+    { match: String.raw`(?<=(?:^|[^\w.-]|:-|%s)\.?)${from}(?=\.svc\b)`, to },
+    ...services.map((service) => ({ match: `(?<=${service}\\.)${from}(?=\\.svc\\b|\\.[$%{]|[^\\w.-]|$)`, to })),
   ];
 }
 
@@ -128,6 +130,18 @@ export function withTexts(object: KubeObject, edit: Edit): KubeObject {
     return [key, atob(value).includes('\0') ? value : btoa(edit(atob(value), key, where))];
   });
   return { ...object, data: Object.fromEntries(entries) };
+}
+
+/** Applies `edit` to a workload's DNS search domains, or to the target of an ExternalName Service. */
+function withDomains(object: KubeObject, edit: Edit): KubeObject {
+  const { kind, metadata, spec } = object;
+  if (kind === 'Service' && spec.externalName !== undefined)
+    return { ...object, spec: { ...spec, externalName: edit(spec.externalName, '', `Service ${metadata.name}`) } };
+  if (!isWorkload(object) || spec.template.spec.dnsConfig?.searches === undefined) return object;
+  const copy = structuredClone(object);
+  const { dnsConfig } = copy.spec.template.spec;
+  dnsConfig.searches = dnsConfig.searches.map((domain: string) => edit(domain, '', 'the DNS search domains'));
+  return copy;
 }
 
 function withContainers(set: KubeObject, change: (container: Container) => Container): KubeObject {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { isMetadataStore, policyOf, splitSets } from './joint.ts';
 import { metadataStoreAt } from './metadata-store.ts';
+import { inOrder, stagesOf } from './restore/order.ts';
 
 const setOf = (name: string, args: string[] = [], pod = {}) => ({
   ...{ kind: 'StatefulSet', metadata: { name } },
@@ -38,8 +39,17 @@ describe('the metadata store of a cluster', () => {
     expect(() => find(hosts)).toThrow(/could join/);
   });
 
+  it('is found through a variable that the manifests define', () => {
+    expect(find('zk.shop', [setOf('kafka', ['STAGE=shop; connect=zk.$STAGE'])])).toBe('zk');
+  });
+
   it("is refused if a copy would still use the source's address or volume", () => {
-    for (const args of [[], ['wait-for zk.shop'], ['connect=$HOSTS', 'zk.timeout=5']])
+    for (const args of [
+      [],
+      ['wait-for zk.shop'],
+      ['wait-for zk.shop', 'connect=zk.$FROM_IMAGE'],
+      ['connect=$HOSTS', 'zk.timeout=5'],
+    ])
       expect(() => find('zk.shop', [setOf('kafka', args)])).toThrow(/could join/);
     expect(() => find('manual', undefined, [setOf('zk')])).toThrow(/could join/);
     for (const pod of [{ hostAliases: [{ hostnames: ['zk'] }] }, { dnsConfig: { searches: ['shop.svc.local'] } }])
@@ -55,6 +65,14 @@ describe('the metadata store of a cluster', () => {
     expect([cluster.manifests, store.manifests]).toEqual([manifests.slice(0, 1), manifests.slice(1)]);
     expect([cluster.backup, store.backup].map(isMetadataStore)).toEqual([false, true]);
     expect(store.backup.status).toEqual({ metadataStore: status.metadataStore });
+    const steps = ['kafka', 'zk'].map((set) => ['load', 'start', 'finish'].map((name) => ({ name, set })));
+    const ordered = inOrder(steps, stagesOf([cluster.backup, store.backup])).map(({ name, set }) => `${name} ${set}`);
+    expect(ordered.filter((step) => !step.startsWith('finish'))).toEqual([
+      'load kafka',
+      'load zk',
+      'start zk',
+      'start kafka',
+    ]);
   });
 });
 

@@ -10,8 +10,8 @@ import { listed } from '../base/text.ts';
 import type { DataProfile } from '../members/index.ts';
 import { clusterAccess, databaseAccess } from './cluster-access.ts';
 import { unshared } from './restore/isolation.ts';
-import { settingsOf } from './restore/peers.ts';
 import { readManifests, type SaveOrder } from './save.ts';
+import { settingsOf } from './settings.ts';
 import { workloadOf } from './source.ts';
 import { isWorkload, referenceTo } from './workload.ts';
 
@@ -28,13 +28,16 @@ interface Surroundings {
 /**
  * Whether a restore can change the namespace in the metadata store's host name, such as `shop` in `zookeeper.shop`. A
  * restore can edit only the saved manifests, not the image. So the manifests must contain both:
- * - the host name, with the namespace written out or as a variable (`zookeeper.$(NAMESPACE)`)
+ * - the host name, with the namespace written out or in a variable that they define (`zookeeper.$(NAMESPACE)`)
  * - the setting that points the database at its metadata store
  */
 function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
-  const lines = settingsOf(manifests).map(({ line }) => line);
-  const host = new RegExp(String.raw`${service}\.(${namespace}\b|[$%{])`);
-  return lines.some((line) => host.test(line)) && lines.some((line) => namesPeers?.(line));
+  const settings = settingsOf(manifests, namespace, namespace);
+  const hasHost = (domain: string): boolean =>
+    settings.some(({ line }) => new RegExp(String.raw`(?<![\w-])${service}\.${domain}`).test(line));
+  return (
+    hasHost(String.raw`${namespace}\b`) && !hasHost('[$%{]') && settings.some(({ written }) => namesPeers?.(written))
+  );
 }
 
 /**

@@ -84,7 +84,8 @@ async function manifestsOf(store: BackupStore, name: string, readable: Backup, i
 export async function openBackup(store: BackupStore, name: string, keyFile: string | undefined): Promise<StoredBackup> {
   const address = store.address(name);
   const readable = await describedIn(store, name).catch((error: Error) => {
-    throw new OperationError(`${address} is not a backup: ${error.message}`);
+    const why = error.message.startsWith('ENOENT') ? 'it does not exist, or has no backup.yaml' : error.message;
+    throw new OperationError(`${address} is not a backup: ${why}`);
   });
   try {
     if (!isReadable(readable)) throw new Error(`it has format ${formatVersionOf(readable)}: upgrade Perdure`);

@@ -1,9 +1,10 @@
 // A restore test starts a temporary copy of a workload, which must not disturb the original (its source). Two steps see
 // to that: `isolate` runs before any container of the workload starts, and `stopBackgroundWork` before the database
 // starts.
+
 import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, failedTo } from '../../base/context.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { Condition } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
@@ -14,6 +15,7 @@ import { referenceTo } from '../workload.ts';
 import { databaseOnly, ISOLATION } from './isolation.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import { offline } from './offline.ts';
+import { sourceAddresses } from './peers.ts';
 import { type Enforcement, probeEnforcement } from './probe.ts';
 import type { DatabaseRun, Run } from './run.ts';
 
@@ -48,7 +50,7 @@ async function enforcementFor(run: Run): Promise<Enforcement> {
   return probeEnforcement(run);
 }
 
-const configuration = (kind: string | undefined) => (kind === 'Secret' ? SECRETS : CONFIG_MAPS);
+const resourceFor = (kind: string | undefined) => (kind === 'Secret' ? SECRETS : CONFIG_MAPS);
 
 /**
  * Reads the ConfigMaps and Secrets that this workload uses but that were restored with another workload of the same
@@ -64,9 +66,7 @@ async function otherConfiguration(
       (kind === 'Secret' && secrets.has(name)) || (kind === 'ConfigMap' && configMaps.has(name)),
   );
   return Promise.all(
-    used.map(({ kind, metadata }) =>
-      client.get<KubeObject>({ ...configuration(kind), namespace }, metadata.name ?? ''),
-    ),
+    used.map(({ kind, metadata }) => client.get<KubeObject>({ ...resourceFor(kind), namespace }, metadata.name ?? '')),
   );
 }
 
@@ -74,14 +74,18 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
   const { client, warn } = context;
   const { namespace, objects } = target;
   const alone = databaseOnly(target.set, profile);
-  const { set, changed, keepsDns } = offline(
-    alone.set,
-    [...objects, ...(await otherConfiguration(context, target))],
-    profile,
-    stored.backup.metadata.namespace,
-  );
+  const from = stored.backup.metadata.namespace;
+  const configuration = [...objects, ...(await otherConfiguration(context, target))];
+  const { set, changed, keepsDns } = offline(alone.set, configuration, profile, from);
+  const services = target.peers.filter(({ kind }) => kind === 'Service');
+  const strays = sourceAddresses([set as unknown as KubeObject, ...configuration, ...services], {
+    from,
+    to: namespace,
+  });
+  if (keepsDns && strays.length > 0)
+    throw new OperationError(`${referenceTo(set)} cannot be tested, because ${because}, and ${listed(strays)}`);
   for (const { kind, metadata, data } of changed)
-    await client.patch({ ...configuration(kind), namespace }, metadata.name ?? '', 'merge', { data });
+    await client.patch({ ...resourceFor(kind), namespace }, metadata.name ?? '', 'merge', { data });
   for (const { kind, metadata, spec } of [...objects, ...target.peers])
     if (kind === 'Service' && spec.type === 'ExternalName')
       await client.delete({ ...SERVICES, namespace }, metadata.name ?? '').catch(nullIfMissing);

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { redisBackup } from '../../databases/redis/backup.ts';
-import { sharedPeers } from './peers.ts';
+import { linksToSource, sharedPeers, sourceAddresses } from './peers.ts';
 
 const isShared = (text: string, move = {}) =>
   sharedPeers([{ kind: 'ConfigMap', metadata: { name: 'c' }, data: { text } }], (line) => line.includes('sentinel'), {
@@ -12,6 +12,8 @@ it.each([
   ['redis-cli -h sentinel.shop -p 26379', true],
   ['HOST=watch.shop\nredis-cli -h $HOST sentinel masters', true],
   ['redis-cli -h sentinel.shared.svc', true],
+  ['STAGE=shop\nredis-cli -h sentinel.$STAGE -p 26379', true],
+  ['HOST=10.0.0.7\nredis-cli -h $HOST sentinel masters', true],
   ['sentinel monitor main 10.0.0.7 6379 2', true],
   ['sentinel monitor main db-0.db.copy.svc 6379 2\nlogs.shared.svc', false],
   ['sentinel monitor main 127.0.0.1 6379 2', false],
@@ -37,6 +39,7 @@ it.each([
 it.each([
   ['kafka-0.kafka:9093', 0],
   ['kafka-0.kafka.kafka:9093', 1],
+  ['NAME=kafka; $NAME-$i.$NAME:9093', 0],
   ['other.kafka:9093', 1],
 ])('tells a Service from a namespace of the same name in %s', (text, count) => {
   const objects = ['ConfigMap', 'Service'].map((kind) => ({
@@ -46,4 +49,48 @@ it.each([
     spec: {},
   }));
   expect(sharedPeers(objects, () => true, { from: 'kafka', to: 'copy', isRenamed: false })).toHaveLength(count);
+});
+
+const field = (fieldPath: string) => ({ valueFrom: { fieldRef: { fieldPath } } });
+
+it.each([
+  ['zk.$(X):2181', { value: 'shop' }, true],
+  ['"zk"."$X".svc', { value: 'shop' }, true],
+  ['S=zk; D="$X.svc"; $S.$D', { value: 'shop' }, true],
+  ['X=shop; zk.$X', { value: 'other' }, true],
+  [`zk.\${UNSET:-shop}`, {}, true],
+  ['zk.$X', field("metadata.labels['stage']"), true],
+  ['zk.$X', { valueFrom: { secretKeyRef: { name: 's', key: 'stage' } } }, true],
+  ['zk.$APP_stage', {}, true],
+  ['ZK.Shop:2181', {}, true],
+  ['zk.$X', field('metadata.namespace'), false],
+  [`X=\${X:-shop}; zk.$X`, field('metadata.namespace'), false],
+  ['zk:2181/$X logs.$X.svc zk.$X.example.com', { value: 'shop' }, false],
+  ['A=$B$B; B=$A$A; zk.$A', {}, false],
+])('%s with X from %j is an address in the source: %s', (script, variable, expected) => {
+  const envFrom = [{ prefix: 'APP_', secretRef: { name: 's' } }];
+  const containers = [{ name: 'c', args: [script], env: [{ name: 'X', ...variable }], envFrom }];
+  const template = { metadata: { labels: { stage: 'shop' } }, spec: { containers } };
+  const objects = [
+    { kind: 'StatefulSet', metadata: { name: 'kafka' }, spec: { template } },
+    { kind: 'Secret', metadata: { name: 's' }, data: { stage: btoa('shop') } },
+    { kind: 'Service', metadata: { name: 'zk' } },
+  ];
+  expect(sourceAddresses(objects, { from: 'shop', to: 'copy' })).toHaveLength(Number(expected));
+});
+
+it.each([
+  ['domain', 1],
+  ['password', 0],
+])('reads only the key %s of a Secret that the user copied from the source', async (key, count) => {
+  const data = { domain: btoa('shop.svc'), password: btoa('a'), url: btoa('zk.shop:2181') };
+  const client = { get: async () => ({ kind: 'Secret', metadata: { name: 's' }, data }) };
+  const env = [{ name: 'X', valueFrom: { secretKeyRef: { name: 's', key } } }];
+  const spec = { template: { spec: { containers: [{ name: 'c', args: ['connect=zk.$X'], env }] } } };
+  const set = { kind: 'StatefulSet', metadata: { name: 'kafka' }, spec };
+  const links = linksToSource({ client }, set, [set], (line) => line.includes('connect='), {
+    from: 'shop',
+    to: 'copy',
+  });
+  expect(await links).toHaveLength(count);
 });

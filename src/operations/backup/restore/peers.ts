@@ -1,10 +1,13 @@
 // Checks whether a restored copy of a database would try to join the members of the original (its source).
+
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { withTexts } from '../apart.ts';
+import { setApart } from '../apart.ts';
 import { namesNeeded, nullIfMissing } from '../manifests.ts';
+import { settingsOf } from '../settings.ts';
+import { isWorkload } from '../workload.ts';
 import { HOST_ADDRESS, namespacePattern, SERVICE_DOMAIN } from './offline.ts';
 
 interface Move {
@@ -13,16 +16,24 @@ interface Move {
   readonly isRenamed: boolean;
 }
 
-/** Returns each line of the objects' configuration as `key=line`, except for comments. */
-export function settingsOf(objects: readonly KubeObject[]) {
-  const settings: { readonly line: string; readonly where: string }[] = [];
-  const collect = (text: string, key: string, where: string): string => {
-    for (const line of text.split('\n').filter((each) => !/^\s*#/.test(each)))
-      settings.push({ line: `${key}=${line.replaceAll('kubernetes.default', '')}`, where });
-    return text;
-  };
-  for (const object of objects) withTexts(object, collect);
-  return settings;
+/**
+ * Lists the settings that still address one of the copy's Services in the source's namespace. `setApart` cannot rewrite
+ * an address such as `db.$STAGE`, because the variable may have other uses.
+ */
+export function sourceAddresses(
+  objects: readonly KubeObject[],
+  { from, to }: Omit<Move, 'isRenamed'>,
+): readonly string[] {
+  const services = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata.name);
+  if (from === to || services.length === 0) return [];
+  const address = new RegExp(
+    String.raw`(?<![\w-])(?:${services.join('|')})\.${from}(?=\.svc\b|\.[$%{]|[^\w.-]|$)`,
+    'i',
+  );
+  const found = settingsOf(objects, from, to).flatMap(({ line, where }) =>
+    (address.exec(line) ?? []).map((host) => `it would still connect to ${host} (${where})`),
+  );
+  return [...new Set(found)];
 }
 
 /**
@@ -35,15 +46,15 @@ export function sharedPeers(
   { from, to, isRenamed }: Move,
 ): readonly string[] {
   if (namesPeers === undefined) return [];
-  const settings = settingsOf(objects);
-  const first = settings.find(({ line }) => namesPeers(line));
+  const settings = settingsOf(objects, from, to);
+  const first = settings.find(({ written }) => namesPeers(written));
   if (first === undefined) return [];
   if (from === to)
     return isRenamed ? [`its members find their peers by name (${first.where}), so it needs another namespace`] : [];
   const inSource = new RegExp(String.raw`\w\.${namespacePattern(from, objects)}(?=\.svc\b|[: ]\d|["']?$| -p )`);
   const isOutside = (line: string): boolean =>
     line.search(HOST_ADDRESS) >= 0 || [...line.matchAll(SERVICE_DOMAIN)].some(([, namespace]) => namespace !== to);
-  const stray = settings.filter(({ line }) => inSource.test(line) || (namesPeers(line) && isOutside(line)));
+  const stray = settings.filter(({ line, written }) => inSource.test(line) || (namesPeers(written) && isOutside(line)));
   return [...new Set(stray.map(({ where }) => `an address outside namespace ${to} may be that of a peer (${where})`))];
 }
 
@@ -51,7 +62,7 @@ export function sharedPeers(
  * Reads the Secrets that the workload uses and the backup lacks. The user has created them in the target namespace,
  * perhaps as copies that still have the source's addresses.
  */
-export async function suppliedSecrets(
+async function suppliedSecrets(
   { client }: Context,
   set: StatefulSet,
   saved: readonly KubeObject[],
@@ -60,5 +71,40 @@ export async function suppliedSecrets(
   const found = [...namesNeeded(set, { optional: true }).secrets]
     .filter((name) => !saved.some(({ kind, metadata }) => kind === 'Secret' && metadata.name === name))
     .map((name) => client.get<KubeObject>(secrets, name).catch(nullIfMissing));
-  return (await Promise.all(found)).flatMap((secret) => secret ?? []);
+  return (await Promise.all(found)).flatMap((secret) => (secret ? withUsedKeys(secret, set) : []));
+}
+
+/** Removes the keys of a Secret that the workload cannot see. Those may be the settings of its clients. */
+function withUsedKeys(secret: KubeObject, set: StatefulSet): KubeObject {
+  const { name = '' } = secret.metadata;
+  const keys = new Set<string>();
+  const withoutKeyRefs = JSON.stringify(set, (field, value) => {
+    if (field !== 'secretKeyRef') return value;
+    if (value?.name === name) keys.add(value.key);
+    return undefined;
+  });
+  if (namesNeeded(JSON.parse(withoutKeyRefs), { optional: true }).secrets.has(name)) return secret;
+  return { ...secret, data: Object.fromEntries(Object.entries(secret.data ?? {}).filter(([key]) => keys.has(key))) };
+}
+
+/** Lists the settings that would connect a copy to its source. `objects` are the copy's, as `setApart` returned them. */
+export async function linksToSource(
+  context: Context,
+  set: StatefulSet,
+  objects: readonly KubeObject[],
+  namesPeers: ((line: string) => boolean) | undefined,
+  move: Move & Parameters<typeof setApart>[1],
+): Promise<readonly string[]> {
+  // A restore of several workloads assigns each shared ConfigMap or Secret to only one of them. Read those here too.
+  const others = setApart(
+    (move.peers ?? []).filter((each) => !isWorkload(each)),
+    move,
+  ).objects;
+  const { configMaps, secrets } = namesNeeded(set, { optional: true });
+  const isUsed = ({ kind, metadata: { name = '' } }: KubeObject): boolean =>
+    kind === 'Service' || (kind === 'ConfigMap' && configMaps.has(name)) || (kind === 'Secret' && secrets.has(name));
+  const saved = [...objects, ...others.filter(isUsed)];
+  const addresses = sourceAddresses(saved, move);
+  if (addresses.length > 0 || namesPeers === undefined) return addresses;
+  return sharedPeers([...saved, ...(await suppliedSecrets(context, set, saved))], namesPeers, move);
 }

@@ -2,11 +2,12 @@ import { rfc3339 } from '../../../base/time.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
 import type { Omission } from '../format.ts';
-import { isMetadataStore, isPartner } from '../joint.ts';
+import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
 import { CorruptBackup } from '../stored.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
+import { inOrder, stagesOf } from './order.ts';
 import { partsOf } from './parts.ts';
 import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
 import { applicationResult, omissionsOf, type RestoreResult } from './result.ts';
@@ -21,6 +22,8 @@ export interface RestorePlan {
   readonly notRestored: readonly Omission[];
   readonly warnings: readonly string[];
 }
+
+const stagesFor = (plans: readonly Plan[]) => stagesOf(plans.map(({ run }) => run.stored.backup));
 
 async function plansOf(context: Context, request: Request): Promise<readonly Plan[]> {
   const plans: Plan[] = [];
@@ -50,14 +53,17 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
   const request = await requestOf(context, options);
   const { stored, namespace, test } = request;
   const plans = await plansOf(context, request);
-  const steps = plans.flatMap(({ abandoned, undoSwap, loading, starting }) => [
+  const steps = plans.map(({ abandoned, undoSwap, loading, starting }) => [
     ...(abandoned?.decision === 'roll-back' || undoSwap ? [UNDO] : []),
     ...loading,
     ...starting,
   ]);
   return {
     ...{ path: stored.address, namespace, resumes: plans.some(({ abandoned }) => abandoned?.decision === 'resume') },
-    steps: [...steps, ...(test ? [CLEAN_UP] : [])].map(({ name, description }) => ({ name, description })),
+    steps: [...inOrder(steps, stagesFor(plans)), ...(test ? [CLEAN_UP] : [])].map(({ name, description }) => ({
+      name,
+      description,
+    })),
     ...{ notRestored: omissionsOf(stored.backup), warnings: context.warnings },
   };
 }
@@ -124,10 +130,6 @@ async function putBack(
   }
 }
 
-/**
- * Runs the plans in stages, because the workloads may depend on each other. All data is loaded before any workload
- * starts, and all workloads start before any must be Ready.
- */
 async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
   const { stored, test, options } = request;
   const executions = plans.map((plan) => new Execution(plan));
@@ -135,15 +137,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
   // failure of an earlier full test.
   const isJudged = test && options.member === undefined && options.start !== false;
   try {
-    for (const each of executions) await each.advance('start');
-    // Start a metadata store, such as Kafka's ZooKeeper, first. The database's members exit if they cannot reach it.
-    for (const [index, { run }] of plans.entries())
-      if (isMetadataStore(run.stored.backup)) await executions[index]!.advance('finish');
-    // A database can span several StatefulSets: a main set and its partners. Start the partners first, because the main
-    // set's restore waits for their members.
-    for (const [index, { run }] of plans.entries())
-      if (isPartner(run.stored.backup)) await executions[index]!.advance('check');
-    for (const before of ['check', undefined]) for (const each of executions) await each.advance(before);
+    for (const { workload, before } of stagesFor(plans)) await executions[workload]!.advance(before);
   } catch (error) {
     // Record a corrupt backup even outside a test, so that retention stops counting it as good. A corrupt log piece is
     // not recorded, because the backup itself is still usable.

@@ -27,7 +27,7 @@ import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
-import { sharedPeers, suppliedSecrets } from './peers.ts';
+import { linksToSource } from './peers.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
@@ -243,10 +243,9 @@ export async function targetOf(
   if (choices.start === false && (!test || commands !== undefined))
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const { namesPeers } = (isMetadataStore(backup) ? profile?.clusterBackup : commands) ?? {};
-  // Look for settings that would connect the copy to the source's peers. A restore test skips this check, because it
-  // cannot reach those peers.
-  const supplied = status.metadataStore && !test ? await suppliedSecrets(context, placed, [...objects, ...peers]) : [];
-  const strays = test ? [] : sharedPeers([...objects, ...supplied], namesPeers, { ...move, isRenamed });
+  // Look for settings that would connect the copy to its source. A restore test is isolated in isolate.ts instead.
+  const isCopy = isMoved && !test && !sourceIsGone;
+  const strays = isCopy ? await linksToSource(context, placed, objects, namesPeers, { ...move, isRenamed }) : [];
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(

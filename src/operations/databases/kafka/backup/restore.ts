@@ -44,7 +44,7 @@ async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
     );
   if (isForeign)
     throw new OperationError(
-      'the members lead to brokers of another cluster, so nothing was restored. Check advertised.listeners, and the controller quorum or zookeeper.connect',
+      'the members lead to brokers of another cluster, so nothing was restored. Scale this copy to zero now, because it can disturb that cluster. Then check advertised.listeners, and the controller quorum or zookeeper.connect',
     );
   return brokers[0]!.name;
 }

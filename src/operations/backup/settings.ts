@@ -1,0 +1,102 @@
+// Reads the configuration in a backup's manifests as lines of text, so that a restore can search it for addresses.
+import type { KubeObject } from '../../schema/object.ts';
+import { withTexts } from './apart.ts';
+import { isWorkload } from './workload.ts';
+
+interface Setting {
+  readonly line: string;
+  /** The line before its variables were expanded. */
+  readonly written: string;
+  readonly where: string;
+}
+
+type Definition = readonly [name: string, value: string];
+
+/** Matches `$NAME`, `$(NAME)`, `${NAME}` and `${NAME:-default}`. */
+const REFERENCE = /\$(?:(\w+)|\((\w+)\)|\{(\w+)(?::?[-=]([^{}]*))?\})/g;
+const ASSIGNMENT = /(?<![\w.-])(?=(\w+)=([^\s;]{1,1000}))/g;
+/** A variable with a longer value is not expanded. This limits the growth of nested variables. */
+const MAX_VALUE = 1000;
+const MAX_NESTING = 8;
+
+/** Returns each line of the objects' configuration as `key=line`, except for comments. */
+function linesOf(objects: readonly KubeObject[]): readonly Omit<Setting, 'written'>[] {
+  const settings: Omit<Setting, 'written'>[] = [];
+  const collect = (text: string, key: string, where: string): string => {
+    for (const line of text.split('\n').filter((each) => !/^\s*#/.test(each)))
+      settings.push({ line: `${key}=${line}`, where });
+    return text;
+  };
+  for (const object of objects) withTexts(object, collect);
+  return settings;
+}
+
+/** The environment variables that a workload's first pod gets from its own fields, ConfigMaps and Secrets. */
+function indirectVariables(workload: KubeObject, objects: readonly KubeObject[], namespace: string): Definition[] {
+  const { metadata, spec } = workload.spec.template;
+  const pod = `${workload.metadata.name}-0`;
+  function entriesOf(kind: string, reference?: { readonly name: string }): Definition[] {
+    const found = objects.find((each) => each.kind === kind && each.metadata.name === reference?.name);
+    return Object.entries<string>(found?.data ?? {}).map(([key, text]) => [key, kind === 'Secret' ? atob(text) : text]);
+  }
+  function fieldAt(path = ''): string | undefined {
+    const [, field = '', key = ''] = /^metadata\.(\w+)(?:\['(.*)'\])?$/.exec(path) ?? [];
+    return field === 'name' ? pod : field === 'namespace' ? namespace : metadata?.[field]?.[key];
+  }
+  const variables: Definition[] = [['HOSTNAME', pod]];
+  for (const { env = [], envFrom = [] } of [...(spec.initContainers ?? []), ...spec.containers]) {
+    for (const { name, valueFrom = {} } of env) {
+      const { fieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
+      const entries = new Map([...entriesOf('ConfigMap', configMapKeyRef), ...entriesOf('Secret', secretKeyRef)]);
+      const value = entries.get((configMapKeyRef ?? secretKeyRef)?.key) ?? fieldAt(fieldRef?.fieldPath);
+      if (value !== undefined) variables.push([name, value.trim()]);
+    }
+    for (const { prefix = '', configMapRef, secretRef } of envFrom)
+      for (const [key, value] of [...entriesOf('ConfigMap', configMapRef), ...entriesOf('Secret', secretRef)])
+        variables.push([prefix + key, value.trim()]);
+  }
+  return variables;
+}
+
+/**
+ * Returns the configuration that a pod would see in the namespace `to`. Variables are expanded, and shell quotes inside
+ * host names are removed. A variable that the manifests do not define stays as it is.
+ *
+ * The manifests may give one variable several values. To be safe, a value that contains the source's namespace (`from`)
+ * is preferred.
+ */
+export function settingsOf(objects: readonly KubeObject[], from: string, to: string): readonly Setting[] {
+  const settings = linesOf(objects);
+  const definitions = new Map<string, Set<string>>();
+  const define = (name = '', value = ''): unknown =>
+    definitions.set(name, (definitions.get(name) ?? new Set<string>()).add(value));
+  for (const each of objects.filter(isWorkload).flatMap((set) => indirectVariables(set, objects, to))) define(...each);
+  for (const { line } of settings)
+    for (const [, name, value] of line.replace(/["']/g, '').matchAll(ASSIGNMENT)) define(name, value);
+
+  const values = new Map<string, string | undefined>();
+  function resolve(name: string, depth: number): string | undefined {
+    if (values.has(name) || depth > MAX_NESTING) return values.get(name);
+    const written = [...(definitions.get(name) ?? [])];
+    // A value may refer to its own variable, as in `NS=${NS:-default}`. Such a reference gets the first constant value.
+    values.set(
+      name,
+      written.find((value) => !value.includes('$')),
+    );
+    const candidates = written.map((value) => expand(value, depth + 1)).filter(({ length }) => length <= MAX_VALUE);
+    values.set(name, candidates.find((value) => value.split(/[^\w-]/).includes(from)) ?? candidates[0]);
+    return values.get(name);
+  }
+  const expand = (text: string, depth: number): string =>
+    text.replace(
+      REFERENCE,
+      (whole, bare, round, curly, fallback) => resolve(bare ?? round ?? curly, depth) ?? fallback ?? whole,
+    );
+  return settings.map(({ line, where }) => ({
+    where,
+    written: line,
+    line: expand(line, 0)
+      .replace(/["']{0,2}\.["']{0,2}/g, '.')
+      .replaceAll('kubernetes.default', ''),
+  }));
+}
