@@ -28,7 +28,7 @@ export interface PodInfo {
   readonly priority: number;
   readonly createdAt: number;
   readonly requests: Amounts;
-  /** CPU and memory requests for scoring. Missing requests default to 100m and 200Mi per container. */
+  /** CPU and memory requests for scoring. A pod that requests none counts as 100m and 200Mi per container. */
   readonly scoreCpu: number;
   readonly scoreMemory: number;
   readonly tolerations: readonly Toleration[];

@@ -81,6 +81,17 @@ it('keeps a field named __proto__ as a field, where unknown ones are kept', asyn
   }
 });
 
+it('replaces a null in a list or map with its default', async () => {
+  const item = { type: 'string', default: 'd' };
+  const fields = { list: { type: 'array', items: item }, map: { type: 'object', additionalProperties: item } };
+  const { at } = await define('nulls', [version('v1', true, fields)]);
+  const made = await client.create(at('v1'), {
+    metadata: { name: 'n' },
+    spec: { list: ['a', null], map: { a: null } },
+  });
+  expect(made.spec).toEqual({ list: ['a', 'd'], map: { a: 'd' } });
+});
+
 describe('versions', () => {
   it('shows objects in the version asked for, and keeps only what that version knows', async () => {
     const { at } = await define('doors', [

@@ -1,6 +1,7 @@
 // Kafka 3 with ZooKeeper. The broker names ZooKeeper with its namespace, which a restore has to replace.
 
-import { join } from 'node:path';
+import { cpSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { expect } from 'vitest';
 import { readManifests } from '../rig/database.ts';
 import { backUp, restore } from '../rig/databases/commands.ts';
@@ -23,7 +24,8 @@ function manifests() {
   const objects = trial.manifests().filter(({ metadata }) => metadata.name === 'kafka');
   const [config, kafka] = ['ConfigMap', 'StatefulSet'].map((kind) => objects.find((each) => each.kind === kind));
   Object.assign(config.data, {
-    KAFKA_ZOOKEEPER_CONNECT: 'zookeeper-0.zookeeper.source.svc:2181/kafka',
+    DOMAIN: 'source.svc',
+    STAGE: 'source',
     KAFKA_ZOOKEEPER_SESSION_TIMEOUT_MS: '40000',
     KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'PLAINTEXT:SASL_PLAINTEXT',
     KAFKA_AUTHORIZER_CLASS_NAME: 'kafka.security.authorizer.AclAuthorizer',
@@ -32,6 +34,7 @@ function manifests() {
   container.command = START_WITH_ZOOKEEPER;
   container.env = container.env.filter(({ name }) => name !== 'KAFKA_PROCESS_ROLES');
   container.env.find(({ name }) => name === 'KAFKA_LISTENERS').value = 'PLAINTEXT://:9092';
+  container.env.push({ name: 'KAFKA_ZOOKEEPER_CONNECT', value: 'zookeeper-0.zookeeper.$(DOMAIN):2181/kafka' });
   container.envFrom.push({ secretRef: { name: 'settings', optional: true } });
   kafka.metadata.labels = { app: 'shop' };
   return [claim, zooConfig, service, zookeeper, ...objects];
@@ -72,6 +75,23 @@ describeBackup({
       await kube.ok(['label', 'namespace', 'tests', 'perdure.dev/restore-test=true']);
       expect(await restore(kube, path, '--test-in', 'tests')).toMatchObject({ verified: true });
       expect(await kube.in('tests').ok(['get', 'sts,pvc,service', '-o', 'name'])).toBe('');
+    },
+    async 'is not restored with an address in the source, and is stopped if it joins the source anyway'({ kube }) {
+      const edited = join(`${kube.kubeconfig}.edited`, basename(path));
+      cpSync(path, edited, { recursive: true });
+      const objects = readManifests(join(edited, 'manifests.yaml'));
+      const { spec } = objects.find(({ kind, metadata }) => kind === 'StatefulSet' && metadata.name === 'kafka');
+      const values = { KAFKA_NODE_ID: '7', KAFKA_ZOOKEEPER_CONNECT: 'zookeeper.$(STAGE):2181/kafka' };
+      const [container] = spec.template.spec.containers;
+      container.env = container.env.map((each) =>
+        each.name in values ? { name: each.name, value: values[each.name] } : each,
+      );
+      writeFileSync(join(edited, 'manifests.yaml'), objects.map((each) => JSON.stringify(each)).join('\n---\n'));
+      const copy = kube.in('stray');
+      await expect(restore(copy, edited)).rejects.toThrow('would still connect to zookeeper.source');
+      await expect(restore(copy, edited, '--source-is-gone')).rejects.toThrow('brokers of another cluster');
+      expect(await copy.ok(['get', 'sts/kafka', '-o', 'jsonpath={.spec.replicas}'])).toBe('0');
+      await kube.ok(['delete', 'namespace', 'stray']);
     },
     async 'is refused as part of an application'({ kube }) {
       await expect(backUp(kube, 'app/shop', `${kube.kubeconfig}.store`, '-l', 'app=shop')).rejects.toThrow(

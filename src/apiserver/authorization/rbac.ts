@@ -56,14 +56,13 @@ export class Rbac {
 
   authorize(request: AccessRequest): Verdict {
     if (this.#allowAll || request.user.groups.includes(MASTERS)) return { allowed: true, reason: '' };
-    const missing: string[] = [];
     for (const grant of this.#grantsOf(request.user)) {
       if (grant.namespace !== '' && grant.namespace !== request.namespace) continue;
       if (grant.rules().some((rule) => ruleAllows(rule, request))) {
         return { allowed: true, reason: `RBAC: allowed by ${grant.binding}` };
       }
     }
-    return { allowed: false, reason: missing.join(', ') };
+    return { allowed: false, reason: '' };
   }
 
   /** All rules that a user holds in a namespace, or cluster-wide if `namespace` is empty. */

@@ -4,7 +4,7 @@ import type { Deadline } from './deadline.ts';
 import type { PodHost } from './host.ts';
 import type { PodState } from './pod-state.ts';
 
-/** The minimum time between SIGTERM and SIGKILL, however long preStop took. */
+/** The minimum time from SIGTERM to SIGKILL, if SIGTERM had to wait for a preStop hook or for other containers. */
 const LEAST_MS = 2_000;
 
 /**

@@ -1,5 +1,6 @@
 // The interface for backup drivers, which coordinate a backup across members. A database needs a driver if it has no
 // single leader to copy, or if its data is restored through its running servers.
+import { OperationError } from '../base/context.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { BackupProfile, Command } from './backup-profile.ts';
@@ -196,3 +197,6 @@ export const isClusterBackup = (backup: OwnBackup | undefined): backup is Cluste
  */
 export const loadsFiles = (backup: OwnBackup | undefined): boolean =>
   !isClusterBackup(backup) || backup.driver.load !== undefined;
+
+/** A driver throws this error if the restored members have joined another cluster. The restore then stops them. */
+export class JoinedOtherCluster extends OperationError {}

@@ -39,7 +39,12 @@ const isGap = (value: unknown, schema: Schema): boolean => value === null && sch
  */
 export function fillDefaults(value: unknown, schema: Schema, keepNulls = false): void {
   if (Array.isArray(value)) {
-    if (schema.items !== undefined) for (const item of value) fillDefaults(item, schema.items, keepNulls);
+    const { items } = schema;
+    if (items === undefined) return;
+    for (const [index, item] of value.entries()) {
+      if (items.default !== undefined && isGap(item, items)) value[index] = clone(items.default);
+      fillDefaults(value[index], items, keepNulls);
+    }
     return;
   }
   if (!isRecord(value)) return;
@@ -53,7 +58,8 @@ export function fillDefaults(value: unknown, schema: Schema, keepNulls = false):
   if (values === null) return;
   for (const key of Object.keys(value)) {
     if (fieldSchema(schema, key) !== undefined) continue;
-    if (!keepNulls && isGap(value[key], values) && values.default === undefined) delete value[key];
+    if (values.default !== undefined && isGap(value[key], values)) setOwn(value, key, clone(values.default));
+    if (!keepNulls && isGap(value[key], values)) delete value[key];
     else fillDefaults(value[key], values, keepNulls);
   }
 }

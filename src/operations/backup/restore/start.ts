@@ -5,7 +5,7 @@ import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import { type BackupDriver, isClusterBackup } from '../../databases/cluster-backup.ts';
+import { type BackupDriver, isClusterBackup, JoinedOtherCluster } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import { setOf } from '../cluster-access.ts';
 import { create } from '../created.ts';
@@ -85,6 +85,18 @@ async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod
   }
 }
 
+/** Scales the restored StatefulSets to zero, and keeps their volumes. */
+async function stopCopy({ context, target, cluster = [target.set] }: DatabaseRun): Promise<void> {
+  for (const set of cluster) {
+    const sets = { ...resourceOf(set), namespace: target.namespace };
+    const outcome = await context.client.patch(sets, set.metadata.name ?? '', 'merge', { spec: { replicas: 0 } }).then(
+      () => 'so it was scaled to zero. Fix its addresses before you scale it up and resume the restore',
+      ({ message }: Error) => `but could not be stopped (${message}). Scale it to zero now`,
+    );
+    context.warn(`${target.namespace}/${set.metadata.name} can damage the cluster that it has joined, ${outcome}`);
+  }
+}
+
 async function restoreCluster(run: DatabaseRun, driver: BackupDriver): Promise<void> {
   const { context, target, journal } = run;
   const access = await restoreAccess(run);
@@ -97,7 +109,10 @@ async function restoreCluster(run: DatabaseRun, driver: BackupDriver): Promise<v
   if (!journal.state.isImported) {
     const early = access.members.filter((member) => !driver.startsLate?.(access.index, member));
     await untilEach(run, early, driver.restoresUnready ? isRunning : isReady);
-    await driver.restore(access).catch(failedTo(context, 'the data could not be restored'));
+    await driver.restore(access).catch(async (error) => {
+      if (error instanceof JoinedOtherCluster && !target.inPlace && !target.test) await stopCopy(run);
+      return failedTo(context, 'the data could not be restored')(error);
+    });
     await journal.save({ isImported: true });
   }
   await untilEach(run, access.members, isReady);

@@ -153,7 +153,7 @@ static void pass_input(struct client *from) {
   int fd = input_of_container();
   while (from->done < from->length) {
     ssize_t count = fd < 0 ? -1 : write(fd, from->waiting + from->done, from->length - from->done);
-    if (count < 0 && errno == EINTR) continue;
+    if (count < 0 && fd >= 0 && errno == EINTR) continue;
     if (count < 0 && fd >= 0 && errno == EAGAIN) return;
     /* The container's stdin is closed or broken, so discard the rest of the input. */
     if (count < 0) break;

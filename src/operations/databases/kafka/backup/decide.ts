@@ -98,7 +98,7 @@ export function whyNotWhole(description: string, { nodes, replicas }: Membership
   const brokers = new Set([...names(description, 'broker'), ...names(description, 'holder')]);
   const others = [...brokers].filter((broker) => !nodes.some(({ id }) => `${id}` === broker));
   if (others.length > Math.max(0, replicas - nodes.length))
-    return `the cluster has brokers outside this backup (${listed(others)}). ${LIST_ALL}`;
+    return `the cluster has brokers outside this backup (${listed(others)}). ${LIST_ALL}. If those brokers were removed, reassign their partitions`;
   const offline = names(description, 'offline');
   return offline.length === 0 ? null : `the backup would be partial: there is no leader for ${listed(offline)}`;
 }

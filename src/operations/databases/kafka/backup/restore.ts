@@ -1,6 +1,7 @@
 import { OperationError } from '../../../base/context.ts';
 import { listed } from '../../../base/text.ts';
 import type { CountRow, RestoreAccess } from '../../cluster-backup.ts';
+import { JoinedOtherCluster } from '../../cluster-backup.ts';
 import { Client } from '../client.ts';
 import { program, RECORDS } from './commands.ts';
 import { countsOf, foreignHosts, type Index, isSource, names } from './decide.ts';
@@ -43,8 +44,8 @@ async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
       description,
     );
   if (isForeign)
-    throw new OperationError(
-      'the members lead to brokers of another cluster, so nothing was restored. Scale this copy to zero now, because it can disturb that cluster. Then check advertised.listeners, and the controller quorum or zookeeper.connect',
+    throw new JoinedOtherCluster(
+      'the members lead to brokers of another cluster, so nothing was restored. Check advertised.listeners, and the controller quorum or zookeeper.connect',
     );
   return brokers[0]!.name;
 }
