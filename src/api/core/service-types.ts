@@ -1,3 +1,4 @@
+// Predicates that determine which fields apply to a Service (pkg/registry/core/service/strategy.go).
 import type { Draft } from '../../schema/kind.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
@@ -12,10 +13,6 @@ export interface ServicePort {
 
 type Service = KubeObject | Draft;
 
-/**
- * Whether the Service has the cluster IP `None`. This and the predicates below determine which of a Service's fields
- * apply (pkg/registry/core/service/strategy.go).
- */
 export function isHeadless({ spec }: Service): boolean {
   return spec.clusterIPs?.length === 1 && spec.clusterIPs[0] === 'None';
 }

@@ -1,9 +1,6 @@
 import type { Manifest } from './read-objects.ts';
 
-/**
- * The kinds in FIRST are applied first, because other objects refer to them. The kinds in LAST start pods and are
- * applied last. All other objects keep the order of the manifests.
- */
+/** These kinds are applied first, because other objects refer to them. */
 const FIRST = [
   'Namespace',
   'CustomResourceDefinition',
@@ -14,6 +11,7 @@ const FIRST = [
   'Secret',
   'PersistentVolume',
 ];
+/** These kinds are applied last, because they start pods. */
 const LAST = ['StatefulSet', 'Pod'];
 
 function rank({ object: { kind } }: Manifest): number {
@@ -21,6 +19,7 @@ function rank({ object: { kind } }: Manifest): number {
   return FIRST.includes(kind) ? FIRST.indexOf(kind) : FIRST.length;
 }
 
+/** Sorts manifests into the order in which to apply them. Kinds in neither list keep their original order. */
 export function inOrder(manifests: readonly Manifest[]): readonly Manifest[] {
   return [...manifests].sort((a, b) => rank(a) - rank(b));
 }

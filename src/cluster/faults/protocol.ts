@@ -8,7 +8,7 @@ import type { Fault, Faults } from './fault.ts';
  */
 export const FAULTS_PATH = '/perdure/faults';
 
-/** Executes one posted call. */
+/** Handles a POST to FAULTS_PATH. The body's `call` field names the `Faults` method to run. */
 export async function callFaults(faults: Faults, { call, fault, id }: JsonRecord): Promise<unknown> {
   if (call === 'inject') return faults.inject(fault as Fault);
   if (call === 'heal') return faults.heal(String(id));

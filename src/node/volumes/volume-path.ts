@@ -1,7 +1,10 @@
 import { isProvisionedHere, statedPath } from '../../api/shared/provisioned-volume.ts';
 import type { KubeObject } from '../../schema/object.ts';
 
-/** The host path of a PersistentVolume. `provisioned` is the directory of the volumes that Perdure provisioned. */
+/**
+ * Returns the host path of a PersistentVolume. `directory` is the node's data directory. `provisioned` is the directory
+ * in which Perdure's provisioner creates volumes.
+ */
 export function volumePath(volume: KubeObject, directory: string, provisioned?: string): string {
   if (provisioned !== undefined && isProvisionedHere(volume)) return `${provisioned}/${volume.metadata.name}`;
   return statedPath(volume) ?? `${directory}/volumes/${volume.metadata.name}`;

@@ -2,7 +2,7 @@ import { WorkQueue, type WorkQueueOptions } from '../../client/work-queue.ts';
 import { isStatus } from '../../schema/status.ts';
 
 interface ReconcileQueueOptions extends Omit<WorkQueueOptions, 'handle'> {
-  /** Returns the delay until the next reconciliation, if one is due. */
+  /** Reconciles one key. To requeue the key, return a delay in milliseconds. */
   readonly reconcile: (key: string) => Promise<number | undefined>;
   /** Called when a reconciliation fails. A conflict with another writer is routine, and is not reported. */
   readonly onError?: ((key: string, error: unknown) => void) | undefined;

@@ -3,7 +3,7 @@ import type { gap } from './reasons.ts';
 
 const SUSPECT: readonly string[] = ['DatabaseUnhealthy', 'HealthUnknown', 'DataChanged'] satisfies (keyof typeof gap)[];
 
-/** Whether everything that a finished `protect` set up was seen to work. */
+/** Whether a run of `perdure protect` succeeded. Each protection that it set up must be confirmed to work. */
 export const hasSucceeded = ({ policy, gatesRollouts, gatesDrains, backup, unprotected }: ProtectResult): boolean =>
   (policy === null || (gatesRollouts && gatesDrains)) &&
   (backup === null || backup.state === 'verified') &&

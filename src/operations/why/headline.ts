@@ -20,7 +20,7 @@ import { subjectKey } from '../base/subject.ts';
 import { ageText, counted } from '../base/text.ts';
 import type { World } from '../base/world.ts';
 
-/** One line on the state of the subject. The findings say what is wrong with it. */
+/** Summarizes the subject's state in one line, such as "blocked at ordinal 1, 1 of 3 pods ready". */
 export function headline(
   subject: Subject,
   world: World,

@@ -12,7 +12,7 @@ export function goValue(value: unknown): string {
   return String(value);
 }
 
-/** Go type of a decoded JSON value, as error texts name it. */
+/** Returns the name of a decoded JSON value's Go type, for use in error messages. */
 export function goType(value: unknown): string {
   if (value === null || value === undefined) return '%!s(<nil>)';
   if (Array.isArray(value)) return '[]interface {}';

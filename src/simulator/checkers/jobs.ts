@@ -1,8 +1,9 @@
+// Helpers for the Job checkers. They follow upstream's documentation and look only at API objects. `facts.ts` has the
+// equivalent helpers for StatefulSets.
 import type { KubeObject } from '../../schema/object.ts';
 import type { JournalEntry } from '../observe/journal.ts';
 import { controllerRef } from './facts.ts';
 
-/** Job semantics as documented upstream, computed from the objects alone, as `facts.ts` does for StatefulSets. */
 export const jobKey = (namespace: string, name: string): string => `batch/jobs/${namespace}/${name}`;
 
 const INDEX = 'batch.kubernetes.io/job-completion-index';

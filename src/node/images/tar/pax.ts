@@ -1,4 +1,7 @@
-/** A POSIX pax extended header, which applies to the next entry. Includes the GNU tar and star extensions. */
+/**
+ * A POSIX pax extended header, which applies to the next entry in the archive. The vendor records for sparse files
+ * (GNU.sparse) and extended attributes (SCHILY.xattr) are supported too.
+ */
 export interface Pax {
   readonly fields: Map<string, string>;
   readonly attributes: [name: string, value: Buffer][];

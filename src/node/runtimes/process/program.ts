@@ -27,7 +27,10 @@ export function identityOf(spec: ContainerSpec): Identity {
   return { uid: spec.runAsUser ?? spec.image.user, gid: spec.runAsGroup ?? 0, groups: spec.supplementalGroups };
 }
 
-/** The command line, by the Kubernetes rules for overriding the image's with `command` and `args`. */
+/**
+ * Builds a container's command line. As in Kubernetes, `command` replaces both the image's ENTRYPOINT and its CMD.
+ * `args` alone replaces only the CMD.
+ */
 export function programOf(entry: ImageEntry, spec: ContainerSpec): string[] {
   if (spec.command.length > 0) return [...spec.command, ...spec.args];
   return [...entry.command, ...(spec.args.length > 0 ? spec.args : (entry.args ?? []))];

@@ -45,8 +45,8 @@ const ended = (text: string): Readable => Readable.from(text === '' ? [] : [Buff
 const sink = (): Writable => new Writable({ write: (_chunk, _encoding, done) => done() });
 
 /**
- * Simulates exec. `echo`, `hostname`, `env`, `false` and `exit N` work; every other command succeeds silently. Commands
- * finish at once, except that `sleep N` takes its time if `wait` is given.
+ * Simulates exec. `echo`, `hostname`, `env`, `false` and `exit N` work; every other command succeeds silently. If the
+ * caller passes `wait`, `sleep N` lasts N seconds. Everything else finishes at once.
  */
 export function simulatedExec(
   command: readonly string[],

@@ -32,7 +32,8 @@ async function checkPolicyLogin({ context, options }: Run, rotation: Rotation, {
 }
 
 /**
- * Checks in advance for anything that could stop a rotation after the database has got the new password.
+ * Checks for obstacles before a password rotation starts. Otherwise the rotation could fail halfway, when the database
+ * already has the new password.
  * @throws OperationError
  */
 export async function preflight(

@@ -6,7 +6,10 @@ import { check } from '../rule.ts';
 /** Normalizes a field name by ignoring case and a plural ending, which are the usual ways to misspell a field. */
 const stem = (name: string): string => name.toLowerCase().replace(/s$/, '');
 
-/** Whether the API has a field of this name anywhere. If not, the field may belong to a newer version of Kubernetes. */
+/**
+ * Whether an unknown field looks like a mistake. It does if any core, apps or meta type has a field with a similar
+ * name. Otherwise the field may come from a newer version of Kubernetes.
+ */
 function isMisplacedOrMisspelled(path: string): boolean {
   const name = stem(path.slice(path.lastIndexOf('.') + 1));
   return structNames()

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2034
-# The server's settings, from its flags (see `discover`) or its variables.
+# Reads etcd's settings. A command-line flag takes precedence over the matching ETCD_* variable.
+# The flags arrive here as PERDURE_ETCD_* variables (see `discover` in backup.ts).
 fail() { echo "$*" >&2; exit 1; }
 # expand TEXT: replaces $(NAME) and ${NAME}.
 expand() {

@@ -33,7 +33,7 @@ export const cronJobLatestJob = cause({
   },
 });
 
-/** Since it last created a Job, the controller has reported that it skipped a run or could not start one. */
+/** The CronJob controller skipped a run or failed to start one, and has created no Job since then. */
 export const cronJobSkipsRuns = cause({
   id: 'cron-job-skips-runs',
   kind: 'CronJob',

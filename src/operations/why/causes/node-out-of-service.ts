@@ -5,7 +5,7 @@ import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { ageText } from '../../base/text.ts';
 
-/** The node has the out-of-service taint, either on purpose or left over after it returned. */
+/** The node has the out-of-service taint. The taint is expected while the node is down, but not once it is Ready. */
 export const nodeOutOfService = cause({
   id: 'node-out-of-service',
   kind: 'Node',

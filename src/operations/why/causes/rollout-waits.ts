@@ -7,7 +7,7 @@ import { reason } from '../../base/reason.ts';
 import { counted } from '../../base/text.ts';
 import { ROLLBACK_RISK } from '../fixes.ts';
 
-/** With Parallel, the rollout waits for the highest pod that is updated but not available. */
+/** A rollout is waiting for an updated pod to become available. Applies only to podManagementPolicy Parallel. */
 export const rolloutWaits = cause({
   id: 'rollout-waits',
   kind: 'StatefulSet',

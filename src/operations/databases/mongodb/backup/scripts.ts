@@ -3,7 +3,10 @@ import { LOGIN, mongosh } from '../client.ts';
 import helpers from './helpers.js?raw' with { type: 'text' };
 import temporaryServer from './temporary-server.sh?raw' with { type: 'text' };
 
-/** Runs a script in the server's container, with its arguments in PERDURE_REQUEST and PERDURE_CHECKSUMS. */
+/**
+ * Builds a command that runs a mongosh script in the server's container. The script receives `args` in the environment
+ * variables PERDURE_REQUEST and PERDURE_CHECKSUMS.
+ */
 export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([...LOGIN, 'export PERDURE_REQUEST="$1" PERDURE_CHECKSUMS="$2"', mongosh(helpers + script)], ...args);
 
