@@ -53,7 +53,10 @@ function kustomize(directory: string): Uint8Array {
   }
 }
 
-/** Reads the `-f` paths as kubectl does. Ambiguous input gets an error with its position, or a warning. */
+/**
+ * Reads the `-f` paths as kubectl does. Invalid input throws an error that says where the problem is. Lesser problems,
+ * such as a duplicate key, go to `warn`.
+ */
 export async function readManifests(
   paths: readonly string[],
   warn: (text: string) => void = (text) => process.stderr.write(`! ${text}\n`),

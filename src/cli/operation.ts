@@ -48,7 +48,7 @@ export async function withProgress<T>(
   }
 }
 
-/** Prints a result: as one JSON document, or as these lines. */
+/** Prints `result` as JSON if the user passed `-o json`. Otherwise prints `lines`. */
 export function printResult({ output }: ReachOptions, result: object, lines: readonly string[]): void {
   process.stdout.write(`${output === 'json' ? JSON.stringify(result) : lines.map(printable).join('\n')}\n`);
 }

@@ -21,8 +21,8 @@ export interface Lookup {
   storageClass(name: string): KubeObject | undefined;
   services(namespace: string): readonly KubeObject[];
   /**
-   * Whether to treat this object as present although it does not exist (see `AssumedObjects`). If the method is
-   * omitted, no object is treated that way.
+   * Whether a simulated pod may start even though this ConfigMap or Secret is missing (see assumed-objects.ts).
+   * Omitting the method is the same as always returning false.
    */
   isAssumed?(kind: 'ConfigMap' | 'Secret', namespace: string, name: string): boolean;
 }

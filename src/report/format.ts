@@ -45,7 +45,10 @@ export function wallParts(atMs: number): { readonly day: string; readonly minute
 
 const HALF_DAY_MS = 43_200_000;
 
-/** Formats a time on a timeline's clock, with the precision that the timeline's table needs. */
+/**
+ * Formats a time for a timeline's table, as either elapsed or wall-clock time. A wall-clock time includes the date if
+ * the timeline spans more than 12 hours.
+ */
 export function momentText(atMs: number, { clock, fromMs, toMs }: Pick<Timeline, 'clock' | 'fromMs' | 'toMs'>): string {
   if (clock === 'elapsed') return durationText(atMs);
   const { day, second } = wallParts(atMs);

@@ -5,7 +5,7 @@ import type { KubeObject } from '../schema/object.ts';
 
 const SOURCE = 'apply';
 
-/** Converts objects, or text parsed as kubectl parses it, to manifests. Throws ManifestError. */
+/** Builds manifests from objects or from text. Text is parsed the same way as in kubectl. Throws ManifestError. */
 export async function manifestsOf(manifests: string | object | readonly object[]): Promise<readonly Manifest[]> {
   if (typeof manifests === 'string') return writtenManifests(await readObjects(manifests, SOURCE)).manifests;
   const lists = await Promise.all([manifests].flat().map((object) => readObjects(JSON.stringify(object), SOURCE)));

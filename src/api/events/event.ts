@@ -18,10 +18,7 @@ const RENAMED: Readonly<Record<string, string>> = {
   deprecatedCount: 'count',
 };
 const RENAMED_BACK = Object.fromEntries(Object.entries(RENAMED).map(([to, from]) => [from, to]));
-/**
- * The Event fields that are serialized even when empty: CORE_ALWAYS for core/v1, and EVENTS_ALWAYS for
- * events.k8s.io/v1.
- */
+/** The fields of a core/v1 Event that are serialized even when empty. */
 const CORE_ALWAYS = {
   involvedObject: {},
   source: {},
@@ -31,6 +28,7 @@ const CORE_ALWAYS = {
   reportingComponent: '',
   reportingInstance: '',
 };
+/** The fields of an events.k8s.io/v1 Event that are serialized even when empty. */
 const EVENTS_ALWAYS = {
   eventTime: null,
   deprecatedSource: {},

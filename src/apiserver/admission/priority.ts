@@ -6,7 +6,9 @@ import type { AdmissionPlugin, Attributes } from './plugin.ts';
 const GROUP = 'scheduling.k8s.io';
 const DEFAULT_POLICY = 'PreemptLowerPriority';
 
-/** The PriorityClass for pods that specify no class. If several classes set globalDefault, the lowest value wins. */
+/**
+ * Returns the default PriorityClass. If several classes set globalDefault, returns the one with the lowest priority.
+ */
 function globalDefault({ core }: Attributes): KubeObject | null {
   const classes = lookupAll(core, 'priorityclasses', GROUP, '').filter((c) => c.globalDefault === true);
   return classes.sort((a, b) => a.value - b.value)[0] ?? null;

@@ -2,7 +2,10 @@ import type { KubeObject } from '../../schema/object.ts';
 
 const variable = (name: string): string => name.toUpperCase().replace(/-/g, '_');
 
-/** The variables of one Service with a cluster IP (makeEnvironmentVariables in pkg/kubelet/kubelet_pods.go, the docker-links form included). */
+/**
+ * Builds the environment variables for one Service with a cluster IP. They include the variables of legacy Docker
+ * links, such as `DB_PORT_5432_TCP`. Upstream: makeEnvironmentVariables in pkg/kubelet/kubelet_pods.go.
+ */
 function serviceVariables(service: KubeObject): [string, string][] {
   const ip = service.spec?.clusterIP;
   const ports: readonly { name?: string; port: number; protocol?: string }[] = service.spec?.ports ?? [];

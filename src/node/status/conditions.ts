@@ -98,7 +98,10 @@ const OURS = new Set([
   'PodScheduled',
 ]);
 
-/** The pod's conditions in upstream's order, after any that other controllers set (pkg/kubelet/status/generate.go). */
+/**
+ * Builds the pod's conditions. Those set by other controllers come first. The node's own conditions follow, in
+ * upstream's order (pkg/kubelet/status/generate.go).
+ */
 export function podConditions(input: ConditionInput): Condition[] {
   const { previous, generation, now } = input;
   const result: Condition[] = [];

@@ -1,4 +1,4 @@
-// Lets a log driver, the database-specific code that archives a transaction log, run commands in a member's pod.
+// Lets a `LogDriver` run commands in a member's pod, so that it can archive the database's transaction log.
 import { PassThrough } from 'node:stream';
 import type { LogSource } from '../databases/log-driver.ts';
 import type { Member } from './transfer/member.ts';

@@ -16,7 +16,10 @@ export const marked = (object: KubeObject): KubeObject => ({
 
 export const isMarked = ({ metadata }: KubeObject): boolean => metadata.labels?.[LABEL] === CREATOR;
 
-/** The manifest of an object that `protect` created earlier, with the changes that were made to it since. */
+/**
+ * Builds the manifest for an object that an earlier run of `protect` created. The user may have edited the object since
+ * then, so its settings are taken from `live`.
+ */
 export function manifestOf(wanted: KubeObject, live: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = wanted;
   if (kind === 'PersistentVolumeClaim') return { ...wanted, spec: { ...wanted.spec, resources: live.spec.resources } };

@@ -3,7 +3,10 @@ import { crowded } from './verdict.ts';
 
 const TAKEN = crowded("node(s) didn't have free ports for the requested pod ports");
 
-/** Host ports conflict by address, protocol and number; 0.0.0.0 conflicts with every address. */
+/**
+ * Rejects nodes on which one of the pod's host ports is taken. Two host ports conflict if their address, protocol and
+ * port number all match. The address 0.0.0.0 matches every address.
+ */
 export const nodePorts: Filter = {
   name: 'NodePorts',
   prepare(pod) {

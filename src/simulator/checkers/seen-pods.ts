@@ -4,7 +4,7 @@ import type { JournalEntry } from '../observe/journal.ts';
 
 const PODS = 'core/pods/';
 
-/** Reconstructs the pods that a controller can have seen in a namespace, including ones deleted since. */
+/** Reconstructs the pods that a namespace had at past revisions, to show what a controller might have seen. */
 export class SeenPods {
   readonly #history: ObjectHistory;
   readonly #names = new Map<string, Set<string>>();
@@ -24,7 +24,7 @@ export class SeenPods {
     names.add(name);
   }
 
-  /** The list of pods at revision `low`, and after each change up to `high`. */
+  /** Returns several snapshots of the pods: one at revision `low`, and one for each later pod change up to `high`. */
   between(namespace: string, low: number, high: number): readonly (readonly KubeObject[])[] {
     const keys = [...(this.#names.get(namespace) ?? [])].map((name) => `${PODS}${namespace}/${name}`);
     const moments = new Set([low]);

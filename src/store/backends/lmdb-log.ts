@@ -39,7 +39,10 @@ export function decodeRecord(revision: number, record: Buffer): LogRecord {
   };
 }
 
-/** Replays the log. Returns the latest value of each key, and the events after `oldest` with the entries they replaced. */
+/**
+ * Replays the log. Returns the latest value of each key, and all events newer than revision `oldest`. Each event
+ * includes the key's previous entry.
+ */
 export function replay(
   records: Iterable<LogRecord>,
   oldest: number,

@@ -11,8 +11,8 @@ const isHealthy = ({ snapshot }: View): boolean =>
   allMembers(snapshot).every((member) => whyNotBack(member, snapshot) === null);
 
 /**
- * Reads the database a few more times while a member is unhealthy, and returns the last reading. Replicas under load
- * often lag for a moment, and that must not make a change fail.
+ * If a member is unhealthy, checks the database's health again, up to RETRIES times. Returns the latest view. Replicas
+ * under load often lag for a moment, and that must not make a day-two change fail.
  */
 export async function rereadIfUnhealthy(run: Run, first: View): Promise<View> {
   let view = first;

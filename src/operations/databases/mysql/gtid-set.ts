@@ -1,6 +1,9 @@
 type Interval = readonly [first: bigint, last: bigint];
 
-/** Sorted, disjoint intervals of transaction numbers, by source: a server UUID with its tag, or a MariaDB domain. */
+/**
+ * Maps each source of transactions to sorted, disjoint intervals of transaction numbers. In MySQL, a source is a server
+ * UUID with an optional tag. In MariaDB, it is a replication domain.
+ */
 export type GtidSet = ReadonlyMap<string, readonly Interval[]>;
 
 function setOf(entries: readonly (readonly [string, Interval])[]): GtidSet {

@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154,SC2034
-# Finds the running server's configuration, and defines `talk`. Every image has bash, because ZooKeeper's own scripts need it.
+# Reads the running server's configuration, and defines `talk` for sending requests to the server.
+# `talk` needs bash for /dev/tcp. Every ZooKeeper image has bash, because ZooKeeper's own scripts need it.
 find_java org.apache.zookeeper.server.quorum.QuorumPeerMain
 cd "$server/cwd" 2>/dev/null || :
 configuration=$(argument "\$p")

@@ -16,7 +16,10 @@ export interface ViewContext extends Sources, Pick<Context, 'client' | 'clock'> 
   readonly flags: ClusterFlags;
   /** A client that may query members; undefined if the user has turned that off. */
   readonly memberClient: Context['client'] | undefined;
-  /** Loads a value, such as a log, only while a view shows it. */
+  /**
+   * Returns the latest copy of a polled value, such as a log, or undefined until it has loaded. The value is reloaded
+   * only as long as a view keeps asking for it.
+   */
   poll: <T>(...request: Parameters<Polled<T>['demand']>) => T | undefined;
 }
 

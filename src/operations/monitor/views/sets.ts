@@ -25,7 +25,10 @@ function nodeAlert(node: Node, context: ViewContext): NodeAlert {
   return { name: subject.name, condition: unusable(node)!, health: 'unknown', ...diagnosis };
 }
 
-/** One page of the sets, worst first, and the nodes that are out of service but still have pods. */
+/**
+ * Builds one page of the StatefulSet list, least healthy first. Also lists the unreachable, not ready or cordoned nodes
+ * that still have pods.
+ */
 export function setsView({ namespace, search = '', page = 1 }: Views['sets'][0], context: ViewContext): SetsView {
   const { table, cache } = context;
   const text = search.trim().toLowerCase();

@@ -14,7 +14,10 @@ const RULE = {
   source: 'spec.volumeClaimTemplates, kubernetes#68737',
 };
 
-/** For each template, the members' claims that neither have nor request the template's size. */
+/**
+ * Finds the members' claims that are smaller than their volumeClaimTemplate, grouped by template. A claim that already
+ * requests enough storage is left out.
+ */
 function smallerClaims(set: StatefulSet, world: World) {
   const { members, namespace } = setFacts(set, world);
   return (set.spec.volumeClaimTemplates ?? []).flatMap(({ metadata, spec }) => {

@@ -7,7 +7,7 @@ import { CHECK_CONTROLLER_MANAGER } from '../fixes.ts';
 /** How long the StatefulSet controller is given to process a new StatefulSet. It normally acts within a second. */
 const STUCK_AFTER_MS = 15_000;
 
-/** The next pod does not exist, and nothing says why. */
+/** The StatefulSet's next pod has not been created, and no other cause explains it. */
 export const missingPod = cause({
   id: 'missing-pod',
   kind: 'StatefulSet',

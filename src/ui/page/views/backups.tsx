@@ -22,8 +22,8 @@ const MARGIN = 0.03;
 const seconds = (value: number | undefined): string => (value === undefined ? '' : durationText(value * 1000));
 
 /**
- * Builds the timeline bands that follow each backup. If the backup has an archived log, one band shows the period that
- * the log covers. Another band shows the gap until the next backup.
+ * Builds the timeline's Coverage track. The time after each backup is split into two bands. The first is the period
+ * that its archived log covers, if any. The second is the remaining gap until the next backup, or until now.
  */
 function coverage({ backups }: SetBackups, nowMs: number): readonly Band[] {
   return backups

@@ -19,7 +19,10 @@ for (const { name, collection } of all) {
 }
 row(...(all.length === 0 ? ['skipped', 'there are no collections'] : ['detail', 'collections validated with their indexes: ' + all.length]));`;
 
-/** The user's query is a mongosh expression. If it returns a cursor, the first document is printed. */
+/**
+ * Selects the database for the user's query. `query` below then evaluates the query as a mongosh expression. If the
+ * result is a cursor, only its first document is printed.
+ */
 const QUERY = `db = admin.getSiblingDB(env.PERDURE_DATABASE || 'test');`;
 
 const DUMP = shell([
@@ -34,7 +37,8 @@ const DUMP = shell([
 /** A backup consists of one line with the server's settings, followed by a mongodump archive. */
 export const mongodbBackup: BackupProfile = {
   keepsPosition: false,
-  // An archive holds each document's BSON as it is stored, with a CRC of each collection that mongorestore checks.
+  // mongodump copies each document's BSON unchanged. It also records a CRC per collection, and mongorestore verifies
+  // those CRCs.
   verbatim: true,
   survey: inServer(survey),
   save: DUMP,
