@@ -89,9 +89,9 @@ class Walk {
   }
 
   /**
-   * Checks a union: a CRD schema field that holds either a schema or another type of value (see decode-unions.ts). The
-   * union's contents get a separate `Walk`, whose first error aborts the outer walk. The error message names the struct
-   * that contains the union, and gives the full path to the invalid field inside the union.
+   * Checks a CRD schema field that accepts several types, such as `items` (see decode-unions.ts). Any error inside the
+   * value aborts the whole walk. The message names the struct that has this field, but its path goes on to the nested
+   * field that is invalid.
    */
   private union(go: string, value: unknown, place: Place): void {
     const inner = new Walk([]);

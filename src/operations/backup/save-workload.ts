@@ -32,9 +32,10 @@ export async function saveOwnBackup(context: Context, workload: Workload, order:
 
 /**
  * Whether to copy a clustered database's claims instead of using its backup driver. A copy is preferred whenever hooks
- * or snapshots can make it a valid backup. Do not change this default, because users' scripts rely on it:
- * - A copy allows restoring a single member or path.
- * - Copying works in setups that the driver refuses.
+ * or snapshots can make it a valid backup. A single member or path can be restored from a copy, and copying works in
+ * setups that the driver refuses.
+ *
+ * Do not change this default, because users' scripts rely on it.
  */
 async function prefersClaims(context: Context, { set, profile }: Workload, options: SaveOptions): Promise<boolean> {
   if (profile?.clusterBackup === undefined) return false;

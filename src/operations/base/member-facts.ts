@@ -120,17 +120,19 @@ export interface KnownData {
   readonly items?: number;
   readonly observedAt: string;
   /**
-   * The members that may still hold data that the leader lost. Set once the user has accepted the loss.
+   * The followers that may still hold the data that the leader lost. Set when the user accepts the loss.
    *
-   * The list is needed because such a member can look like a healthy follower. A MariaDB leader reuses the lost GTIDs
-   * for new writes, so replication can resume even though the data differs.
+   * They are recorded by name, because they can appear to be in sync. For example, a MariaDB leader reuses the lost
+   * GTIDs for new writes. Replication can then resume even though the data differs.
    */
   readonly survivors?: readonly string[];
   /**
-   * Present while the current leader lacks the data that this record describes.
+   * Set while the current leader lacks the data that this record describes.
    * - `leader` combines the leader's name, term and identity.
-   * - `run` is the leader's `MemberFacts.run`. It is used to notice a restart, which may bring the data back. Once new
-   *   writes pass `position`, a recovery can no longer be recognized, so `run` is dropped (members/history.ts).
+   * - `run` is the leader's `MemberFacts.run`. It reveals a restart, which may bring the data back.
+   *
+   * New writes alone can also take the leader back to `position`. A later restart would then look like a recovery. To
+   * keep the loss on record, `recordAfter` in members/history.ts removes `run` at that point.
    */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }
@@ -200,8 +202,8 @@ export interface MemberFacts extends SafetyFacts {
   /** The database would accept the member as the candidate of a switchover. */
   readonly mayLead?: DatabaseVerdict;
   /**
-   * True if the profile's `drain` was interrupted while moving data off this member. The next call of `drain` only
-   * repairs the half-finished move. That call is allowed even while other members are unhealthy.
+   * True if the profile's `drain` stopped halfway through moving data off this member. `drain` may then run again even
+   * while other members are unhealthy, because its next step only repairs that move.
    */
   readonly interrupted?: boolean;
   /**

@@ -70,8 +70,8 @@ export interface Saved<Index> {
   /** The row or key counts of the source. Omit them only if counts are not wanted. */
   readonly counts?: readonly CountRow[] | undefined;
   /**
-   * The data that the backup leaves out. `altered` marks data that a restore would change or drop. A backup with such
-   * an entry never counts as verified.
+   * The data that the backup leaves out. `altered` marks data that a restore would change or drop. If any entry is
+   * marked `altered`, the backup never counts as verified.
    */
   readonly missing?: readonly { readonly name: string; readonly reason: string; readonly altered?: true }[];
 }

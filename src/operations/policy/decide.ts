@@ -59,8 +59,8 @@ export function decide(snapshot: PolicySnapshot): Decision {
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
-  // After a user's override, several members can be down at once. The permit names one, and lists the others in
-  // `beside`. Copy that list to the next permit. If there is no next permit, give one to the first member in the list.
+  // Keep waiting for the members that were already down when the user overrode the gates. The current permit lists them
+  // in `beside`, so copy that list to the next permit. If the decision has no permit, create one for them.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
   const { permit } = decision;
@@ -75,8 +75,8 @@ export function decide(snapshot: PolicySnapshot): Decision {
 
 function withoutPermit(snapshot: PolicySnapshot): Decision {
   const { permit, ...status } = snapshot.status;
-  // The user has asked to end the permit, which allows one pod to be disrupted. Ignore that request while the pod still
-  // exists: it may be about to stop, so no other pod may be disrupted yet.
+  // Ignore the user's request to end the permit if the permitted pod still exists. That pod may be about to stop, so no
+  // other pod may be disrupted yet.
   const isPending = governedSets(snapshot).some(({ members, condemned }) =>
     [...members.map(({ pod }) => pod), ...condemned].some((pod) => pod?.metadata.uid === permit?.uid),
   );
@@ -100,8 +100,8 @@ function withWayOut(decision: Decision, state: PermitState, snapshot: PolicySnap
 }
 
 /**
- * Records that the user accepted a data loss with the `acceptData` override. The recorded data history needs no change
- * here, because `withAnswers` reset it when it built the snapshot.
+ * Marks an `acceptData` override as used, and adds its event. `withAnswers` in status.ts has already cleared the data
+ * loss from the history.
  */
 function withAcceptedData(decision: Decision, { override, data, facts }: PolicySnapshot): Decision {
   if (override !== ACCEPT_DATA || data === null) return decision;

@@ -15,8 +15,9 @@ interface Copy {
   /** The end position of the member's log. Null means that the member is in sync: it gets each entry immediately. */
   end: number | null;
   endedMs: number;
-  /** The newest election term that the member knows. `ledTerm` is the newest term in which the member was leader. */
+  /** The newest election term that the member knows. */
   term: number;
+  /** The newest term in which the member was leader. */
   ledTerm: number;
   /** Replication to this member is suspended until this time. */
   lagsUntilMs: number;
@@ -75,11 +76,9 @@ export class Database {
   readonly #env: Surroundings;
   readonly #copies = new Map<string, Copy>();
   readonly #ids = new Map<string, string>();
-  /**
-   * `#written` counts the log entries written up to the time `#sinceMs`. Later entries are computed from the elapsed
-   * time (see `#end`). `#sinceMs` is null while nothing is being written.
-   */
+  /** The length of the log at its last update. `#end` adds the entries written since then. */
   #written = 0;
+  /** When `#written` was last updated. Null while nothing is being written. */
   #sinceMs: number | null = null;
   /** The time at which writes stopped. It is null while there is a leader. */
   missedSinceMs: number | null = 0;

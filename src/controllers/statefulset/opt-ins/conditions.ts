@@ -107,8 +107,8 @@ function ordinals(pods: readonly Pod[]): string {
  */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // If `next` is undefined, conditions are disabled for the set. Report a difference if the set still has conditions
-  // from this controller, so that they get removed. No other controller writes Blocked, so look for that type.
+  // `next` is undefined if conditions are disabled for the set. Any that we wrote earlier must then be removed. Detect
+  // them by the Blocked condition, which no other controller writes.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||

@@ -13,14 +13,14 @@ export interface BudgetMember {
 }
 
 /**
- * Returns the indexes of the pods to replace now, highest first. `allowed` is the maxUnavailable limit (KEP-961).
+ * Returns the indexes of the pods to replace now, highest first. `allowed` is the maxUnavailable limit (KEP-961). Two
+ * invariants always hold:
+ * - No healthy pod is deleted while unavailable pods use up the limit.
+ * - The number of pods being updated never exceeds the limit.
  *
- * Upstream counts every unavailable pod against the limit. As a result, broken old pods can use up the limit and block
- * a rollout forever (Kubernetes issue 137409). Upstream also counts a broken pod twice: once for being unavailable, and
- * again for being replaced. Here, a pod marked `free` can be replaced even if the limit is used up by broken pods.
- *
- * Two invariants hold with or without `free` pods. No healthy pod is deleted while `allowed` pods are unavailable, and
- * no more than `allowed` pods are being updated at once.
+ * Unlike upstream, this replaces a pod marked `free` even if broken pods have used up the limit. Upstream lets broken
+ * old pods block a rollout forever (Kubernetes issue 137409). It also counts a broken pod twice: once for being
+ * unavailable, and again for being replaced.
  */
 export function chooseWithinBudget(members: readonly BudgetMember[], allowed: number): number[] {
   let healthyRoom = allowed - members.filter((member) => member.unavailable).length;

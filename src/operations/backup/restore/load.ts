@@ -72,8 +72,8 @@ export async function provideOtherClaims(run: Run): Promise<void> {
 }
 
 /**
- * A database may span several StatefulSets. Returns all of them if a placement rule of one selects the pods of another.
- * Their loader pods must then run at the same time, so that the scheduler can apply that rule.
+ * Returns the database's StatefulSets if they must be scheduled together, for example because of anti-affinity between
+ * two sets. The scheduler can apply such a rule only if the loader pods of all sets run at the same time.
  */
 const jointSets = ({ cluster = [] }: Run): Run['cluster'] => (arePlacedJointly(cluster) ? cluster : undefined);
 

@@ -4,8 +4,9 @@ import { isRecord } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 
-/** The nodes on which a member's new volumes may be placed. A node must match one term of each list. */
+/** The nodes on which a member's new volumes may be placed. */
 export interface Site {
+  /** Node selectors, each given as its `nodeSelectorTerms`. A node must match every selector. */
   readonly required: readonly (readonly NodeTerm[])[];
   /**
    * True if the member already runs on one of these nodes. Its anti-affinity rules are then known to be met, and its

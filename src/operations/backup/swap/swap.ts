@@ -42,8 +42,8 @@ async function displacedBy(context: Context, incoming: VolumeSet): Promise<reado
 }
 
 /**
- * Creates the record of the outgoing volume set: the volumes that are now in service and that `incoming` will replace.
- * The record also saves the live version of each of `objects`, because the swap will overwrite them.
+ * Records the volumes that `incoming` will replace, as the outgoing volume set. `objects` lists the API objects that
+ * the swap will overwrite. Their current versions are saved in the record too.
  */
 export async function recordOutgoing(
   context: Context,
@@ -203,9 +203,8 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
-    // If `isUnused` is set, the end of this function deletes the outgoing volumes. But another client may have
-    // recreated the workload, whose pods could then have written to those volumes. So clear the flag if the workload
-    // exists.
+    // Another client may have recreated the workload, and its pods may have written to the outgoing volumes. Clear
+    // `isUnused` in that case, so that `releaseSet` below does not delete those volumes.
     if (outgoing.isUnused && (await liveVersionOf(context, namespace, workload)) !== null)
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
     outgoing = await swapVolumes(context, { outgoing, incoming });

@@ -10,9 +10,9 @@ export const MOVER = 'mover';
 export const VOLUMES = '/volumes';
 export const ALIVE_FILE = '/mover/alive';
 /**
- * The mover pod's main script, which ends the pod if the Perdure process that started it dies. That process keeps
- * recreating `ALIVE_FILE` as a heartbeat. The script deletes the file every five minutes, and exits if the file is
- * already missing. An abandoned mover therefore releases its volumes within ten minutes.
+ * The mover pod's main script. It deletes `ALIVE_FILE` every five minutes, and exits if the file is already missing.
+ * `Movers.start` keeps recreating the file as a heartbeat. So if Perdure dies, the mover exits and releases its volumes
+ * within ten minutes.
  */
 const WAIT = `trap "exit 0" TERM; touch ${ALIVE_FILE}; while rm ${ALIVE_FILE}; do sleep 300 & wait $!; done`;
 /** The requests are small, because a mover that runs beside a member must fit on a node that may already be full. */

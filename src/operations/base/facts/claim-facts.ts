@@ -36,9 +36,8 @@ const SHORTEST_ABSENCE_MS = 3000;
 /**
  * Returns when the StatefulSet controller deleted this member's previous pod, or NaN if unknown.
  *
- * The StatefulSet's events record every creation of the pod, but only the controller's own deletions. A recreation
- * without a matching deletion means that another client deleted the pod. That may have been the latest deletion, so the
- * result is then NaN.
+ * The time comes from the StatefulSet's events, which omit deletions by other clients. So if the events show more
+ * recreations than deletions, the latest deletion may be missing, and the result is NaN.
  */
 function removedAt({ set, namespace, name }: SetFacts, member: string, pod: Pod, world: World): number {
   const about = world

@@ -82,8 +82,8 @@ export function placedLike(
  * Finds a hard topology spread constraint that keeps a member from running at the destination, and returns its topology
  * key. `others` are the namespace's other pods.
  *
- * Most placement conflicts show up when the mover cannot be scheduled (see `placedLike`). This one would not: the mover
- * lacks the members' labels, so it does not count towards the skew.
+ * Scheduling the mover tests most of the member's placement rules (see `placedLike`). It cannot test spread
+ * constraints, because the mover lacks the members' labels and does not count towards the skew.
  */
 export function spreadAgainst(
   { spec: { template } }: StatefulSet,

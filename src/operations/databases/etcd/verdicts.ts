@@ -76,9 +76,10 @@ function mayStop(member: string, cluster: Cluster): DatabaseVerdict {
 }
 
 /**
- * Returns the version of a member's data format. Once that version has risen, older etcd releases refuse to start on
- * the data. The result is the member's storage version if it reports one. Otherwise it is the cluster version, which is
- * the lowest minor version among all members.
+ * Returns the version of a member's data format. Older etcd releases refuse to start on that data.
+ *
+ * Uses the member's `storageVersion` if it reports one. The fallback is etcd's cluster version: the lowest minor
+ * version among all members.
  */
 function formatOf(status: Status, { statuses, entries }: Cluster): string | null {
   const minor = (version: string): string => version.split('.').slice(0, 2).join('.');

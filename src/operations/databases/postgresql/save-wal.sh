@@ -1,9 +1,11 @@
 # shellcheck shell=sh
-# Prints pages of pg_wal, with each range of pages preceded by a line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS".
-# Archiving whole segments would mean forcing a segment switch each time. With pages, an idle database writes almost
-# nothing.
-# After a timeline switch, the WAL continues in a new segment file, which begins with a copy of the old timeline's last
-# segment. The new file is sent from its start, including that copied part.
+# Prints ranges of pages from pg_wal. A line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS" precedes each range.
+#
+# Sending pages costs an idle database almost nothing. To send whole segments, every run would have to force PostgreSQL
+# to start a new segment.
+#
+# The first segment of a new timeline is sent from its start. That includes the pages that PostgreSQL copied into it
+# from the old timeline's last segment.
 had=$1 at=$2 term=$3 to=$4
 size=$(sql -d postgres -c "select pg_size_bytes(current_setting('wal_segment_size'))")
 cd pg_wal || exit 1

@@ -1,5 +1,6 @@
-// Prints two lines. The first says whether mongodump must log in, and has a hash of the schema. The second holds the
-// server's settings for the restore, and becomes the first line of the backup.
+// Prints two lines:
+// 1. Whether mongodump must log in, and a hash of the schema.
+// 2. The backup's header, with the server settings that a restore needs.
 const { storage } = admin.runCommand({ getCmdLineOpts: 1 }).parsed;
 const { version } = admin.runCommand({ getParameter: 1, featureCompatibilityVersion: 1 }).featureCompatibilityVersion;
 const settings = {
