@@ -8,7 +8,7 @@ export const isRoot = (): boolean => process.getuid?.() === 0;
 /** The advice shown to a user who needs Linux but runs another operating system. */
 export const LINUX_ADVICE = 'Run Perdure in a Linux VM: Lima on macOS, or WSL 2 on Windows';
 
-/** @throws Error on any system other than Linux, with advice on how to run Linux there */
+/** Throws unless the host runs Linux. The error advises the user to run Perdure in a Linux VM. */
 export function requireLinux(what: string, alternative = ''): void {
   if (isLinux) return;
   const name = isWindows ? 'Windows' : platform === 'darwin' ? 'macOS' : platform;

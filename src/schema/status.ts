@@ -1,4 +1,5 @@
-/** metav1.Status and the errors that are sent as one. Messages follow apimachinery pkg/api/errors. */
+// The metav1.Status type, and the API errors that clients receive in that form. The messages follow apimachinery
+// pkg/api/errors.
 export interface StatusCause {
   readonly reason?: string;
   readonly message?: string;

@@ -16,7 +16,10 @@ function clash(port: SeenPort, other: SeenPort): string | null {
   return ambiguous ? 'dangerously ambiguous' : null;
 }
 
-/** Warns about ports that are declared twice, by number or by name, in containers that run at the same time. */
+/**
+ * Warns about port numbers and port names that a pod declares twice. Numbers are compared across all regular and init
+ * containers. Names are compared only across regular containers and sidecars.
+ */
 export function portWarnings(spec: Json, field: string, out: string[]): void {
   const byNumber = new Map<string, SeenPort[]>();
   const byName = new Map<string, string>();

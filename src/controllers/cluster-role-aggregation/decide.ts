@@ -9,8 +9,9 @@ export interface ClusterRole extends KubeObject {
 }
 
 /**
- * Returns the deduplicated rules of all roles that an aggregated role selects, ordered by selector and then by role name (field
- * doc of ClusterRole.aggregationRule). Returns null if the rules are up to date or the role is not aggregated.
+ * Computes the rules of an aggregated ClusterRole from the roles that it selects. The rules are ordered by selector,
+ * then by role name, without duplicates. Returns null if they are already up to date or the role is not aggregated. See
+ * upstream's documentation of ClusterRole.aggregationRule.
  */
 export function aggregatedRules(role: ClusterRole, all: readonly ClusterRole[]): readonly object[] | null {
   if (role.aggregationRule === undefined) return null;

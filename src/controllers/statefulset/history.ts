@@ -30,7 +30,7 @@ export class History {
     this.#tracker = tracker;
   }
 
-  /** The set's own and orphaned revisions that match its selector, sorted. */
+  /** Returns the sorted revisions that match the set's selector. Each is either owned by the set or an orphan. */
   list(set: StatefulSet): ControllerRevision[] {
     const owned = this.#revisions.byIndex(BY_CONTROLLER, set.metadata.uid ?? '');
     const orphans = this.#revisions.byIndex(ORPHANS, set.metadata.namespace ?? '');

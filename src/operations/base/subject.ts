@@ -36,7 +36,7 @@ const KINDS: Readonly<Record<SubjectKind, KindInfo>> = {
 
 export const isSubjectKind = (kind: string): kind is SubjectKind => Object.hasOwn(KINDS, kind);
 
-/** The list of `Observed` that holds a kind. */
+/** Returns the field of `Observed` that lists the objects of this kind, such as `claims` for PersistentVolumeClaim. */
 export const listOf = (kind: SubjectKind): ObjectList => KINDS[kind].list;
 
 export const shortKind = (kind: SubjectKind): string => KINDS[kind].short;

@@ -11,8 +11,8 @@ import type { JobState } from './decide.ts';
 const MAX_ERROR_LENGTH = 1000;
 
 /**
- * Reads the report from the termination message of a Job's last pod. If a failed pod wrote no report, that message
- * holds the end of its log, which is returned as the error.
+ * Reads a Job's report from the termination message of its last pod. A pod may fail without writing a report. The
+ * termination message then holds the end of the pod's log, and that text becomes the report's error.
  */
 async function reportOf(client: Client, { metadata }: KubeObject, hasSucceeded: boolean): Promise<RunReport> {
   const labelSelector = `batch.kubernetes.io/controller-uid=${metadata.uid}`;

@@ -32,7 +32,7 @@ function without(type: TypeRef, value: unknown, gone: FieldSet): unknown {
   return isEmpty(out as FieldSet) ? null : out;
 }
 
-/** The object without the paths of a set; the input is not changed. */
+/** Returns the object without the field paths in `gone`. Does not modify the input. */
 export function removePaths(struct: StructInfo, object: JsonRecord, gone: FieldSet): JsonRecord {
   if (isEmpty(gone)) return object;
   return (without({ kind: 'struct', struct }, object, gone) ?? {}) as JsonRecord;

@@ -62,7 +62,10 @@ export function unlike(set: KubeObject, template: KubeObject, pod: KubeObject, t
   return deepEqual(annotations, template.metadata?.annotations ?? {}) ? null : 'the list of annotations';
 }
 
-/** Checks that a set's pods match those of a newly created set with the same template, regardless of its history. */
+/**
+ * Checks that past rollouts and rollbacks leave no trace on a set's pods. Each pod must match a pod that is freshly
+ * created from the same template.
+ */
 class Fresh implements Checker {
   readonly #context: CheckerContext;
   /** UIDs of pods that a user has patched. */

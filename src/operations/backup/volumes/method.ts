@@ -16,8 +16,8 @@ export const methodFor = ({ users, snapshotClass }: ClaimState): SavedVolume['co
   users.length === 0 ? 'unused-volume' : snapshotClass === undefined ? 'live-volume' : 'snapshot';
 
 /**
- * Returns the consistency level of a claim's copy. `quiesced` names the pod whose hooks succeeded. The copy is
- * application-consistent only if that pod is the claim's only user.
+ * Returns the consistency level of a claim's copy. `quiesced` is the name of the pod that its backup hooks quiesced
+ * successfully, if any. The copy is application-consistent if that pod, and no other, uses the claim.
  */
 export function consistencyOf(claim: ClaimState, quiesced: string | undefined): SavedVolume['consistency'] {
   const { users } = claim;

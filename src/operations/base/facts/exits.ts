@@ -10,7 +10,7 @@ export function lastExit(status: ContainerStatus): Exit | null {
   return status.state?.terminated ?? status.lastState?.terminated ?? null;
 }
 
-/** Conventional exit codes: the shell's, and 128 plus a signal number. */
+/** The usual meanings of exit codes. The shell uses 126 and 127. A process killed by signal N exits with 128 + N. */
 const MEANING: Readonly<Record<number, string>> = {
   126: 'command not executable',
   127: 'command not found',

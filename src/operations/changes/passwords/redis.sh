@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Redis neither replicates nor persists passwords. Each server is given the new password, and forgets the old password
-# when it restarts.
+# Redis does not replicate password changes, so the new password is added on each server separately.
+# Redis does not persist passwords either. A server keeps accepting the old password until it restarts.
 as_admin
 setting() { cli CONFIG GET "$1" | sed -n 2p; }
 

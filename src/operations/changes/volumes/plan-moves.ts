@@ -19,7 +19,7 @@ export interface Storage {
   readonly size?: string | undefined;
 }
 
-/** A claim or a claim template with another class or size. */
+/** Returns a copy of a claim or claim template, changed to the given StorageClass or size. */
 export function withStorage(claim: KubeObject, { storageClass, size }: Storage): KubeObject {
   const changed = structuredClone(claim);
   const { spec, metadata } = changed;

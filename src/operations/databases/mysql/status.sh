@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Prints what server.ts parses.
+# Prints the server's replication status and settings as XML. server.ts parses the output.
 group='SELECT member_id, member_host, member_state, member_role, member_version FROM performance_schema.replication_group_members;'
 case $version in
   *MariaDB*) replication='SHOW ALL SLAVES STATUS;' ;;

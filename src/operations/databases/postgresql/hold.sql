@@ -1,4 +1,5 @@
--- Stays in backup mode while something else copies the files, and then keeps the WAL until the client is gone.
+-- Keeps PostgreSQL in backup mode while restic copies the data files. Perdure's input arrives on descriptor 3.
+-- The first line of input ends backup mode. The session then stays open to retain the WAL until Perdure disconnects.
 \set tablespaces `echo pg_tblspc/*`
 @start@
 \echo started

@@ -11,8 +11,8 @@ import { describeFix, restartPerdure } from '../fixes.ts';
 /** A working provisioner creates the volume or reports an error within this time. */
 const STUCK_AFTER_MS = 60_000;
 /**
- * The corresponding limit on a Perdure cluster. Perdure's provisioner creates a volume within this time, even if the
- * StorageClass names another provisioner that is aliased to it (`perdure up --alias-provisioner`).
+ * Perdure's own provisioner creates a volume within this time. A StorageClass may name a third-party provisioner. If
+ * its claim waits any longer, we assume that the name was not passed to `perdure up --alias-provisioner`.
  */
 const PERDURE_STUCK_AFTER_MS = 3000;
 

@@ -13,7 +13,7 @@ const MIRROR = 'kubernetes.io/config.mirror';
 
 const hasEmptyDir = (pod: Pod): boolean => (pod.spec.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined);
 
-/** The node is cordoned, and its remaining pods need nothing but the right flags for `kubectl drain`. */
+/** The node is cordoned. Reports the pods that can still be evicted, and the `kubectl drain` flags that they need. */
 export const drainLeftovers = cause({
   id: 'drain-leftovers',
   kind: 'Node',

@@ -30,7 +30,10 @@ function unusedOverride({ metadata: { namespace = '', name = '', annotations } }
   };
 }
 
-/** A rollout or scale-down that a DataPolicy is holding or carrying out. The finding has the reason from the policy's status. */
+/**
+ * A DataPolicy is blocking or carrying out a rollout or scale-down. The explanation is copied from the DataPolicy's
+ * status.
+ */
 export const heldByPolicy = cause({
   id: 'held-by-policy',
   kind: 'StatefulSet',

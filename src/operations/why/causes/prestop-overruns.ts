@@ -77,7 +77,7 @@ function observedOverrun(pod: Pod, { spec, status }: ContainerView, world: World
   );
 }
 
-/** How long the hook certainly sleeps: its sleep action, or `sleep N` in its command. */
+/** Reads how long a preStop hook sleeps, from a `sleep` action or a `sleep N` command. Null if it has neither. */
 function sleepSeconds({ lifecycle }: Container): number | null {
   const hook = lifecycle?.preStop;
   if (hook?.sleep !== undefined) return hook.sleep.seconds;

@@ -9,7 +9,7 @@ import { ageText } from '../../base/text.ts';
 import { describePod } from '../fixes.ts';
 import { isHostPathDisabled } from './host-path-disabled.ts';
 
-/** A volume cannot be mounted. `config-missing` reports missing ConfigMaps and Secrets. */
+/** A volume cannot be mounted. Missing ConfigMaps and Secrets are left to the `config-missing` cause. */
 export const volumeMount = cause({
   id: 'volume-mount',
   kind: 'Pod',

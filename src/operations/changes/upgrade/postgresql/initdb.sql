@@ -1,4 +1,5 @@
--- The options that make a new cluster compatible with this one. Since version 16, pg_upgrade copies the locale provider itself.
+-- Lists the initdb options that make the new data directory compatible with the running server.
+-- The locale provider is left out, because pg_upgrade copies it in PostgreSQL 16 and later.
 select option from pg_database, unnest(array[
   '--encoding=' || pg_encoding_to_char(encoding), '--lc-collate=' || datcollate, '--lc-ctype=' || datctype,
   '--wal-segsize=' || pg_size_bytes(current_setting('wal_segment_size')) / 1048576,

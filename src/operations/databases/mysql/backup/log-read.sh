@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Prints the format description of the binary log $1, and its events from offset $2 to offset $3.
+# Prints part of a binary log. Arguments: the file, the start offset and the end offset.
+# The output always begins with the log's first event, the format description at offset 4.
 set -e
 part() { tail -c +$(($2 + 1)) "$1" 2>/dev/null | head -c $(($3 - $2)); }
 length=$(od -An -tu4 -j13 -N4 "$1")
