@@ -23,9 +23,9 @@ export function withDataSpared({ kind, pods, evidence, dataVolumes }: Disruption
 }
 
 /**
- * Returns the steps that missed the database, because they affected no member. Two kinds of step are exempt:
- * - an `annotate` step
- * - a step that hit a non-member pod, such as a Sentinel, provided that another step hit a member
+ * Returns the steps that missed the database, because they hit no member. An `annotate` step is never a miss.
+ * A round may target both a member and another pod, such as a Sentinel. So if any step hit a member, a step that hit
+ * only other pods is not a miss either.
  */
 export function missesIn(disruptions: readonly Disruption[]): readonly Disruption[] {
   const hitMember = disruptions.some(({ pods }) => pods.length > 0);

@@ -10,8 +10,8 @@ import type { ControllerOptions } from '../framework/options.ts';
 import { readyStatus } from './health.ts';
 
 /**
- * A self-fencing node declares in its Lease how soon it stops its StatefulSet pods if it cannot renew the Lease. To
- * allow for clock drift, the controller waits longer than that time, by this fraction.
+ * A safety margin for clock drift. If a node promises to stop its StatefulSet pods within 40 s of its last Lease
+ * renewal, the controller waits 50 s.
  */
 const MARGIN = 0.25;
 /** Recheck interval while a node is fenced and has not returned, or while no node is Ready. */

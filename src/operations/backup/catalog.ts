@@ -35,8 +35,9 @@ export async function readBackups(store: BackupStore, listing: Listing, set: str
 }
 
 /**
- * Resolves `given` to a backup name. If no backup has that name, `given` is taken as a StatefulSet's name, and the
- * set's newest backup is chosen. With `moment` (RFC 3339, UTC), a backup qualifies only if it has no later writes.
+ * Resolves `given` to a backup name. `given` names either a backup or a StatefulSet. For a StatefulSet, the newest
+ * backup is chosen.
+ * @param moment rules out backups that may contain writes made after this time (RFC 3339, UTC)
  */
 export async function nameOf(store: BackupStore, given: string, moment?: string): Promise<string> {
   if ((await store.list(given)).has(given)) {

@@ -56,9 +56,10 @@ const problem = (severity: DataProblem['severity'], why: Reason | null, member?:
     : [{ severity, why, ...(member !== undefined && { member }) }];
 
 function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): readonly DataProblem[] {
-  // Decide whether there should be a leader here. Normally there should. But a database that reports its own health
-  // (`verdicts`) may be leaderless, or have its leader in another StatefulSet. Expect a leader from such a database
-  // only if it uses a quorum and all its followers are unhealthy.
+  // If Perdure computes health from roles and log positions, a missing leader is always a problem.
+  // A database that reports its own health (`verdicts`) may be leaderless by design, or have its leader in another
+  // StatefulSet. There, a missing leader is a problem only if the database uses a quorum and all followers are
+  // unhealthy.
   const followers = members.filter(({ role }) => role === 'follower');
   const needsLeader =
     verdicts !== true || (votes && followers.length > 0 && followers.every(({ healthy }) => healthy?.value === false));

@@ -157,8 +157,8 @@ export class Recording {
   }
 
   /**
-   * Drops the samples before `horizonMs`. Each series keeps the last such sample unless it is null, because that value
-   * still applies. The `note/` series keep none, because they record one-time events such as warnings.
+   * Drops the samples before `horizonMs`. A value applies until the next sample, so the sample that is still in effect
+   * at `horizonMs` is kept. Null samples and one-time events (the `note/` series) never count as in effect.
    */
   #forgetBefore(horizonMs: number): boolean {
     let hasForgotten = false;

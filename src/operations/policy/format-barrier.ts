@@ -29,12 +29,11 @@ function compareVersions(one: string, other: string): number | null {
 }
 
 /**
- * Returns a reason if an image might be unable to read these members' data. The answer depends on which images have
- * been seen running with the data's format:
- * - This image or an older one: the format counts as readable.
- * - Only newer images: the format counts as unreadable.
- * - Only images without a version, such as `latest`: the format counts as readable, unless this image has been seen
- *   running with another format.
+ * Returns a reason if `image` might be unable to read these members' data. The policy's status records which images
+ * have run with which data formats. A format counts as readable if `image`, or an older image, has run with it.
+ *
+ * Tags such as `latest` cannot be compared by age. If no comparison is possible, the format is assumed to be readable,
+ * unless `image` is on record with other formats only.
  */
 export function formatBarrier(
   names: readonly string[],

@@ -70,8 +70,8 @@ function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Re
 }
 
 /**
- * Requires exactly one leader, unless the database uses a quorum. Lag cannot be measured without that leader: followers
- * that are equally far behind would all appear to have caught up.
+ * Checks that there is exactly one leader to measure lag against. Comparing the followers with each other is not
+ * enough, because they could all be equally far behind. Quorum-based databases skip this check.
  */
 export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
   const leaders = leadersOf(snapshot);
@@ -80,8 +80,8 @@ export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
 }
 
 /**
- * Why the other members cannot do without this member, or null if they can. A Ready member that does not answer our
- * query is assumed to be voting, because its peers may still reach it.
+ * Returns the reason why the database needs this member, or null if the member may stop. A Ready member that does not
+ * answer our query is assumed to be voting, because its peers may still reach it.
  */
 export function whyNeeded(pod: Pod, data: SetDataFacts, maxLag: number): Reason | null {
   const isIt = ({ name }: { readonly name: string }): boolean => name === pod.metadata.name;

@@ -97,8 +97,8 @@ export class SimulatedDisk {
   #cache = Buffer.alloc(64 * SECTOR_BYTES);
   #sizeBytes = 0;
   /**
-   * The sectors written since the last sync began, each with the content that it had before. The old content is either
-   * on the medium already or part of the sync in progress.
+   * The sectors written since the last sync began. Each maps to its old content, so that a crash can undo the write. If
+   * a sync is in progress, even that old content may not have reached the medium yet.
    */
   #dirty = new Map<number, Buffer>();
   #flush: Flush | null = null;
@@ -215,8 +215,10 @@ export class SimulatedDisk {
 
   /**
    * Randomly picks what each unsynced sector holds after a crash: its old content, its new content, or a damaged
-   * version. `sectors` has the old content, and the page cache normally has the new. If a sector was written again
-   * during a sync, `newer` returns the version that was being synced.
+   * version.
+   * @param sectors the old content of each sector
+   * @param newer returns a sector's new content, or undefined to take it from the page cache. An interrupted sync needs
+   * this, because later writes may have replaced the content that it was writing.
    */
   #settle(sectors: ReadonlyMap<number, Buffer>, newer: (sector: number) => Buffer | undefined): [number, Buffer][] {
     const fates = sectorFates(this.#random, sectors.size, this.faults.bitFlipChance);

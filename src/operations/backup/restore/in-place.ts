@@ -55,8 +55,8 @@ export async function canSwap(context: Context, target: Target, backup: Backup):
 }
 
 /**
- * Checks that the backup fits into a claim, judging by the backup's size. This can overestimate the space needed, so a
- * claim that is at least as large as the original always passes.
+ * Checks that the backup fits into a claim. The claim must be at least as large as either the backup or the claim that
+ * was backed up. The second option exists because a backup's size can overstate the space that its data needs.
  */
 function checkRoom({ set, volumes, storage }: Target, backup: Backup, claim: KubeObject): void {
   const { status } = backup;

@@ -17,8 +17,9 @@ import { claimsIn, volumeOf } from './rebind.ts';
 import { claimsOfWorkload } from './stop.ts';
 
 /**
- * Chooses the nodes on which a member's new volumes may be placed. The first choice is the nodes that can reach all of
- * its current volumes. If none of those is Ready and schedulable, ignores the volumes that are being replaced.
+ * Chooses the nodes on which a member's new volumes may be placed. Prefers the nodes that can reach all of the member's
+ * current volumes. If none of those nodes is Ready and schedulable, a node only has to reach the volumes that the
+ * member keeps.
  * @param nodes all nodes of the cluster, or null if the user has no permission to list them
  */
 async function siteOf(

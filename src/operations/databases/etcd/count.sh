@@ -1,9 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Counts the keys that are certain to be in the snapshot. Keys with a lease are left out, because they can expire.
-# $1 is etcd's revision from just before the snapshot. $2 chooses what is counted:
-# - Empty: the keys that existed at that revision and still exist.
-# - Not empty: the keys that have not been modified since that revision. These keys are sure to have the same values in
-#   the snapshot, so the script also prints their checksum.
+# $1 is etcd's revision from just before the snapshot. A key counts if it existed at that revision and still exists.
+# A non-empty $2 requests a checksum as well. In that case, keys modified since revision $1 are also left out, because
+# the snapshot may have different values for them.
 if [ -n "$2" ]; then only=false since=Mod; else only=true since=Create; fi
 report=$({ etcdctl get '' --from-key --keys-only=$only --write-out=fields && echo end; } |
   LC_ALL=C awk -v before="$1" -v hash="${2:+sha256sum}" -v since="\"${since}Revision\"" -v OFS='\t' '

@@ -19,9 +19,9 @@ const STEPS = 300;
 const RANGES_MS = [1, 2, 3, 5, 10, 15, 30, 60].map((minutes) => minutes * 60_000);
 
 /**
- * Resolves the requested range to a start and an end. A range with both `fromMs` and `toMs` is used as is. Otherwise
- * the end is the current time, rounded down to a whole step so that the view of an idle set seldom changes. If rounding
- * would cut off the latest change (`latestMs`), the range ends just after that change.
+ * Returns the period that the chart shows. Unless the request gives both `fromMs` and `toMs`, the period ends now.
+ * That end is rounded down to a whole step (see STEPS), so that an idle set needs only one update per step. The end is
+ * then moved forward if necessary, to include the set's latest change (`latestMs`).
  */
 function periodOf({ lastMs, fromMs, toMs }: TimeRange, state: SetState, latestMs: number): Period {
   if (fromMs !== undefined && toMs !== undefined && toMs > fromMs) return { fromMs, toMs };

@@ -1,7 +1,8 @@
 -- Generates the queries that dump the rows of every table. They replace mysqldump, which rounds FLOAT, converts text to
 -- UTF-8 and drops the types in JSON.
--- Each query prints SQL fragments and stored values in turn, separated by tabs. rows.sed then turns the tabs into
--- quotes. The server cannot quote the values itself, because no function returns more than max_allowed_packet.
+-- The queries cannot call QUOTE() on a value, because no function returns more than max_allowed_packet. Instead, they
+-- select the value as a separate column, so that the client prints a tab on each side of it. rows.sed then turns those
+-- tabs into quotes: (<tab>abc<tab>) becomes ('abc').
 -- In the templates below, ^ stands for the column.
 SET @number = "IFNULL(CAST(^ AS UNSIGNED), 'NULL')",
   @float = "IF(ISNULL(^), '?', '')), ^ * 1e0, CONCAT(''",

@@ -67,8 +67,8 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
 }
 
 /**
- * Lists what the backup omits, such as ACL users. This can differ between masters, but save-cluster.ts asks only the
- * first one. This function returns the additional omissions on the other masters.
+ * Finds what the backup omits, such as ACL users, on the masters after the first. save-cluster.ts already reports the
+ * first master's omissions, so those are not repeated.
  */
 async function missingOnOthers(access: ClusterAccess, masters: readonly Node[]) {
   const surveys = await Promise.all(masters.map(({ name }) => access.text(name, redisBackup.survey!)));
