@@ -96,8 +96,8 @@ async function recover(
     );
     if (reported === undefined) return whyNotServing();
     context.report({ kind: 'waiting', reason: reported.message });
-    // The database is not healthy yet, so the writes so far may have gone to a second leader that will step down. They
-    // do not prove that clients can reach the remaining leader, so start counting again.
+    // Start a new streak of writes. While the database is unhealthy, it may have two leaders. The writes so far may
+    // have gone to the one that will step down, and do not prove that clients can reach the other.
     [readyMs, streakMs] = [now(), undefined];
     return reported;
   });

@@ -124,8 +124,8 @@ export class Resources {
 
   /** Deletes all objects that match the query, and returns them (k8s.io/apiserver pkg/registry/rest/delete.go). */
   async deleteCollection(call: Call, query: ListQuery, deletion: Deletion): Promise<Listing> {
-    // Always list with a limit, as upstream's deletecollection does. That affects which objects are selected: a list
-    // with a limit and no resourceVersionMatch is read at exactly the given resourceVersion.
+    // Always set a limit, as upstream does, because it changes the meaning of the request's resourceVersion. With a
+    // limit and no resourceVersionMatch, the objects are listed at exactly that version.
     const listing = await this.listConverted(call.kind, call.namespace, {
       ...query,
       limit: query.limit || Number.MAX_SAFE_INTEGER,

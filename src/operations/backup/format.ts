@@ -106,8 +106,8 @@ export interface BackupStatus extends Measured {
   /** For an application, this lists the backup of each workload, in restore order. */
   readonly parts?: readonly Part[];
   /**
-   * For an application, this lists the copies of claims that a workload shares with a database. Such a copy is restored
-   * only when requested by name.
+   * Extra copies of claims that both a database and another workload of the application mount. They preserve the other
+   * workload's files, and are restored only when requested by name.
    */
   readonly sharedClaims?: readonly Part[];
 }
@@ -236,7 +236,7 @@ export interface Counted {
   readonly exact?: true;
   /** The source could not read this object, which may be corrupt or may only have been locked. */
   readonly unread?: true;
-  /** A checksum over the values of the `atLeast` rows or keys. */
+  /** A checksum over the values of the rows or keys that `atLeast` counts. */
   readonly checksum?: string;
 }
 

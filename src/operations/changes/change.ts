@@ -27,8 +27,8 @@ export interface ChangeOptions {
    */
   readonly allowDowntime?: boolean | undefined;
   /**
-   * After a manual failover, a startup script may make the first member the leader again. With this option, the user
-   * confirms that the members keep their current roles when they restart.
+   * The user confirms that the members keep their roles when they restart. This skips the check `whyRolesMayRevert`.
+   * The risk is a startup script that makes the first member the leader again after a manual failover.
    */
   readonly trustRoles?: boolean | undefined;
   /**
@@ -72,8 +72,8 @@ export interface ChangeResult extends ChangePlan {
 }
 
 /**
- * The member that a change is taking down. Depending on how far the change got, the member may have been prepared for a
- * restart, and may have stopped. Its pod may carry the finalizer that keeps a stopped pod from being replaced.
+ * The member that a change is taking down. The member may still be running, be prepared for a restart, or have stopped.
+ * Our finalizer may be keeping its pod from being replaced (see gate/hold.ts).
  */
 export interface Disruption {
   readonly member: string;
@@ -81,7 +81,7 @@ export interface Disruption {
   readonly wasHealthy: boolean;
   /** The state of the `beforeStop` action that prepared the member. That action has to be undone afterwards. */
   readonly action?: ActionStatus | undefined;
-  /** The name of the DataPolicy that this change annotated to let the member bypass the policy's safety checks. */
+  /** Set if the change overrode a DataPolicy's refusal to evict the member. Names the policy that was annotated. */
   readonly overrides?: string | undefined;
 }
 
@@ -121,8 +121,9 @@ export interface ChangeState extends JournalState {
 /** A member's restart during this change. `healthyAt` and `crashedAt` are readings of the monotonic clock. */
 type Restart = ChangeResult['restarts'][number] & {
   readonly healthyAt: number;
-  /** The UID of the member's new pod. `crashes` counts that pod's crashes up to `healthyAt`. */
+  /** The UID of the member's new pod. */
   readonly uid: string | undefined;
+  /** How often the new pod had crashed by `healthyAt`. */
   readonly crashes: number;
   /** The time at which a crash after `healthyAt` was first seen. */
   crashedAt?: number;

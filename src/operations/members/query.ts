@@ -86,8 +86,8 @@ function withPositions(members: readonly MemberFacts[], profile: DataProfile) {
 }
 
 /**
- * Returns the StatefulSets that really belong to the database. A `discovered` set is only presumed to belong. If it has
- * a leader while the main StatefulSet has one too, it is a separate database, and is dropped.
+ * Returns the StatefulSets that belong to the database. Sets marked `discovered` were found by a heuristic. If both a
+ * discovered set and the main set have a leader, they are separate databases, and the discovered set is dropped.
  */
 function relatedSets({ sets, profile }: DatabaseAccess, reports: Reports): readonly RunningSet[] {
   const leads = ({ pods }: RunningSet): boolean =>

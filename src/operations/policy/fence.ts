@@ -17,9 +17,10 @@ export function firstAhead({ members, currentRevision }: PolicySnapshot['facts']
 }
 
 /**
- * Returns the lowest partition at which no member gets the new template without the policy's approval (`permit`). The
- * StatefulSet's actual partition can be below this value, if another client has lowered it, or if it was lowered for a
- * permit that was never used.
+ * Returns the lowest partition that keeps members without a permit from getting the new template.
+ *
+ * The StatefulSet's actual partition can be too low. Another client may have lowered it, or the policy may have lowered
+ * it for a permit that was never used.
  */
 export function lowestSafePartition(facts: PolicySnapshot['facts'], permit: Permit | undefined): number {
   const next = outdatedOf(facts).at(-1);

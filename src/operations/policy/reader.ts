@@ -119,8 +119,8 @@ export class PolicyReader {
   }
 
   /**
-   * Adds a pod's `claimsAtRisk` to the snapshot. A claim that has been deleted is at risk, because it disappears as
-   * soon as its pod is gone.
+   * Adds the pod to the snapshot's `claimsAtRisk` if one of its claims is terminating, missing or unreadable. A
+   * terminating claim disappears as soon as its pod is gone.
    */
   async withClaimsOf(pod: Pod | null | undefined, target: PolicyTarget): Promise<PolicyTarget> {
     if (pod == null || pod.spec.nodeName === undefined) return target;
@@ -165,10 +165,10 @@ export class PolicyReader {
   }
 
   /**
-   * Reads the policy again, and uses the new copy if only `status.action.wantedAt` has changed.
+   * Refreshes our copy of the policy if `status.action.wantedAt` is the only change.
    *
-   * The admission guard keeps renewing that timestamp while a client retries an eviction. After a slow query of the
-   * members, our copy of the policy would always be stale, and storing a decision would fail with a Conflict.
+   * This avoids a race with the admission guard, which renews that timestamp while a client retries an eviction. A slow
+   * query of the members would always overlap a renewal. Storing the decision would then fail with a Conflict.
    */
   async withRenewal(target: PolicyTarget): Promise<PolicyTarget> {
     const { metadata, status } = target.policy;

@@ -16,13 +16,16 @@ export const isDown = (pod: Pod, snapshot: Pick<PolicySnapshot, 'data'>): boolea
   !isReady(pod) && reportOf(pod.metadata.name ?? '', snapshot)?.healthy?.value !== true;
 
 /**
- * Whether this pod's `beforeStop` action, which prepares it for a restart, is running or done. The action may make the
- * pod fail its readiness probe, so such a pod can be unready without being broken.
+ * Whether the `beforeStop` action has begun or finished preparing this pod for a restart. The action can make a healthy
+ * pod fail its readiness probe.
  */
 export const isPrepared = (pod: Pod, { status: { action } }: Pick<PolicySnapshot, 'status'>): boolean =>
   action?.name === 'beforeStop' && action.uid === pod.metadata.uid;
 
-/** Objections that apply even to a pod that is not Ready, because files outside the claim are deleted with the pod. */
+/**
+ * These objections mean that the member may keep data outside its claim. Deleting the pod would destroy that data, so
+ * they apply even if the member is already down.
+ */
 const MAY_LOSE_FILES = ['DataOutsideVolume', 'StorageUnknown'];
 
 /**

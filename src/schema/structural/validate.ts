@@ -20,11 +20,8 @@ function fits(type: string, schema: Schema): boolean {
 const nowhere = (errors: FieldErrors, message: string): void => errors.invalid('<nil>', '', message);
 
 /**
- * Validates a string. Of the length and pattern checks, only the first failure is reported. The format is always
- * checked.
- *
- * Returns the number of checks that ran. When a value fails every alternative of an `anyOf` or `oneOf`, that number
- * decides which alternative's errors are reported (see `closest`).
+ * Validates a string. Reports only the first length or pattern error, but always checks the format. Returns a count of
+ * checks, as `validateSchema` does.
  */
 function checkString(value: string, schema: Schema, path: string, errors: FieldErrors): number {
   const length = schema.maxLength === undefined && schema.minLength === undefined ? 0 : [...value].length;
@@ -234,8 +231,8 @@ function checkCombinations(value: unknown, schema: Schema, path: string, errors:
 }
 
 /**
- * Names a value's actual type for an error such as `must be of type date: "int64"`. Upstream prints the Go type for a
- * number, and an empty string for any other value.
+ * Returns the value's type as upstream prints it in a format error: the `int64` in `must be of type date: "int64"`.
+ * That is the Go type for a number, and an empty string for any other value.
  */
 const formOf = (type: string): string => (type === 'integer' ? 'int64' : type === 'number' ? 'float64' : '');
 

@@ -36,7 +36,7 @@ function claimChange(newer: Backup, older: Backup, claim: string): Change | unde
 
 /**
  * Detects that two backups are of different databases, by comparing the databases' IDs. If either backup lacks an ID,
- * compares the UIDs of the claims of the members that were backed up.
+ * compares claim UIDs instead. Claims of members that were not backed up are ignored.
  */
 function identityChange(newer: Backup, older: Backup): Change | undefined {
   const [now, before] = [identityOf(newer), identityOf(older)];
@@ -136,8 +136,8 @@ function workloadChange(candidates: readonly Backup[], older: Backup): Change | 
   // Match workloads by UID, which is unique even across clusters.
   const own = candidates.filter(({ spec }) => spec.uid === older.spec.uid);
   if (own.length === 0) return otherWorkload(older);
-  // An application's backup can have two parts for one workload: claims that the workload shares with a database are
-  // saved in a second part. It is enough that one of those parts replaces the older backup.
+  // `own` can hold two backups of one workload, because `saveSharedClaims` in application/backup.ts saves some claims
+  // separately. It is enough that either of them replaces the older backup.
   const changes = own.map(
     (newer) =>
       databaseChange(newer, older) ??

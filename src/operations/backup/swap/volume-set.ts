@@ -50,8 +50,8 @@ export interface VolumeSet {
   /** The claims here have the names that they use when in service. */
   readonly bindings: readonly Binding[];
   /**
-   * The names of the volumeClaimTemplates that hold a replicated database. Swapping in this volume set swaps out every
-   * existing claim that was created from these templates.
+   * The names of the volumeClaimTemplates that hold a replicated database. When this volume set is put into service,
+   * all existing claims from these templates are taken out of service, even those that `bindings` does not list.
    */
   readonly templates: readonly string[];
   /** The ConfigMaps, Secrets and Services that are overwritten when this volume set is replaced. */
@@ -83,8 +83,8 @@ export const commandFor = (verb: 'use' | 'release', set: VolumeSet): string =>
 const isSecret = ({ kind }: KubeObject): boolean => kind === 'Secret';
 
 /**
- * Builds the ConfigMap that records a volume set. Any Secret in `set.objects` is reduced to its name. `createSet`
- * stores the Secrets' content in a separate Secret, which has the same name as the ConfigMap.
+ * Builds the ConfigMap that records a volume set. It lists Secrets by name only. `createSet` stores their content
+ * separately, in one Secret that is named after the ConfigMap.
  */
 export function recordOf(set: VolumeSet): KubeObject {
   const objects = set.objects.map((each) =>

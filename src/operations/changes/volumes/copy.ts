@@ -107,8 +107,8 @@ async function pass(context: Context, copy: Copy, mode: Mode): Promise<number> {
 }
 
 /**
- * Checks that the data fits on the new volume. The limit is the file system's space or `capacity`, the size of the new
- * claim, whichever is smaller. Both are needed because not every file system enforces the claim's size.
+ * Checks that the data fits both the new volume's file system and the new claim's size (`capacity`). The two can
+ * differ, because not every file system enforces the claim's size.
  * @throws OperationError
  */
 export async function checkRoom({ claim, from, to }: Copy, capacity: number): Promise<void> {

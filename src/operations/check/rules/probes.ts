@@ -19,9 +19,8 @@ const PROBES = ['livenessProbe', 'readinessProbe', 'startupProbe'] as const;
 const actionOf = ({ exec, httpGet }: Probe): string => [...(exec?.command ?? []), httpGet?.path ?? ''].join(' ').trim();
 
 function needsQuorum({ database }: Target, probe: Probe): boolean {
-  // Each database has a pattern for probes that need a quorum. If the image is not a known database, try all patterns,
-  // because a probe's command is specific to its database. The exception is a generic HTTP path such as /health, which
-  // could belong to any program.
+  // If the image is not a known database, try the `quorumProbes` patterns of all databases. The probe itself usually
+  // identifies the database. A generic HTTP path such as /health does not, so try no pattern on it.
   const candidates = database !== null ? [database] : /^\/\w+$/.test(actionOf(probe)) ? [] : DATABASES;
   return candidates.some(({ quorumProbes }) => quorumProbes?.test(actionOf(probe)));
 }

@@ -41,8 +41,8 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
   const link = { source, delayed, receiving: isReceiving(channel), applying: applier === 'Yes' };
   if (upstream === undefined) return { ...link, upstream: null };
   // Confirm that `upstream` really is the source. A MariaDB replica identifies its source only by server_id, and
-  // another cluster's primary may have the same ID. So count the members that claim to follow `upstream`. If it reports
-  // fewer connected replicas than that, match by host name too.
+  // another cluster's primary may have the same ID. For example, two members may claim to follow `upstream` while it
+  // has only one replica connected. The source's host name then decides which claim is true.
   const claims = samples.flatMap((each) => channelTo(upstream, each) ?? []).filter(isReceiving);
   const { replicas = claims.length } = upstream.now;
   const isConfirmed = claims.length <= replicas || !link.receiving;
@@ -55,9 +55,8 @@ export function linkOf(sample: Sample, samples: readonly Sample[]): Link | Unkno
 export function commitOf(primary: Sample, samples: readonly Sample[], isComplete: boolean): Commit {
   const { needed = 0, clients = 0, fallsBack = false } = primary.now.semiSync ?? {};
   const members = samples.filter((each) => each.now.acknowledges && channelTo(primary, each)?.receiver === 'Yes');
-  // If the primary counts more replicas than the StatefulSet has, the surplus are external replicas. Conclude that only
-  // if every member answered: the primary keeps counting a stopped replica for a while, so a member that is down could
-  // be mistaken for an external replica.
+  // Count the replicas outside the StatefulSet, by subtracting our own from the primary's total. Skip this unless every
+  // member answered. The primary keeps counting a stopped member for a while, so that member would look external.
   const others = isComplete ? Array.from({ length: clients - samples.length + 1 }, () => 'another replica') : [];
   return {
     needed,

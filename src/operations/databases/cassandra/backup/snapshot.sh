@@ -17,10 +17,10 @@ settled() {
 for directory; do
   cd "$directory"
   case $action in
-  # Before the snapshot is taken, list the existing SSTables in a marker file. `skipped` later compares the snapshot
-  # with that list. The marker's presence also shows that no concurrent backup has removed the snapshot, because
-  # `remove` deletes the marker first.
-  # Write through cat, because its error message gives the cause of a failed write, and the shell's does not.
+  # Before the snapshot is taken, write the names of the existing SSTables to a marker file. It has two uses:
+  # - `skipped` compares the snapshot with these names.
+  # - `list` fails if the marker is gone, because another backup's `remove` has then begun to delete the snapshot.
+  # Write through cat, which reports why a write failed. The shell does not.
   begin) printf '%s\n' */*/*-Data.db | settled | cat >"$tag" ;;
   # Print the SSTables that the snapshot missed. They existed before the snapshot and still exist, but are not in their
   # table's snapshot directory.
