@@ -7,9 +7,8 @@ import type { Output } from './output.ts';
  */
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /**
- * A second Ctrl-C exits without waiting for the pods. Under `npm start` or `npx`, however, a single Ctrl-C arrives
- * twice: once from the terminal, and once forwarded by the parent process. A SIGINT within this time of the first
- * signal is therefore ignored.
+ * A SIGINT within this time of the first signal does not count as a second Ctrl-C. Under `npm start` or `npx`, a single
+ * Ctrl-C arrives twice: once from the terminal, and once forwarded by the parent process.
  */
 const SAME_KEYPRESS_MS = 500;
 

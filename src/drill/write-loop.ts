@@ -178,8 +178,8 @@ export class WriteLoop {
       const { outcome } = await this.#using(attachment, client.command(value), (process) => {
         const ended = () =>
           process.ended.then((error) => (error === null ? ACKNOWLEDGED : unknown(shortened(error, 300))));
-        // Let the timeout double only once. `#write` doubles it to limit leaked server connections. Here each write has
-        // its own process, and the connection closes when that process exits.
+        // Cap the timeout at twice its initial value. The longer timeouts in `#write` serve to limit leaked
+        // connections. This client leaks none, because each write has its own process.
         this.#writeTimeouts = Math.min(this.#writeTimeouts, 1);
         return this.#write(process, ended, value);
       });

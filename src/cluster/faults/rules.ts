@@ -56,8 +56,8 @@ export function partitionRules(
 }
 
 /**
- * Returns the nftables rules for packet loss. A delay fault may be active too, and sends packets across a second bridge
- * (see delay.ts). The rules skip packets that arrive from the other bridge, so that loss is applied only once.
+ * Returns the nftables rules for packet loss. During a delay fault, a packet crosses two bridges (see delay.ts), and
+ * meets these rules on both. The `iifname` test skips the second crossing, so that loss is applied only once.
  */
 export const lossRules = (percent: number): string[] =>
   byDirection('both', (near, far) => [
@@ -70,9 +70,10 @@ const addElements = (id: string, set: string, elements: readonly string[]): stri
   elements.length === 0 ? '' : `add element ${tableOf(id)} ${set} { ${[...new Set(elements)].join(', ')} }\n`;
 
 /**
- * Returns the nftables script that creates a fault's table. A new fault is verified by counting the test packets that
- * its table drops, so an older fault must not drop them first. Give each new table a higher `order`, which makes it see
- * packets before the older tables do.
+ * Returns the nftables script that creates a fault's table. Tables with a higher `order` see packets first.
+ *
+ * Give each new table the highest `order`. A fault is verified by counting the test packets that its table drops, so an
+ * older fault must not drop them first.
  */
 export function createTable(id: string, order: number, rules: readonly string[], flows: readonly Flow[] = []): string {
   const elements = flows.map(({ from, to }) => `${from.address} . ${from.port} . ${to.address} . ${to.port}`);

@@ -17,8 +17,8 @@ export interface FileBackup {
   /** Prints the rest of the backup: what `load` needs besides the files. `{state}` is the STATE from `hold`. */
   readonly rest: Command;
   /**
-   * The data locations that restic skips, because the `rest` command saves them. `survey` labels each location with a
-   * role, such as `wal`, and this list holds those labels.
+   * The data locations that restic skips, because the `rest` command saves them. Each is named by the role that
+   * `survey` prints for it, such as `wal`.
    */
   readonly exceptRoles: readonly string[];
   /** The top-level entries to skip in each location, keyed by the location's role. */
@@ -66,9 +66,9 @@ export interface BackupProfile {
   /** Loads the output of `save` onto new volumes, at the `{locations}` that the survey reported. */
   readonly load: Command;
   /**
-   * Normally a restore loads the first member, and the others copy the data from it. Set this if they cannot. `load`
-   * then runs for each member, and all members start together. `load` gets two more placeholders: `{members}` has the
-   * pod names, and `{token}` identifies the restore.
+   * True if `load` must run for each member, because the members cannot copy the restored data from the first member.
+   * All members then start together. `load` gets two more placeholders: `{members}` has the pod names, and `{token}`
+   * identifies the restore.
    */
   readonly loadsEveryMember?: boolean;
   /**

@@ -175,9 +175,10 @@ export class SetTable {
   }
 
   /**
-   * Builds the snapshot of a namespace that diagnoses read. The StatefulSets are copied to avoid a memory leak. A
-   * WeakMap in check/target.ts keeps a World alive for as long as its StatefulSet objects live, and the originals stay
-   * in the cluster cache.
+   * Builds the snapshot of a namespace for diagnoses.
+   *
+   * The StatefulSets are copied to avoid a memory leak. check/target.ts uses them as keys of a WeakMap whose values
+   * refer to the World. The originals stay in the cluster cache, so they would keep the World alive.
    */
   #worldOf(namespace: string): World {
     const observed = observedIn([namespace], this.#sources);

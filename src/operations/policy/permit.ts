@@ -62,8 +62,8 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
       if (kept === undefined) return { events: [about(name, progress.MemberRemoved(params))] };
       return { permit: kept, waitingFor: progress.MemberStillCounted(params), events: [] };
     }
-    // The replica count may have been lowered while this member held the permit for a restart. Release the permit once
-    // the member is Ready again, so that it is not removed ahead of higher ordinals.
+    // A scale-down may have begun while this member held the permit for a restart. Keeping the permit would let the
+    // member be removed ahead of higher ordinals. So release it once the member is Ready, unless it is next to go.
     const isNext =
       surplus === facts.condemned[0] && (surplus.metadata.uid === permit.uid || !stillDown(permit, snapshot));
     if (!isTerminating(surplus) && !isNext && isReady(surplus)) return RELEASED;
@@ -87,8 +87,8 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
 function isStillValid({ member: name, reason, since }: Permit, { facts, now }: PolicySnapshot): boolean {
   const isRecent = now - parseTime(since) <= APPROVAL_EXPIRES_MS;
   if (reason === 'Stop' || (reason === 'LetGo' && isRecent)) return isRecent;
-  // From here on, the permit is for a rollout, a scale-down or an old override (`LetGo`). It stays valid only if this
-  // member is the next to be updated. The member must therefore pass the safety checks again in these cases:
+  // Any other permit stays valid only while the StatefulSet controller is about to update this member. It lapses in
+  // these cases, and the member must then pass the safety checks again:
   // - The scale-down was cancelled, or the update was undone.
   // - The policy controller stopped before lowering the partition.
   // - Other members now come first.

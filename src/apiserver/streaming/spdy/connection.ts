@@ -15,9 +15,9 @@ interface SpdyOptions {
 /**
  * A SPDY/3.1 connection over any byte stream. Kubernetes clients speak SPDY after an HTTP upgrade.
  *
- * Incoming flow-control window updates are ignored, because Kubernetes clients (moby/spdystream) never send them. The
- * only backpressure is the transport's, so one slow reader blocks all streams, as in upstream. Outgoing window updates
- * are still sent, for peers that use another SPDY library.
+ * Writes do not wait for the peer's flow-control window, because Kubernetes clients (moby/spdystream) never send window
+ * updates. The only backpressure is the transport's, so one slow reader blocks all streams, as in upstream. We still
+ * send window updates, for peers that use another SPDY library.
  */
 export class SpdyConnection implements StreamOwner {
   /** Resolves when the transport is closed, for whatever reason. */

@@ -53,14 +53,12 @@ type State = 'header' | 'meta' | 'more-map' | 'map' | 'data' | 'padding' | 'over
 export class TarReader {
   readonly #sink: TarSink;
   #state: State = 'header';
-  /** Input that is buffered until a block is complete. The `meta` state waits for a whole metadata entry instead. */
+  /** Buffered input: an incomplete block or, in the `meta` state, an incomplete metadata entry. */
   #held: Buffer[] = [];
   #heldLength = 0;
-  /**
-   * `#left` counts the unread bytes of the current entry's data. `#padding` counts the padding bytes that follow the
-   * data.
-   */
+  /** The number of unread bytes in the current entry's data or, in the `padding` state, in its padding. */
   #left = 0;
+  /** The number of padding bytes after the current entry's data. */
   #padding = 0;
   #metaType = '';
   #pax: Pax = noPax();

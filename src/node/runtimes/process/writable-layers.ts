@@ -30,8 +30,8 @@ export function overlayOptionsIn(directory: string, support: Support): string | 
   const works = (options: string): boolean => {
     const trial = mkdtempSync(join(directory, 'trial-'));
     for (const name of ['u', 'w']) mkdirSync(join(trial, name));
-    // Try to mount an overlay whose lower directory, `trial`, contains its upper directory. Containers need this
-    // nesting to work when their lower directory is the host's `/`.
+    // Put the test overlay's upper directory inside its lower directory (`trial`). Real containers can have the same
+    // layout, because the host's `/` may be their lower directory.
     const overlay: Step = ['overlay', '0', '/', options, 0, '', [trial]];
     const failure = tryOut([...namespacesFor(support), ['chdir', trial], ['stage', trial], overlay]);
     removeTreeSync(trial);

@@ -30,8 +30,8 @@ export async function joinStatefulSet({ context, target }: DatabaseRun): Promise
 }
 
 /**
- * Creates a ReplicaSet that adopts the loaded pod. A ReplicaSet created by the Deployment would start a second, empty
- * pod, so the Deployment is created only afterwards, and adopts this ReplicaSet.
+ * Creates a ReplicaSet that adopts the loaded pod. The Deployment is created afterwards, and adopts this ReplicaSet. If
+ * the Deployment came first, it would create its own ReplicaSet and start a second, empty pod.
  */
 export async function joinReplicaSet(run: DatabaseRun): Promise<void> {
   const { context, target } = run;

@@ -28,8 +28,8 @@ export const needsApi = (profile: DataProfile | undefined): boolean => profile?.
  * The NetworkPolicies of a restore test. The test's pods can reach each other and DNS, and the API server if the
  * database needs it.
  *
- * The mover pods that fill the volumes may connect anywhere. Connections from the test's pods to a mover are blocked.
- * probe.ts tries one to find out whether the cluster enforces the policies.
+ * The mover pods that fill the volumes may connect anywhere, but the test's pods may not connect to them. probe.ts
+ * attempts such a forbidden connection to find out whether the cluster enforces the policies.
  */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };

@@ -24,10 +24,10 @@ import { expectInSecret } from './steps.ts';
 const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberStateUnknown', 'StopUnknown'];
 
 /**
- * Returns the login that the safety checks must use during the rotation, or undefined if their usual login still works.
- * They usually take the administrator's password from the container's environment, which holds the old password until
- * the pod restarts. Some databases reject the old password as soon as it is changed, so the checks then need the new
- * one.
+ * Returns a login with the new password for the safety checks, or undefined if their usual login still works.
+ *
+ * The checks usually read the administrator's password from the container's environment. That holds the old password
+ * until the pod restarts, but some databases reject the old password as soon as it is changed.
  */
 export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
   isAdmin && ENGINES.get(profile)?.overlap === 'none'

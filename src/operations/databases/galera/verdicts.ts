@@ -20,9 +20,11 @@ function lagsBehind(node: Node, [first, ...others]: readonly Node[]): boolean {
 }
 
 /**
- * Groups the members by primary component, Galera's term for a group that has a quorum. Members of one component report
- * the same history UUID and view ID. However, two members that were bootstrapped separately can also match on both.
- * `wsrep_local_index` tells the cases apart: it is unique within a component, but those two members would share it.
+ * Groups the members by primary component, Galera's term for a group that has a quorum.
+ *
+ * Members of one component have the same history UUID and view ID, and each has a different `wsrep_local_index`. The
+ * index is compared to catch two members that were bootstrapped separately. They can have the same UUID and view ID,
+ * but then they have the same index too.
  */
 function primaryComponents(nodes: readonly Node[]): readonly (readonly Node[])[] {
   const components: Node[][] = [];
@@ -84,9 +86,9 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const others = synced.filter((each) => each !== node);
   const voters = component[0]?.server?.size ?? null;
   const members = Math.max(pods, voters ?? 0);
-  // If the primary component has at most half of the pods, a non-Primary member may hold transactions that the
-  // component lacks. Comparing sequence numbers cannot rule that out: a component that never got transaction 101 gives
-  // that number to its own next transaction.
+  // If the primary component has at most half of the pods, a member outside it may hold transactions that it lacks.
+  // Sequence numbers can hide this. Suppose that only the outside member has transaction 101. The component gives its
+  // own next transaction the number 101 too, and both sides then look equal.
   const leftOut = state === 'non-Primary' && (voters ?? 0) <= pods / 2 ? galera.GaleraLeftOut({}) : null;
   const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =

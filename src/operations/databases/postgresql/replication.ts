@@ -74,10 +74,10 @@ export interface Server {
 }
 
 /**
- * Finds the server that each standby follows. The standby's primary_conninfo may just name a Service, so the standby is
- * instead paired with one of the WAL senders that the servers list.
+ * Finds the server that each standby follows, by looking for the standby in every server's pg_stat_replication. The
+ * standby's own primary_conninfo does not help, because it may name a Service.
  *
- * Senders are matched by address and by application name. Neither is fully reliable: a proxy hides the address, and
+ * Rows are matched by address and by application name. Neither is fully reliable: a proxy hides the address, and
  * several standbys can have the same name. The most reliable tests therefore come first.
  */
 export function sendersOf(
@@ -144,8 +144,8 @@ export const hazardsOf = (member: string, { slots, fsync, unarchived: segment, b
 });
 
 /**
- * Removes the `stalled` standbys from those that can acknowledge a commit, if commits use `remote_apply`. A standby
- * whose replay is paused or delayed cannot acknowledge such a commit in time.
+ * With `remote_apply`, a commit waits until standbys have replayed it. A standby whose replay is paused or delayed
+ * (`stalled`) cannot do that in time, so this function removes it from `commit.by`.
  */
 export const withoutStalled = (commit: Commit, row: Row | undefined, stalled: readonly Responses[]): Commit =>
   row?.waitsForApply

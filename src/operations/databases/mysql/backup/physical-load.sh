@@ -1,9 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new GTID
 # history, so that the members can replicate from each other.
-# The new history is a single transaction, marked as purged. It stands for the restored data, which is in no binary log.
-# If an empty replica joins later, it asks for that transaction and gets an error. With an empty history, the replica
-# would appear to be in sync while missing all the restored data.
+#
+# That history must not be empty. The restored data is in no binary log, so a new, empty replica would appear to be in
+# sync without it. The history therefore has one placeholder transaction, marked as purged. An empty replica asks for
+# that transaction, and gets an error.
 : >"$work/results"
 case $version in
   *MariaDB*)
