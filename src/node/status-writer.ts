@@ -51,8 +51,8 @@ export class StatusWriter {
   readonly #client: Client;
   readonly #clock: Clock;
   /**
-   * Whether to always write a deleted pod's final status before removing the pod. If false, as for simulated pods, that
-   * status is written only if the pod has a finalizer, whose controller may read it.
+   * Whether to write a deleted pod's final status before removing the pod. False for simulated pods. A pod with a
+   * finalizer gets its final status regardless, because the finalizer's controller may read it.
    */
   readonly #writesFinalStatus: boolean;
   readonly #standIn: boolean;
@@ -188,8 +188,8 @@ export class StatusWriter {
         // holding two equal objects in memory.
         entry.written = deepEqual(status, result.status) ? (result.status ?? null) : status;
         entry.revision = result.metadata.resourceVersion ?? '';
-        // Write the status again if another client updated the pod after this write. The watch event for that update
-        // can arrive before the response to this write.
+        // The response to this write races with the watch. If the watch has already delivered a newer version of the
+        // pod, another client may have overwritten our status. Check the status again on the next flush.
         if (Number(worker.pod.metadata.resourceVersion) > Number(entry.revision)) {
           entry.written = null;
           entry.dirty = true;

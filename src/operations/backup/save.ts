@@ -46,9 +46,8 @@ export interface SaveOrder {
    */
   readonly leaderRecords?: readonly KubeObject[];
   /**
-   * Set when backing up the data that a restore has replaced. These old claims and objects are then saved instead of
-   * the workload's current ones. The restore renamed the old claims, so `claims` maps their new names to their original
-   * names.
+   * The old claims and objects that a restore has replaced. If given, they are backed up instead of the workload's
+   * current ones. `claims` maps the name under which each old claim is kept to the name that the workload used.
    */
   readonly kept?: { readonly claims: ReadonlyMap<string, string>; readonly objects: readonly KubeObject[] } | undefined;
   /**

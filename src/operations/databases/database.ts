@@ -97,11 +97,11 @@ export interface DirectorySettings {
   /** Matches a configuration file. */
   readonly file?: RegExp;
   /**
-   * Whether environment variables or configuration files take precedence:
-   * - Unset: the variables do.
-   * - `file-first`: the files do.
-   * - `file-only`: if a file is mounted, the variables and the image's defaults are ignored. This is for images that
-   *   use them solely to generate a configuration file when none is mounted.
+   * Decides between a path in an environment variable and a path in a configuration file:
+   * - Unset: the variable wins.
+   * - `file-first`: the file wins.
+   * - `file-only`: once a file is mounted, the variables and the image's defaults are ignored. Use this for an image
+   *   that turns its variables into a configuration file, but skips that step if the user mounts one.
    */
   readonly precedence?: 'file-first' | 'file-only';
 }

@@ -78,16 +78,17 @@ function recordAfter(
       const { run: lastRun, ...lost } = known.lost;
       if (lastRun === undefined) return known;
       if (loss !== null) return { ...known, lost: { ...lost, run } };
-      // The leader lost data earlier, but its position has now caught up. Recovering the data would have taken a
-      // restart. If `run` is unchanged, there was no restart, and only new writes moved the position. Keep the loss.
+      // The leader lost data earlier, but no longer appears to be behind. Either the data was recovered, or new writes
+      // are hiding the loss. A recovery needs a restart. So if the same container is still running (`run`), keep the
+      // loss on record.
       if (lastRun === run) return { ...known, lost };
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
   }
   const { id, position, items } = identity;
   return {
-    // Carry over `survivors` (see `withLossAccepted`). Keep even the members that are down or scaled away, because they
-    // may come back on the same claim.
+    // `survivors` names the members that may still have data that the leader lost (see `withLossAccepted`). Keep the
+    // whole list, because a member that is down or scaled away may come back on the same claim.
     ...(known?.survivors && { survivors: known.survivors }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
     setUid: sets.filter((set) => ordinalIn(set, member) >= 0).map(lastingUid)[0] ?? '',

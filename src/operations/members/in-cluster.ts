@@ -9,11 +9,11 @@ import { PROFILES } from '../databases/index.ts';
 import { DATA_PROFILES, type DataProfile, profileOf } from '../databases/profile.ts';
 
 /**
- * Returns the cluster's DataProfiles, followed by the built-in profiles. If listing fails with 404 (no CRD) or 403,
- * returns only the built-in profiles. Other errors are thrown, because ignoring them would leave members unqueried.
+ * Returns the cluster's DataProfiles, followed by the built-in profiles. A 404 (no CRD) or 403 is taken to mean that
+ * the cluster has no DataProfiles. Other errors are thrown, or members that need a custom profile would silently go
+ * unqueried.
  *
- * With `strictly`, a 403 is thrown too. A 403 can be temporary: an API server that has just started returns it to every
- * client.
+ * Pass `strictly` to throw on a 403 too. An API server that has just started can briefly return 403 to every client.
  */
 export async function profilesIn(client: Client, { strictly = false } = {}): Promise<readonly DataProfile[]> {
   const meansNone = strictly ? [404] : [403, 404];

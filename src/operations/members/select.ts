@@ -41,9 +41,9 @@ export function containerFor(
 }
 
 /**
- * Chooses a StatefulSet's profile from its annotation, or else from its container images. To avoid matching a sidecar,
- * only containers that mount the set's claims are considered, if there are any. Pass `containerName` to consider that
- * container instead.
+ * Chooses a StatefulSet's profile from its annotation, or else from a container's image. `containerName` says which
+ * container to look at. By default, it looks at the containers that mount the set's claims, to avoid matching a
+ * sidecar. If no container qualifies, it looks at all of them.
  */
 export function profileFor(
   set: StatefulSet,

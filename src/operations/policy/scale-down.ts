@@ -70,10 +70,10 @@ export function scaleDown(snapshot: PolicySnapshot, state: PermitState, given: D
 }
 
 /**
- * Returns two counts for deciding whether `name` is still a voter:
- * - `voters`: the number of voters that the remaining members report.
- * - `others`: the number of other pods that could be voters. This excludes unresponsive pods that are also being scaled
- *   away, because they may already have left the membership.
+ * Returns two counts. If `voters` exceeds `others`, the extra voter may be the member `name`.
+ * - `voters`: the size of the voting membership, as reported by the members that stay.
+ * - `others`: the number of pods besides `name`. A pod that is also being scaled away counts only if it responds,
+ *   because otherwise it may already have left the membership.
  */
 function votersOf(name: string, snapshot: PolicySnapshot) {
   const { facts, data, profile } = snapshot;
@@ -101,8 +101,8 @@ function removeVoter(name: string, snapshot: PolicySnapshot, removing: Decision)
   const found = votersOf(name, snapshot);
   if (found === null) return null;
   const { voters, others } = found;
-  // Treat any drop in the voter count as proof of the removal. The count may never fall to the number of pods, because
-  // the membership can still list voters that were deleted earlier.
+  // The voter has been removed once the count is lower than it was before the first attempt. Waiting for the count to
+  // match the number of pods could take forever, because the membership may list voters whose pods are long gone.
   const before = removing.permit?.voters ?? voters;
   // A learner is not among the voters, but stays in the member list until it is removed.
   const isLearner = reportOf(name, snapshot)?.learner === true;
@@ -159,8 +159,8 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
     // leader themselves.
     if (!data.votes) return gate.LeaderCannotLeave({ candidate: allMembers(snapshot)[0]?.name ?? '' });
   }
-  // If the profile has a `leave` command, the member is removed from the membership before it stops, which lowers the
-  // quorum. `removeVoter` checks that new quorum, so `whyNeeded`, which uses the current quorum, is skipped.
+  // `whyNeeded` checks the quorum of the current membership. That is the wrong quorum if the profile has a `leave`
+  // command, because the membership then shrinks before the member stops. `removeVoter` checks that case.
   const needed = profile.leave === undefined ? whyNeeded(pod, data, snapshot.spec.maxLag) : null;
   return needed ?? departureGate(pod, data, snapshot);
 }

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * Some containers use the host's files instead of an image. They do not get host mounts of these types:
+ * File system types that are left out when a container runs on the host's files instead of an image:
  * - file systems that hold no binaries;
  * - kernel file systems, which a container mounts itself;
  * - network file systems, where an unreachable server would block every container start.
@@ -40,7 +40,7 @@ export function parseMounts(mountinfo: string): HostMount[] {
       String.fromCharCode(Number.parseInt(octal, 8)),
     );
     const type = words[separator + 1]!;
-    // A later mount on the same path hides earlier ones.
+    // `found` is keyed by path, because a later mount on the same path hides earlier ones.
     const files = type === 'overlay' ? isUnder(path, SYSTEM) : !NOT_FILES.has(type) && !type.startsWith('fuse');
     found.set(path, { path, files });
   }

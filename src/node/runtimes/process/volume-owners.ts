@@ -19,9 +19,10 @@ function hasFilesOf(folder: string, uid: number): boolean {
 /**
  * Gives a rootless container ownership of its files in volumes.
  *
- * The UID that a container runs as maps to the host user that runs Perdure. All other UIDs map to subordinate IDs
- * (subuid(5)). So if a root init container runs `chown -R 1001 /data`, the files go to a subordinate ID. A later
- * container that runs as 1001 would not own them, so this function transfers them to Perdure's user.
+ * Each container has its own UID mapping. The UID that it runs as maps to Perdure's user on the host, and all other
+ * UIDs map to subordinate IDs (subuid(5)). For example:
+ * 1. An init container runs `chown -R 1001 /data` as root. On the host, the files now belong to a subordinate ID.
+ * 2. The main container runs as 1001. On the host, that is Perdure's user, so the files must be transferred to it.
  */
 export async function takeVolumes(
   mounts: readonly MountSpec[],
@@ -32,7 +33,7 @@ export async function takeVolumes(
   if (hostUid === null) return;
   for (const { hostPath, layers, readOnly } of mounts)
     if (layers === undefined && !readOnly && hasFilesOf(hostPath, hostUid))
-      // Change the files' owner from `uid + 1` to 0, and their group from `gid + 1` to 0. In the user namespace where
-      // this runs, 0 is Perdure's user and n + 1 is container ID n (`linesOfAll` in other-users.ts).
+      // The arguments are the old and new owner, then the old and new group. The command runs in a user namespace where
+      // Perdure's user is 0, and container IDs are shifted up by one (`linesOfAll` in other-users.ts).
       await onFilesOfOthers(['pass', hostPath, uid + 1, 0, gid + 1, 0]);
 }

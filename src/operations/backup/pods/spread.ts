@@ -54,7 +54,8 @@ export function spreadLike({ spec: { template } }: StatefulSet, { key, workloads
   }));
   const isPlaced =
     topologySpreadConstraints.length > 0 || (affinity.podAffinity ?? affinity.podAntiAffinity) !== undefined;
-  // Keep the original required rules too, because they may also select the running pods of other workloads.
+  // `movedAll` rewrites the rules to select helper pods instead of members. Keep the original required anti-affinity
+  // rules as well, because they may also select the running pods of other workloads.
   const podAntiAffinity = isPlaced
     ? movedAll(affinity.podAntiAffinity, affinity.podAntiAffinity?.[REQUIRED])
     : { preferredDuringSchedulingIgnoredDuringExecution: defaults };

@@ -42,8 +42,9 @@ export async function inheritedFrom(
 }
 
 /**
- * Records the workload's UID and replica count in the journal, before the workload is stopped. An interrupted run may
- * have left such a record. It is overwritten only if the original workload is scaled above zero.
+ * Backs up the running database, and records the workload's UID and replica count in the journal for a rollback. An
+ * interrupted run may already have stopped or replaced the workload. In that case the earlier record is kept, because
+ * it describes the original.
  */
 async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   const { context, journal, undoes } = run;

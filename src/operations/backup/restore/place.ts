@@ -147,8 +147,9 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
 }
 
 /**
- * Creates the namespace, the restore's journal, and all objects that the pods need. While the old workload is still
- * running, pass the scope `missing`, which creates only the missing objects that loading the data may need.
+ * Creates the namespace, the restore's journal, and all objects that the pods need.
+ * @param scope pass `missing` while the old workload is still running. Existing objects are then left unchanged.
+ * Objects that would affect the running pods, such as Services, are not created yet.
  */
 export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promise<void> {
   const { context, target, journal } = run;

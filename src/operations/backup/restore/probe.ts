@@ -50,9 +50,8 @@ export async function tryLink(context: Pick<Context, 'clock' | 'signal'>, link: 
 }
 
 /**
- * Tests the NetworkPolicy by connecting from one helper pod (a mover) to another. Both pods start with `MOVER_LABEL`,
- * so the policy allows the connection. The test then removes the label from the client pod, which should block the
- * connection.
+ * Tests the NetworkPolicy by connecting from one helper pod (a mover) to another. The policy allows this connection
+ * while both pods have `MOVER_LABEL`. Removing the label from the client pod should therefore block it.
  */
 export async function probeEnforcement(run: Run): Promise<Enforcement> {
   const { context, target, journal } = run;

@@ -15,8 +15,8 @@ export interface ReleaseRules {
   /** The previous upgrade must be finalized before the next can start. */
   readonly needsOwnFormat?: boolean;
   /**
-   * Upgrading to `series` or later requires every member to report its data format. If a member reports none, the
-   * upgrade is refused with `advice`. For example, Kafka 4 requires KRaft rather than ZooKeeper.
+   * Refuses an upgrade to `series` or later if a member reports no data format. `advice` is added to the refusal. For
+   * example, a Kafka broker that reports no format may still use ZooKeeper, which Kafka 4 does not support.
    */
   readonly formatSince?: { readonly series: string; readonly advice: string };
   /** Whether even a patch upgrade is irreversible. */

@@ -42,8 +42,8 @@ export interface Server {
   readonly directory: string;
   readonly readOnly: boolean;
   /**
-   * The cause of blocked writes, other than the `read_only` setting. A global read lock is detected only once a
-   * statement has waited for the lock.
+   * What blocks writes, such as `innodb_read_only` or a global read lock. The `read_only` setting is reported in
+   * `readOnly` instead. A lock is reported only once a statement has waited MAX_STALL_MS for it.
    */
   readonly frozenBy: string | undefined;
   readonly galera: boolean;

@@ -30,9 +30,8 @@ export async function installProfiles(world: World, own: readonly Manifest[]): P
   // Give each image only to the first profile that lists it. Otherwise the profiles' names would decide which one is
   // used, and a built-in profile could win over the user's.
   const taken = new Set<string>();
-  // Some built-in profiles share an image, such as those for Redis and Redis Cluster. The more specific one has a
-  // `matches` function, which cannot be stored in a DataProfile. Install it last, so that the general profile gets the
-  // image.
+  // Redis and Redis Cluster share an image, and only the latter's `matches` function tells them apart. A DataProfile
+  // cannot store a function. So install profiles with `matches` last, and let the general profile take the image.
   for (const profile of profiles.toSorted((a, b) => Number('matches' in a) - Number('matches' in b))) {
     const spec = { ...standInFor(profile), images: profile.images.filter((image) => !taken.has(image)) };
     for (const image of profile.images) taken.add(image);

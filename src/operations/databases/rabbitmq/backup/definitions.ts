@@ -68,7 +68,10 @@ function withoutUnsetType(vhost: JsonRecord): JsonRecord {
   return { ...vhost, metadata };
 }
 
-/** Lists the default queue types that were not imported. An import may leave an existing virtual host unchanged. */
+/**
+ * Lists the virtual hosts that lack their saved default queue type after an import. This can happen to a virtual host
+ * that already existed, because an import may skip it.
+ */
 export const lostQueueTypes = (found: Definitions, wanted: Definitions): readonly string[] =>
   wanted.vhosts.flatMap((vhost) => {
     const type = queueTypeOf(vhost);

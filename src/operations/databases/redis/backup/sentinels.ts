@@ -29,9 +29,11 @@ function memberAt(host: string, heard: readonly Heard[]): string | undefined {
 }
 
 /**
- * Checks `master` against the Sentinels' announcements with the highest configuration epoch. The result is empty if a
- * majority of the Sentinels confirms `master`, or if there are no Sentinels. Otherwise the result is a refusal if a
- * Sentinel names another member, and a warning if none does.
+ * Checks that the Sentinels regard `master` as the master. Only announcements from the latest configuration epoch
+ * count. The first case that applies decides the result:
+ * 1. A majority of the Sentinels names `master`, or there are no Sentinels: an empty result.
+ * 2. A Sentinel names another member: a refusal.
+ * 3. Anything else: a warning.
  */
 export function judgeMaster(master: string, heard: readonly Heard[]): { refusal?: string; warning?: string } {
   const hellos = heard
