@@ -6,8 +6,8 @@ const KIBIBYTE = 1024;
 /** Project IDs are 32-bit. */
 const NUMBERS = 2 ** 32;
 /**
- * How far the size that statfs reports may differ from the quota, due to rounding to blocks. `limit` compares the two
- * because a quota tool can succeed without setting any limit.
+ * A quota tool can succeed without setting any limit, so `limit` verifies the quota with statfs. This tolerance allows
+ * for statfs rounding the size to blocks.
  */
 const ROUNDING_BYTES = 64 * KIBIBYTE;
 

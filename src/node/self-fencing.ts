@@ -10,9 +10,9 @@ const LEASE_MS = 40_000;
 /** After the Lease expires, stateful pods get this fraction of its duration to stop. The runtime then kills them. */
 const STOP_PART = 0.25;
 /**
- * The fencing deadline, in Lease durations after the last renewal. The node advertises this deadline in its Lease, as a
- * promise that its stateful pods will have stopped by then. It covers the Lease duration itself, the pods' grace period
- * (STOP_PART), and time for the runtime to kill them.
+ * The fencing deadline, as a multiple of the Lease duration. The node promises in its Lease that its stateful pods will
+ * have stopped this long after the last renewal. By default that is 60 s: 40 s for the Lease to expire, 10 s for the
+ * pods to stop (STOP_PART), and 10 s for the runtime to kill them.
  */
 const PROMISE_LEASES = 1.5;
 

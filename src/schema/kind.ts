@@ -132,9 +132,12 @@ export interface KindDefinition {
   readonly unconditionalUpdate?: boolean;
   readonly createOnUpdate?: boolean;
   /**
-   * Upstream validates an update's metadata in generic code, and most kinds then validate it again. To report the same
-   * errors, list the checks that this kind repeats: `change` for the update rules, and `itself` for the create rules.
-   * The default is both, which fits a kind whose update validation calls its create validation.
+   * The metadata checks to repeat on an update. Upstream validates metadata once in generic code, and for most kinds
+   * again in the kind's own code. We do the same, so that the errors match.
+   * - `change` compares the new metadata with the old.
+   * - `itself` validates the new metadata alone, as on a create.
+   *
+   * The default is both. That fits a kind whose update validation calls its create validation.
    */
   readonly metadataOnUpdate?: readonly ('change' | 'itself')[];
   /** If true, finalizer names need no domain prefix, as on custom resources. */

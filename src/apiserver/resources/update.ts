@@ -62,9 +62,9 @@ export function update(core: Core, call: Call, body: Body): Promise<Answer> {
 }
 
 /**
- * Whether the request is a status update whose `part` is the stored value itself (`===`), not a copy. This happens when
- * an in-process controller reads an object and sends it back with a new status. Such a part needs no decoding or
- * defaulting, because a status update changes only the status.
+ * Whether a status update carries the stored spec or metadata itself (`===`), instead of a copy. This happens when an
+ * in-process controller reads an object and sends it back with a new status. The reused part needs no decoding or
+ * defaulting, because only the status changes.
  */
 function sendsBack(
   part: 'spec' | 'metadata',
@@ -167,9 +167,8 @@ async function changeOnce(
 }
 
 /**
- * Throws Conflict if the request's object has a different UID from the stored object. A PUT uses this check, because it
- * treats the UID as a precondition. In a patch of the object, a changed UID is reported by validation instead, as a
- * change to an immutable field.
+ * Enforces the UID in a PUT's body as a precondition. Throws Conflict if the stored object has another UID. A patch
+ * that changes the object's UID fails in validation instead, because the field is immutable.
  */
 export function checkUid({ kind, namespace, name }: Call, draft: Draft, live: KubeObject): void {
   const uid: string | undefined = draft.metadata.uid;

@@ -157,9 +157,10 @@ class JobController {
   }
 
   /**
-   * Keeps pods from being counted twice after a restart. The cache can then be arbitrarily stale, and show a tracking
-   * finalizer on a pod that the previous controller instance has already counted. So on the first pass over a Job, this
-   * method rereads the terminated pods from the API server, and notes which have lost the finalizer.
+   * Rereads a Job's terminated pods from the API server, and notes which have lost their tracking finalizer.
+   *
+   * After a controller restart, the cache can be arbitrarily stale. It may still show the finalizer on a pod that the
+   * previous instance has counted. Without the reread, that pod would be counted twice.
    */
   async #firstSync(job: Job, open: readonly Pod[]): Promise<void> {
     const possiblyStale = open.filter((pod) => isTracked(pod) && (isFinished(pod) || isTerminating(pod)));

@@ -89,8 +89,9 @@ export interface ScheduleStatus {
   };
   readonly verifiedAt?: string;
   /**
-   * Keeps a request from triggering a backup twice. `annotation` is the last run-now value that was handled. `rollout`
-   * is the revision of the last rollout that waited for a backup.
+   * The requests that have already triggered a backup, so that they do not trigger another:
+   * - `annotation` is the last value of `RUN_NOW_ANNOTATION`.
+   * - `rollout` is the revision of the last rollout that waited for a backup.
    */
   readonly handled?: { readonly annotation?: string; readonly rollout?: string };
   readonly conditions?: PolicyStatus['conditions'];

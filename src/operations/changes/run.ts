@@ -34,8 +34,8 @@ export interface Change {
    */
   readonly isRepair?: boolean;
   /**
-   * True if the command can undo an interrupted change, as an upgrade back to the old image does. It is then treated
-   * like a repair, unless it just repeats the interrupted command line.
+   * True if the command can undo an interrupted change, for example by upgrading back to the old image. This has the
+   * effect of `isRepair`, but only if the command line differs from the interrupted one.
    */
   readonly mayUndo?: boolean;
   /** True if `plan` refuses a database with an unhealthy member. Such a member gets a few seconds to recover first. */

@@ -32,10 +32,10 @@ const reportedBy = (profile: DataProfile): readonly SafetyFact[] =>
   profile.reports ?? SAFETY_FACTS.filter((name) => declares(profile, DECLARED_BY[name]));
 
 /**
- * Returns the safety facts that are missing from a profile. Most profiles should report all of `SAFETY_FACTS`. Two
- * kinds of database need only `identity` and `writes`, because they provide other evidence of safety:
- * - A database with `verdicts` judges its members' health itself.
- * - A quorum-based database (`votes`) is judged by its members' log positions.
+ * Returns the safety facts that a profile should report, but does not. Most profiles should report all of
+ * `SAFETY_FACTS`. `identity` and `writes` are enough in two cases:
+ * - The database judges its members' health itself (`profile.verdicts`).
+ * - The database uses a quorum (`profile.votes`), so its members can be judged by their log positions.
  */
 export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts[]): readonly SafetyFact[] {
   const expected = profile.verdicts === true || profile.votes ? (['identity', 'writes'] as const) : SAFETY_FACTS;
@@ -45,8 +45,8 @@ export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts
 
 function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
   if (verdicts === true && name !== 'link' && name !== 'commit') return true;
-  // `soleCopies` is the data that no other member has. The leader of a database without a quorum need not report it:
-  // the log positions already show which data the followers lack, and such a leader is never removed.
+  // Unless the database uses a quorum, its leader need not report the data that only it has. The log positions already
+  // show what the followers lack, and such a leader is never removed.
   if (name === 'soleCopies') return role !== 'leader' || votes;
   if (name === 'link') return role !== 'leader';
   return (name !== 'writes' && name !== 'commit') || (role !== 'follower' && learner !== true);
@@ -60,9 +60,8 @@ function unlessIncomplete(report: Report, { requires = [] }: DataProfile): Repor
 }
 
 /**
- * Raises a connected follower's received position to its applied position, if that is higher. A PostgreSQL standby that
- * has just connected needs this correction: until the leader's next write, the standby reports the start of a WAL
- * segment as its received position.
+ * Corrects a connected follower that reports less log received than applied. PostgreSQL does this after a standby
+ * connects. Until the leader's next write, the standby gives the start of a WAL segment as its received position.
  */
 function withAppliedReceived(report: Report): Report {
   const { received, applied, link } = report;

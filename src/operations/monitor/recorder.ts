@@ -17,8 +17,8 @@ export interface PodSample {
   readonly uid: string;
   readonly revision: string;
   /**
-   * When the pod became Ready, which may be before recording began. The history view uses this time to fill in that
-   * earlier period. It is stored in the sample because the pod may be deleted later.
+   * When the pod became Ready. With this time, the history view can show the pod as Ready even before recording began.
+   * The sample keeps a copy, because the pod may be deleted later.
    */
   readonly readySinceMs?: number;
 }

@@ -45,10 +45,7 @@ export type Verdict =
 const ALLOWED: Verdict = { kind: 'allowed' };
 const refused = (why: Reason): Verdict => ({ kind: 'refused', why });
 
-/**
- * Whether a pod is already out of service. Such a pod may be stopped without waiting for the permit, which otherwise
- * limits disruptions to one member at a time.
- */
+/** Whether a pod is already out of service. Such a pod may be stopped even while another member holds the permit. */
 function isBroken(pod: Pod, snapshot: ObjectSnapshot & Partial<PolicySnapshot>): boolean {
   const { facts, data = null } = snapshot;
   const isPreparing = isPrepared(pod, snapshot) && responds(reportOf(pod.metadata.name ?? '', { data }));
@@ -159,9 +156,8 @@ export function judgeWithoutQuery(
   const own = permitOf(pod, snapshot);
   if (own?.reason === 'LetGo' && !isTerminating(pod)) return ALLOWED;
   const down = facts.condemned.includes(pod) ? undefined : otherUnavailable(pod, snapshot);
-  // Allow the stop if the policy controller has just granted this pod the permit, because the controller has already
-  // queried the members. A `Stop` permit is not enough. It comes from an earlier eviction attempt, and each attempt
-  // must be judged again.
+  // Trust a recent permit from the policy controller, which queried the members before granting it. Do not trust a
+  // `Stop` permit: it was granted to an earlier eviction attempt, and each attempt must be judged again.
   if (own !== undefined && own.reason !== 'Stop' && !force && !isStale(own, snapshot) && down === undefined)
     return ALLOWED;
   if (isBroken(pod, snapshot)) {

@@ -107,9 +107,9 @@ export class VirtualClock implements Clock {
         this.#running = false;
         settle();
       };
-      // All promise callbacks of one event must run before the next event. The next event is therefore scheduled with a
-      // nextTick from inside a microtask: Node.js runs such a tick only once the microtask queue is empty. The event
-      // loop does not advance meanwhile, so no real I/O or timer can run between two events.
+      // Wait for all of an event's promise callbacks before running the next event. To do so, queue a microtask that
+      // calls nextTick. Node.js runs that tick once the microtask queue is empty. The event loop does not advance
+      // meanwhile, so no real I/O or timer can run between two events.
       const tick = (): void => nextTick(step);
       const settled = Promise.resolve();
       const afterMicrotasks = (): void => {

@@ -83,9 +83,11 @@ export async function rollBack(context: Context, target: Target, { token, create
 }
 
 /**
- * Starts looking for restore tests of this StatefulSet that were killed, and returns a function that deletes their
- * namespaces. A running test keeps updating its journal ConfigMap. A test counts as killed if its journal stays
- * unchanged for `SILENCE_MS`. The returned function waits for the rest of that period before it checks.
+ * Cleans up after restore tests of this StatefulSet that were killed. A running test keeps updating its journal
+ * ConfigMap, so a killed one is found in two steps:
+ * 1. This function reads each test's journal.
+ * 2. The returned function reads them again once `SILENCE_MS` has passed. It deletes the namespace of each test whose
+ *    journal is unchanged.
  */
 export async function watchAbandonedTests(context: Context, target: Target): Promise<() => Promise<void>> {
   const { client, clock } = context;

@@ -25,9 +25,9 @@ begin_snapshot() {
         echo "SET lock_wait_timeout = 1; FLUSH TABLES WITH READ LOCK; $measured UNLOCK TABLES; SET lock_wait_timeout = DEFAULT; $checked" ;;
   esac
 }
-# Prints how many account statements, such as GRANT, the server has run. The accounts are dumped before the snapshot
-# begins, and a log replay starts at the snapshot. A change in between would be in neither the dump nor the replay, so
-# `record_snapshot` checks that these counters have not moved.
+# Prints the server's counters of account statements, such as GRANT. `record_snapshot` checks that they have not moved.
+# This detects a race. The accounts are dumped before the snapshot begins, but a log replay starts at the snapshot. An
+# account change in between would be in neither the dump nor the replay.
 account_changes() { sql -e "SHOW GLOBAL STATUS WHERE Variable_name RLIKE '^Com_((create|alter|drop|rename)_(user|role)|grant|revoke|set_password)'"; }
 [ "$attempts" = plain ] || accounts_before=$(account_changes)
 record_snapshot() {

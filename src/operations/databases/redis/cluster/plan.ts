@@ -88,8 +88,9 @@ function spareIn({ nodes }: Cluster): Node | undefined {
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  // A leaving replica needs a replacement, unless the cluster normally runs without replicas. Such a cluster briefly
-  // has one during a scale-down, because Redis turns the leaving master into a replica once its last slot is gone.
+  // A leaving replica needs a replacement, unless the cluster normally runs without replicas. A cluster with exactly
+  // one replica counts as such. That is the state near the end of a scale-down: once the leaving master's last slot is
+  // gone, Redis turns it into a replica.
   const replicas = master.view.filter(({ masterId }) => masterId !== null);
   const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
   if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
@@ -105,8 +106,7 @@ export function nextToLeave(member: string, cluster: Cluster): Move | undefined 
   const { nodes } = cluster;
   const unserved = whyNotServed(nodes);
   const node = nodes.find(({ name }) => name === member);
-  // If the leaving member does not respond, its shard is unknown. It could belong to any master that lists a replica
-  // that did not respond.
+  // If the leaving member does not respond, its shard is unknown. Check every shard that has an unresponsive replica.
   const hasSilentReplica = (master: Node): boolean =>
     master.view.some(({ id, masterId }) => masterId === master.id && !nodes.some((each) => each.id === id));
   const masters = node === undefined ? mastersIn(nodes).filter(hasSilentReplica) : [masterOf(node, nodes) ?? []].flat();
@@ -131,13 +131,13 @@ export function nextToLeave(member: string, cluster: Cluster): Move | undefined 
   return orphan && smallest && replicate(orphan, smallest);
 }
 
-/**
- * The slot distribution before a scale-down, saved for an undo. `shard` and `slots` are the node IDs and slot count of
- * the leaving member's shard. `others` maps the ID of every other master to its slot count.
- */
+/** The slot distribution before a scale-down, saved for an undo. */
 export interface Layout {
+  /** The IDs of the nodes in the leaving member's shard. */
   readonly shard: readonly string[];
+  /** The number of slots in that shard. */
   readonly slots: number;
+  /** The slot count of every other master, by node ID. */
   readonly others: Readonly<Record<string, number>>;
 }
 
