@@ -135,12 +135,11 @@ export class WorkQueue {
       }
     };
     // Call `run` asynchronously, so that all watch events of one store commit are queued first and handled in one pass.
+    // - In real time (the clock has `isTurnOver`), wait for the next turn of the event loop. Under load, that batches
+    //   several commits.
+    // - In simulated time, use a microtask. After KEYS_PER_TURN keys, wait a turn so as not to starve the event loop.
     //
-    // A real-time clock has `isTurnOver`. With such a clock, wait for the next turn of the event loop. Under load, that
-    // batches several commits.
-    //
-    // With a simulated clock, use a microtask. A resolved promise is cheaper than `queueMicrotask`, which creates an
-    // async resource per call. Endless microtasks would starve the event loop, so yield after KEYS_PER_TURN keys.
+    // `SETTLED.then` is cheaper than `queueMicrotask`, which creates an async resource per call.
     if (this.#begun < KEYS_PER_TURN && clock.isTurnOver === undefined) void SETTLED.then(run);
     else clock.defer(run);
   }

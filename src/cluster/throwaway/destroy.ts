@@ -98,8 +98,8 @@ interface Sweep {
   /** The data directories that were removed. */
   readonly swept: readonly string[];
   /**
-   * The directories that could not be removed. They now belong to the process that ran this sweep, so later sweeps
-   * retry them only after that process has exited.
+   * The directories that could not be removed. The sweep has made this process their owner (`claimDead`). Sweeps skip
+   * clusters whose owner is alive, so there is no retry until this process exits.
    */
   readonly failed: readonly { readonly dataDir: string; readonly message: string }[];
 }

@@ -65,9 +65,9 @@ class Provisioner {
   readonly #attachments;
   readonly #recorder;
   /**
-   * Tracks the storage requested for each unbound claim, so that it does not leak if the claim is deleted. `known`
-   * means that a PersistentVolume may exist for the storage. In that case, cleanup is left to the reclaim policy.
-   * Otherwise `#syncClaim` deletes the storage.
+   * The storage requested from the backend for each unbound claim. If the claim is deleted before the storage has a
+   * PersistentVolume, `#syncClaim` deletes the storage so that it does not leak. `known` is set just before the
+   * PersistentVolume is created. From then on, cleanup is left to the reclaim policy.
    */
   readonly #requested = new Map<string, { readonly name: string; known: boolean }>();
 

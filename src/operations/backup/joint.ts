@@ -111,11 +111,12 @@ export const isPartner = ({ spec, status }: Backup): boolean =>
   status.partners?.some(({ name }) => name === spec.statefulSet) === true;
 
 /**
- * Returns the saved DataPolicy whose connection settings a restore uses. This is the StatefulSet's own policy, with the
- * first saved policy as a fallback.
+ * Returns the saved DataPolicy whose connection settings a restore uses. A StatefulSet without its own policy borrows
+ * the first one in the backup.
  *
- * There is no fallback for the StatefulSet that a joint backup is named after. Its restore runs the backup driver,
- * which must connect as it did during the backup. The policy of one MongoDB shard, for example, would be wrong.
+ * The first StatefulSet of a joint backup never borrows a policy. Its restore runs the backup driver, which must
+ * connect with the same settings as during the backup. A policy borrowed from a MongoDB shard, for example, would have
+ * the wrong settings.
  */
 export function policyOf(backup: Backup, manifests: readonly KubeObject[]): KubeObject | undefined {
   const policies = manifests.filter(({ kind }) => kind === 'DataPolicy');

@@ -73,8 +73,8 @@ const NO_LAGS: Lags = { received: null, applied: null };
 /**
  * Returns how far a member is behind the leader. An unknown lag is null.
  *
- * Without a leader, the lag is measured against the longest log of the latest term. That is less reliable: a follower
- * may appear to be ahead only because it was queried last.
+ * Without a leader, the member is compared with whichever member of the latest term has received the most. That is less
+ * reliable, because a member may appear to be ahead only because it was queried last.
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;

@@ -255,9 +255,9 @@ export class DataPolicies {
   }
 
   /**
-   * Returns the fraction of the idle interval to wait before the next idle query. Normally that is 1, but each policy
-   * starts with a different fraction, so that the policies do not all query at once. A policy keeps its initial
-   * fraction until its first idle query, even if its members are queried for other reasons before then.
+   * Returns the fraction of the idle interval to wait before the next idle query. Each policy waits a different
+   * fraction for its first idle query, so that the policies do not all query at once. After that, the fraction is 1.
+   * Queries made for other reasons, such as a rollout, leave the fraction unchanged.
    */
   #nextIdleShare(key: string, snapshot: ObjectSnapshot): number {
     const last = this.#queries.get(key);
@@ -293,8 +293,8 @@ const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration
   observedGeneration > 0 && observedGeneration !== generation;
 
 /**
- * Whether an update to a policy needs a reconciliation. Status changes normally do not, because the controller made
- * them itself. A changed pod UID in `permit` or `action` does, because it may come from the admission webhook.
+ * Whether an update to a policy needs a reconciliation. Most status changes are the controller's own writes, and are
+ * ignored. The admission webhook also writes `status.permit` and `status.action`, so a change to their pod UID counts.
  */
 const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||

@@ -199,8 +199,8 @@ export async function observeAll(client: Client, namespace: string): Promise<Obs
 }
 
 /**
- * Lists the events about nodes, which are recorded in the default namespace. A denied request is not reported, because
- * the subject's own events are listed separately.
+ * Lists the events about nodes, which are recorded in the default namespace. A failure is left out of `unseen`. It
+ * would mark all events as unread, even if those in the subject's namespace were read.
  */
 async function aboutNodes(client: Client): Promise<Listing> {
   const target = { ...EVENTS, namespace: 'default' };

@@ -107,8 +107,8 @@ function keyElement(keys: readonly KeyField[], item: object): string {
 }
 
 /**
- * Checks that a list item can be identified. Returns null if at least one key field is set or has a default. Otherwise
- * returns the names of all key fields.
+ * Returns the names of the list's key fields if the item lacks all of them, and so cannot be identified. Otherwise
+ * returns null. A key field with a default never counts as lacking.
  */
 export function missingKeys(type: ListType, item: Readonly<Record<string, unknown>>): readonly string[] | null {
   const present = (key: KeyField): boolean => keyValue(key, item) !== undefined;

@@ -23,9 +23,9 @@ export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): bo
   if (ready === undefined) return true;
   if (isReady(pod) || lostReadiness(pod)) return false;
   const { startTime } = pod.status as { readonly startTime?: string };
-  // Check that the condition still dates from the kubelet's first report. The kubelet stamps the conditions just before
-  // startTime, so the difference is then 0 or 1 second. A larger difference means that the clock jumped, and proves
-  // nothing. A missing timestamp also gives false.
+  // In its first report, the kubelet stamps the Ready condition and then startTime. If the condition has never changed,
+  // it is therefore 0 or 1 second older than startTime. If it is newer, the pod may have been Ready. If it is older
+  // than that, the clock jumped, and the timestamps prove nothing. A missing timestamp also gives false.
   const stampedBefore = parseTime(startTime) - parseTime(ready.lastTransitionTime);
   return stampedBefore >= 0 && stampedBefore <= 1000;
 }

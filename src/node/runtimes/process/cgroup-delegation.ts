@@ -25,12 +25,13 @@ function isWritable(group: string): boolean {
 }
 
 /**
- * Returns the highest writable cgroup (v2) that contains this process, or null. Below that cgroup, this process can
- * create cgroups for its child processes. For the root user, the result is the root cgroup. Under a user's systemd
- * instance, it is `user@UID.service`.
+ * Returns the cgroup (v2) under which this process can create cgroups for its children, or null if there is none. That
+ * is the highest writable cgroup that contains this process: the root cgroup for root, or `user@UID.service` for a
+ * systemd user service.
  *
- * A login session runs outside `user@UID.service`, and so cannot use it. Moving a process between two cgroups needs
- * write access to their common ancestor (cgroups(7), "Cgroup delegation containment rules").
+ * A writable cgroup elsewhere in the tree is of no use. Moving a child there would need write access to the common
+ * ancestor of both cgroups (cgroups(7), "Cgroup delegation containment rules"). This is why a login session cannot use
+ * `user@UID.service`.
  */
 export const delegatedCgroup = (): string | null =>
   cgroupAncestry(readText('/proc/self/cgroup') ?? '').find(isWritable) ?? null;

@@ -16,9 +16,10 @@ export interface Leftovers {
 }
 
 /**
- * Holds a container's mount namespace open, so that its leftover processes can be killed later. Otherwise the kernel
- * could reuse the namespace's ID, and `kill` would hit unrelated processes. `name` is that ID, as recorded by the shim.
- * Returns null if the container has already exited.
+ * Prepares to kill a container's leftover processes later. Returns null if the container has already exited.
+ * The mount namespace is held open until `release`. If it were freed, the kernel could reuse its ID, and `kill` would
+ * hit unrelated processes.
+ * @param name the namespace's ID, as recorded by the shim
  */
 export function holdLeftovers(first: ProcessIdentity, name: string): Leftovers | null {
   let held: number;

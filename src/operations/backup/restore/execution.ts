@@ -78,8 +78,8 @@ export class Execution {
     if (!this.#hasBegun) await this.#begin();
     while (this.#steps.length > 0 && this.#steps[0]!.name !== before) {
       const step = this.#steps.shift()!;
-      // A restore test may find, after its plan was made, that its copy of the workload is not isolated well enough
-      // from the source. The copy must then stay stopped, so skip the planned steps that would start it.
+      // During a restore test, an earlier step may find that the copy is not isolated from its source. The copy must
+      // then stay stopped, so skip the steps that would start it.
       if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
       this.#begun.add(step.name);

@@ -165,8 +165,8 @@ export async function evictMember(
     // Wait until the members restarted so far have stayed up long enough. After a wait, `view` is outdated, so start
     // the checks again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
-    // Wait while another member is in a crash loop. Changes that set `answers` do not wait, because they are repairs
-    // and may fix the cause of the crashes.
+    // Wait while another member is in a crash loop. A repair does not wait, because it may fix the cause of the
+    // crashes. A change counts as a repair here if it may override a DataPolicy's refusals (`Gate.answers`).
     const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
@@ -182,9 +182,10 @@ export async function evictMember(
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
-    // `prepare` means that the profile's `beforeStop` action must run first. Normally a DataPolicy runs it, and refuses
-    // evictions until it is done. That will not happen if the dry-run eviction was accepted, or if we are about to
-    // override its refusal. In those cases, run the action here.
+    // `prepare` means that the profile's `beforeStop` action must run before the eviction. Normally a DataPolicy runs
+    // it. Run it here instead in two cases:
+    // - The dry-run eviction was accepted, so no DataPolicy is holding the pod back for the action.
+    // - We are about to override the DataPolicy's refusal, so the policy will skip the action.
     if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
     if (expected !== null && answers.includes(expected.reason)) {

@@ -1,8 +1,9 @@
 # shellcheck shell=sh
 # Counts the keys, either on the source after a backup or on a restored server. On the source, $1 is the replication
 # offset from before the backup. On a restored server, $1 is empty.
-# Keys created during the backup may be missing from it, so the script also prints the minimum that it must contain.
-# Creating a key advances the offset by at least 7 bytes. If the offset has grown by 70, at most 10 keys are new.
+# The source's count may include keys that are too new to be in the backup. So the script also prints a lower bound.
+# Creating a key advances the offset by at least 7 bytes. If there are 100 keys and the offset has grown by 70, the
+# backup must have at least 90.
 before=$1 keyspace='' offset=0 all=0 volatile=0 gone=0 dropped=''
 # checksum DATABASE: prints the database's name, the number of keys read, and their checksum. Prints nothing if the Lua
 # script in $CHECKSUM cannot read all keys.
@@ -21,8 +22,8 @@ case $info in *'# Keyspace'*) ;; *) echo "INFO failed: $info" >&2; exit 1 ;; esa
 for line in $info; do
   case $line in
     master_repl_offset:*) offset=${line#*:} ;;
-    # A key that has expired since the restore still counts as restored. An evicted key counts as lost. A restored
-    # server may evict keys if it has less memory than its source.
+    # Keys that have expired since the restore are added back to the count below, because they were restored correctly.
+    # Evicted keys are not added back. If the restored server has too little memory for them, they count as lost.
     expired_keys:*) gone=${line#*:} ;;
     rdb_last_load_keys_expired:*) dropped=${line#*:} ;;
     db[0-9]*:keys=*) keyspace="$keyspace $line" ;;

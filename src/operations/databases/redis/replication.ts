@@ -161,9 +161,9 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
 }
 
 /**
- * Blocks a restart that would undo a manual failover. Suppose that a user promoted redis-1, but the pods' command line
- * still has `replicaof redis-0`. Then redis-0 would restart as a master, and redis-1 would restart as a replica.
- * Neither pod may be stopped.
+ * Blocks a restart that would undo a manual failover. Suppose that the start script makes redis-0 the master, and gives
+ * the other pods `replicaof redis-0`. A user then promotes redis-1. A restart would put either pod back in its old
+ * role, so neither may be stopped.
  */
 function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
   const line = commandLine(peer.container);

@@ -31,9 +31,10 @@ case $version in
     sql -e "CLONE LOCAL DATA DIRECTORY = '$scratch/data'"
     tar -C "$scratch/data" -cf - . ;;
 esac
-# Report whether point-in-time recovery can start from this backup. A MEMORY table is restored empty, which prevents
-# that in two ways:
+# Report whether point-in-time recovery can start from this backup. It cannot if there is a MEMORY table, because such a
+# table is restored empty. That causes two problems:
 # - Replaying the table's logged changes would fail.
-# - MySQL logs the emptying as a new transaction, and gives it a GTID that a replayed transaction needs.
+# - The restored MySQL logs a transaction that empties the table. That takes the next GTID, which already belongs to a
+#   transaction in the archived log.
 memory=$(sql -e "SELECT CONCAT('it lacks the rows of MEMORY table ', $table) $tables AND engine = 'MEMORY' LIMIT 1")
 echo "perdure-log-base: ${memory:-ok}" >&2
