@@ -137,7 +137,8 @@ export interface KindDefinition {
    * - `change` compares the new metadata with the old.
    * - `itself` validates the new metadata alone, as on a create.
    *
-   * The default is both. That fits a kind whose update validation calls its create validation.
+   * Built-in kinds default to both, which fits a kind whose update validation calls its create validation. Custom kinds
+   * default to `change`.
    */
   readonly metadataOnUpdate?: readonly ('change' | 'itself')[];
   /** If true, finalizer names need no domain prefix, as on custom resources. */
