@@ -84,8 +84,9 @@ function rewriteRecords(path: string, from: string): void {
 }
 
 /**
- * Whether any running container belongs to this directory. Each container's parent process, the shim, keeps an `exit`
- * file open. If the directory was moved, that file is here. If it was copied, the file is still in the original.
+ * Tells a moved data directory from a copy, by whether any running container still uses it. Each container's parent
+ * process, the shim, keeps an `exit` file open. After a move, the open file is in this directory. After a copy, it is
+ * still in the original.
  */
 function hasPodsOfItsOwn(path: string): boolean {
   return recordsOf(path).some((file) => {

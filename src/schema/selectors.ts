@@ -7,7 +7,10 @@ export type { LabelOperator, LabelRequirement } from './label-requirement.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** Tests whether labels meet all `requirements`. With no requirements, any labels match, except in `NOTHING`. */
+/**
+ * Tests whether labels meet all `requirements`. An empty list normally matches everything. The exception is the matcher
+ * `NOTHING`, which has no requirements but never matches.
+ */
 export interface LabelMatcher {
   readonly requirements: readonly LabelRequirement[];
   /** True when every set of labels matches. */

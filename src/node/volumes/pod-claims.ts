@@ -67,9 +67,11 @@ function checkVolume(name: ClaimName, key: string, claim: KubeObject, volume: Ku
 }
 
 /**
- * Resolves a pod's claims and volumes for mounting. Upstream always reads them from the API, because a stale cache
- * could return a deleted claim of the same name. This class uses the cache once it has reached the pod's
- * resourceVersion. That is safe, because a claim cannot be removed while a scheduled pod references it.
+ * Resolves a pod's claims and volumes for mounting.
+ *
+ * Upstream always reads them from the API, because a stale cache could return a deleted claim of the same name. We use
+ * the cache if it has caught up to the pod's resourceVersion. The claim cannot have been replaced since then, because
+ * it cannot be removed while a scheduled pod references it.
  */
 export class PodClaims {
   readonly #client: Client;

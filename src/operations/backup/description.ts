@@ -38,8 +38,8 @@ type DataFile = Omit<StoredFile, 'source'>;
 export const dataOf = ({ status: { bytes, sha256 } }: Backup): DataFile => ({ file: 'data', bytes, sha256 });
 
 /**
- * Returns the stored name of a file that a database's backup driver produces. The prefix lets retention tell such
- * files, which it may delete, from files that a user has put in the store, such as `data.sql`.
+ * Returns the stored name of a backup driver's file. The prefix marks the file as one that retention may delete. A
+ * user's own file in the store, such as `data.sql`, lacks the prefix.
  */
 export const driverFile = (name: string): string => `data.file.${name}`;
 

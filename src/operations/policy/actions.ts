@@ -40,8 +40,8 @@ export function afterStep(action: ActionStatus, result: Step | Error): ActionSta
 }
 
 /**
- * Builds the decision to wait for an unfinished action. If the action is stuck, the decision suggests a command that
- * ends the wait by setting the policy's override annotation to `subject`.
+ * Builds the decision to wait for an unfinished action. If the action is stuck, the decision suggests an override
+ * command. `subject` is the name to override: that of the member, or of the action.
  */
 function awaiting(action: ActionStatus, subject: string, snapshot: PolicySnapshot, base: DecisionBase): Decision {
   const isStuck = action.blocked === true || action.error !== undefined;
@@ -62,8 +62,9 @@ function running(action: ActionStatus, subject: string, snapshot: PolicySnapshot
 /**
  * Returns a decision to wait for the unfinished action in `base.action`, or null if there is no need to wait.
  *
- * `next` is the member to be disrupted next. An action on that same member causes no wait in two cases:
- * - The action is part of that disruption, such as the `beforeStop` for the member's update.
+ * `next` has the pod to be disrupted next, and the action that precedes its disruption. If the unfinished action is on
+ * that same member, there is no wait in two cases:
+ * - The unfinished action is `next.action` itself.
  * - The member is due for an update, and is either down or named in the user's override.
  */
 export function awaitAction(

@@ -167,9 +167,9 @@ export class Guard {
     const next: PolicyStatus = {
       ...(status.phase === 'Settled' ? withPhase(status, 'Waiting', waiting, now) : status),
       ...(permit === undefined ? {} : { permit, approval: approvalOf(permit, snapshot) }),
-      // Store what is known about the data now, so that a loss during the restart can be detected. Skip this if
-      // `history` already shows a loss. `#queried` may have reused old answers, which can look like lost data. The
-      // policy controller will record a real loss.
+      // Store the data history now, so that a loss during the restart can be detected. Never record a loss here:
+      // `#queried` may have reused old answers, which can look like lost data. If the loss is real, the policy
+      // controller records it.
       ...(history?.every(({ lost }) => lost === undefined) && { history }),
       timeline: withEvents(status, [event], now),
     };

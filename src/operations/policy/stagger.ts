@@ -10,9 +10,11 @@ const GOLDEN_RATIO = (1 + Math.sqrt(5)) / 2;
 const MANY_POLICIES = 1000;
 
 /**
- * Staggers the periodic database queries of idle policies. At startup, the controller queries all databases at once.
- * Without staggering, that burst would recur in every interval and slow down admission reviews. Returns the delay
- * before the first periodic query of policy number `index`, as a fraction of the interval (at most 1).
+ * Returns the delay before an idle policy's first periodic query, as a fraction of the query interval (at most 1). Each
+ * `index` gets a different delay.
+ *
+ * At startup, the controller queries all databases at once. With equal delays, that burst would recur in every interval
+ * and slow down admission reviews.
  */
 export const firstIdleShare = (index: number, policies: number): number =>
   1 - ((index * GOLDEN_RATIO) % 1) * Math.min(1, policies / MANY_POLICIES);

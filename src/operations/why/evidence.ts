@@ -184,8 +184,8 @@ function containerEvidence(subject: Subject, pod: Pod, world: World): readonly E
     const logs = (world.observed.logs ?? []).filter(
       (log) => log.namespace === subject.namespace && log.pod === subject.name && log.container === container,
     );
-    // A crashing container logs the same error in each run, so show only the run that just ended. If the container
-    // restarted after the pod was listed, that log may be empty. In that case, show the previous run's log too.
+    // Show only the run that just ended, because a crashing container logs the same error each time. There is a race:
+    // the container may have restarted after the pod was listed. Its current log may then be empty, so show both logs.
     const latest = terminated && logs.find((log) => !log.previous && 'text' in log && log.text.trim() !== '');
     return [...items, ...(latest ? [latest] : logs).map((log) => logEvidence(subject, log, world))];
   });

@@ -120,9 +120,8 @@ function hasUnboundClaim(world: World, pod: KubeObject): boolean {
 }
 
 /**
- * Whether a set with `whenScaled: Delete` is missing a pod. The controller does not create a pod while the PVC of that
- * ordinal's previous pod awaits deletion. The controller does not watch PVCs, so it misses the deletion, and `repair`
- * has to trigger another reconcile.
+ * Whether a set with `whenScaled: Delete` is missing a pod. The controller waits for the old PVC to be deleted before
+ * it creates the pod again. But that deletion does not trigger a reconcile, so `repair` has to.
  */
 function lacksMember(world: World, set: KubeObject): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;

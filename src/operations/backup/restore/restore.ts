@@ -103,8 +103,8 @@ export async function restore(options: RestoreOptions, given: OperationContext):
 }
 
 /**
- * Undoes a failed in-place restore by restoring its safety copy, the backup of the data that it replaced. Returns
- * whether that succeeded.
+ * Undoes a failed in-place restore, and returns whether that succeeded. `safetyCopy` is the address of the backup that
+ * was taken before the data was replaced.
  */
 async function putBack(
   context: Context,

@@ -100,8 +100,8 @@ export class Client {
    */
   async #clusterOnZooKeeper(): Promise<Cluster> {
     if (this.members((each) => !each.usesZooKeeper).length > 0) throw new Error('a migration to KRaft is in progress');
-    // A broker that is cut off still lists brokers, but wrongly reports all the others as down. Such a broker cannot
-    // describe topics, so take the list only from a broker that has just described them.
+    // Run both tools on the same broker. A broker that is cut off would wrongly report all the others as down.
+    // Describing the topics first rules that out, because it fails on such a broker.
     return this.#onAny('topics', async (member) => {
       const partitions = parsePartitions(await this.runOn(member, 'topics', ['--describe']));
       const registered = parseBrokers(await this.runOn(member, 'broker-api-versions', []));

@@ -11,8 +11,8 @@ export interface Plan extends Step {
 
 const DONE: Plan = { done: true };
 /**
- * A drain saves this task state before it removes a member from the group. If the member had already left the group, no
- * state is saved, and an undo does not add the member back.
+ * The task state that tells `cancelDrain` to add the member back to the group. `drain` saves it just before it removes
+ * the member. It is not saved for a member that had already left.
  */
 const WAS_MEMBER = 'member';
 

@@ -3,8 +3,8 @@
 -- checkpoint.
 -- The DO block looks for a configuration error that would keep the server from restarting in its current role. The
 -- check is skipped if the user lacks the privileges.
--- pg_file_settings also reports an error for a valid value that merely needs a restart. Reading that view sets
--- pending_restart for such a value, so the block uses that flag to ignore it.
+-- Settings with pending_restart are ignored. pg_file_settings lists them as errors, but they are valid and merely need
+-- a restart. The flag is up to date, because reading pg_file_settings sets it.
 do $block$ begin
   perform set_config('perdure.bad_setting', place, true) from (
     select concat(sourcefile, ' line ', sourceline) as place from pg_file_settings f where error not like '%without restarting%'

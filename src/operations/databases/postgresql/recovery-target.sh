@@ -1,9 +1,10 @@
 # shellcheck shell=sh
-# When PostgreSQL recovers to a time, it replays the WAL until it meets a commit after that time. That can be too far.
-# DROP DATABASE and DROP TABLESPACE delete their files first, and commit afterwards. If a DROP follows the target time,
-# recovery may delete the files and only then stop. Stopping at the last commit before the target avoids this.
 # last_commit_by TIMELINE TIME: prints the WAL position of the last commit up to TIME. Prints nothing if the WAL drops
 # no database or tablespace.
+#
+# recover.sh stops at this position, because stopping at TIME can replay too much. PostgreSQL would go on until it meets
+# the first commit after TIME. But DROP DATABASE and DROP TABLESPACE delete their files before they commit. A DROP just
+# after TIME would therefore still delete its files.
 last_commit_by() {
   until=$2
   set -- "pg_wal/$(printf %08X "$1")"????????????????

@@ -127,7 +127,8 @@ const save: Driver['save'] = async (access) => {
   // log of those writes. Read the leader's position now, after the snapshots, and save the log at least that far.
   const zxid = await position();
   await untilLogged(access, member, zxid);
-  // Include the earlier file listing, so that the backup fails if a needed log has been purged in the meantime.
+  // Choose the logs from both the earlier and the current listing. If a needed log was purged in between, saving it
+  // then fails, instead of the backup silently lacking it.
   const logs = logsFrom(zxidOf(snapshots[0]), [...before, ...(await filesOf(access, member))]);
   for (const file of logs) await access.save(file, member, SAVE_LOG, { file });
   await position();
@@ -163,9 +164,8 @@ const restore: Driver['restore'] = async (access) => {
 };
 
 /**
- * Counts the restored znodes, and checks that the log was replayed up to the backup's transaction, `index.zxid`. After
- * the replay, the first leader writes a snapshot that is named after the last transaction, so the check reads the
- * snapshots' file names.
+ * Counts the restored znodes, and checks that the log was replayed up to `index.zxid`. The snapshots' file names show
+ * how far the replay got: the first leader writes a new snapshot, and names it after the last replayed transaction.
  */
 const count: Driver['count'] = async (access) => {
   const { index, members } = access;
