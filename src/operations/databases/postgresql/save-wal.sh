@@ -1,9 +1,7 @@
 # shellcheck shell=sh
 # Prints ranges of pages from pg_wal. A line "FILE FILE-SIZE BLOCK-SIZE FIRST-BLOCK BLOCKS" precedes each range.
-#
 # Sending pages costs an idle database almost nothing. To send whole segments, every run would have to force PostgreSQL
 # to start a new segment.
-#
 # The first segment of a new timeline is sent from its start. That includes the pages that PostgreSQL copied into it
 # from the old timeline's last segment.
 had=$1 at=$2 term=$3 to=$4
