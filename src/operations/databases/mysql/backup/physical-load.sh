@@ -1,7 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Unpacks and recovers the files, and removes the source's replication state. Every member gets the same new GTID
 # history, so that the members can replicate from each other.
-#
 # That history must not be empty. The restored data is in no binary log, so a new, empty replica would appear to be in
 # sync without it. The history therefore has one placeholder transaction, marked as purged. An empty replica asks for
 # that transaction, and gets an error.
