@@ -1,7 +1,6 @@
 # shellcheck shell=sh
 # last_commit_by TIMELINE TIME: prints the WAL position of the last commit up to TIME. Prints nothing if the WAL drops
 # no database or tablespace.
-#
 # recover.sh stops at this position, because stopping at TIME can replay too much. PostgreSQL would go on until it meets
 # the first commit after TIME. But DROP DATABASE and DROP TABLESPACE delete their files before they commit. A DROP just
 # after TIME would therefore still delete its files.
