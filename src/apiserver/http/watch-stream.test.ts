@@ -114,3 +114,18 @@ it('sends no bookmark while an earlier event is at the conversion webhook', asyn
   await clock.advance(61_000);
   expect(types).toEqual(['ADDED', 'BOOKMARK']);
 });
+
+it('sends an object once if it is created before the initial events are flushed', async () => {
+  const { server, client } = await testServer({ clock: new ManualClock() });
+  const { core } = server;
+  const kind = core.kinds.find('', 'v1', 'configmaps')!;
+  const chunks: Buffer[] = [];
+  const out = { write: (chunk: Buffer) => chunks.push(chunk) > 0, buffered: () => 0 };
+  const place = { kind, namespace: 'default', start: watchStart(core, kind, {}) };
+  const framer = framerOf(kind, negotiate(undefined, true), '', () => 0);
+  const stream = new WatchStream(core, place, framer, out, { add() {} });
+  stream.open();
+  await client.create({ ...CONFIG_MAPS, namespace: 'default' }, { metadata: { name: 'late' } });
+  stream.flush();
+  expect(chunks.join('').match(/"name":"late"/g)).toHaveLength(1);
+});

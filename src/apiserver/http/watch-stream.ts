@@ -146,7 +146,7 @@ export class WatchStream implements Flushable {
     }
     const now = store.revision;
     if (initial) {
-      this.#state = this.#stateFrames(now);
+      this.#state = this.#stateFrames(list(this.#core, this.#kind, this.#namespace, {}).entries, now);
       this.#queue.add(this);
     }
     // `ofVersion` means that the selector uses fields of the watch's API version. Stored objects may lack those fields
@@ -162,9 +162,9 @@ export class WatchStream implements Flushable {
   }
 
   /** Generates the initial events lazily, as fast as the client reads them. */
-  *#stateFrames(revision: number): Generator<Buffer> {
+  *#stateFrames(entries: readonly Entry<KubeObject>[], revision: number): Generator<Buffer> {
     const { selection, bookmarks } = this.#start;
-    for (const entry of list(this.#core, this.#kind, this.#namespace, {}).entries) {
+    for (const entry of entries) {
       if (selection.matches(entry.value)) yield this.#framer.change({ type: 'ADDED', entry, event: null });
     }
     if (bookmarks) yield this.#framer.bookmark(String(revision), true);
