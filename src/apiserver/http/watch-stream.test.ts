@@ -123,7 +123,7 @@ it('sends an object once if it is created before the initial events are flushed'
   const out = { write: (chunk: Buffer) => chunks.push(chunk) > 0, buffered: () => 0 };
   const place = { kind, namespace: 'default', start: watchStart(core, kind, {}) };
   const framer = framerOf(kind, negotiate(undefined, true), '', () => 0);
-  const stream = new WatchStream(core, place, framer, out, { add() {} });
+  const stream = new WatchStream(core, place, framer, out, { add() {}, join: Buffer.concat });
   stream.open();
   await client.create({ ...CONFIG_MAPS, namespace: 'default' }, { metadata: { name: 'late' } });
   stream.flush();

@@ -47,6 +47,8 @@ describe('the metadata store of a cluster', () => {
     for (const args of [
       [],
       ['wait-for zk.shop'],
+      ['wait-for zk.shop', 'connect=zk.__NS__'],
+      ['wait-for zk.shop', 'connect=HOST'],
       ['wait-for zk.shop', 'connect=zk.$FROM_IMAGE'],
       ['connect=$HOSTS', 'zk.timeout=5'],
     ])

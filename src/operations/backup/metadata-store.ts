@@ -26,18 +26,15 @@ interface Surroundings {
 }
 
 /**
- * Whether a restore can change the namespace in the metadata store's host name, such as `shop` in `zookeeper.shop`. A
- * restore can edit only the saved manifests, not the image. So the manifests must contain both:
- * - the host name, with the namespace written out or in a variable that they define (`zookeeper.$(NAMESPACE)`)
- * - the setting that points the database at its metadata store
+ * Whether a restore can see the namespace in the metadata store's host name, such as `shop` in `zookeeper.shop`. That is
+ * true if the database's setting in the manifests has this host name once variables are expanded. It is false if the
+ * namespace comes from the image, or from a placeholder that a script replaces.
  */
 function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
-  const settings = settingsOf(manifests, namespace, namespace);
+  const settings = settingsOf(manifests, namespace, namespace).filter(({ written }) => namesPeers?.(written));
   const hasHost = (domain: string): boolean =>
     settings.some(({ line }) => new RegExp(String.raw`(?<![\w-])${service}\.${domain}`).test(line));
-  return (
-    hasHost(String.raw`${namespace}\b`) && !hasHost('[$%{]') && settings.some(({ written }) => namesPeers?.(written))
-  );
+  return hasHost(String.raw`${namespace}\b`) && !hasHost('[^a-z0-9]');
 }
 
 /**

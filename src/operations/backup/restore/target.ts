@@ -249,7 +249,7 @@ export async function targetOf(
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
-      `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. If the source and its state are gone or unreachable, pass --source-is-gone`,
+      `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. ${strays.length > 0 && !isRenamed ? `Correct the address in ${address}/manifests.yaml, or in the Secret. ` : ''}If the source and its state are gone or unreachable, pass --source-is-gone`,
     );
 
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';

@@ -82,6 +82,12 @@ export async function fill() {
   await shop
     .collection('series')
     .insertMany(many(50, (n) => ({ _id: n, at: new Date(n * 1e6), sensor: { id: n % 3 } })));
+  const buckets = 'shop.system.buckets.series';
+  await router
+    .db('config')
+    .collection('collections')
+    .updateOne({ _id: buckets }, { $set: { noBalance: true } });
+  await admin({ configureCollectionBalancing: buckets, chunkSize: 55 });
   await shop.createCollection('view', { viewOn: 'hashed', pipeline: [{ $project: { one: { $literal: Long.ONE } } }] });
 
   const odd = await other.createCollection(`it's a/"näme".%20*`, { validator: { valid: true } });
@@ -152,7 +158,7 @@ export const describe = (host) =>
     const all = {
       keys: await read(
         'collections',
-        { key: 1, unique: 1, permitMigrations: 1, maxChunkSizeBytes: 1 },
+        { key: 1, unique: 1, noBalance: 1, permitMigrations: 1, maxChunkSizeBytes: 1 },
         { _id: { $not: /^config/ } },
       ),
       databases: await read('databases', { primary: 1 }),

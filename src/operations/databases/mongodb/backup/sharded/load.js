@@ -44,8 +44,10 @@ function shardKeyOf({ sharded: { key }, options: { timeseries } }) {
 // contains only the right shard, and no chunk has to migrate.
 async function shard(router, collection) {
   const { config, run } = router;
-  const { ns, sharded, ranges, indexes, options } = collection;
-  if ((await config.collection('collections').findOne({ _id: ns, unsplittable: { $ne: true } })) === null) {
+  const { ns, database, name, sharded, ranges, indexes, options } = collection;
+  // The config servers know a time series by the name of its buckets collection.
+  const tracked = options.timeseries ? `${database}.system.buckets.${name}` : ns;
+  if ((await config.collection('collections').findOne({ _id: tracked, unsplittable: { $ne: true } })) === null) {
     const fields = Object.keys(sharded.key);
     const startsWithKey = ({ key }) => fields.every((field, at) => Object.keys(key)[at] === field);
     await createIndexes(router, collection, options.timeseries ? indexes : indexes.filter(startsWithKey));
@@ -60,10 +62,10 @@ async function shard(router, collection) {
   }
   for (const { min, max } of ranges) await run({ updateZoneKeyRange: ns, min, max, zone: null });
   if (sharded.noBalance)
-    await config.collection('collections').updateOne({ _id: ns }, { $set: { noBalance: true } }, MAJORITY);
-  if (sharded.permitMigrations === false) await run({ setAllowMigrations: ns, allowMigrations: false });
+    await config.collection('collections').updateOne({ _id: tracked }, { $set: { noBalance: true } }, MAJORITY);
+  if (sharded.permitMigrations === false) await run({ setAllowMigrations: tracked, allowMigrations: false });
   if (sharded.maxChunkSizeBytes)
-    await run({ configureCollectionBalancing: ns, chunkSize: Number(sharded.maxChunkSizeBytes) / 2 ** 20 });
+    await run({ configureCollectionBalancing: tracked, chunkSize: Number(sharded.maxChunkSizeBytes) / 2 ** 20 });
 }
 
 async function create(router, collection, isPresent) {
