@@ -59,12 +59,12 @@ function isEmpty(value: object): boolean {
 }
 
 /**
- * Replaces empty lists and maps with null, in place, because storage does not distinguish empty from absent. This
- * applies to the fields that have no `omitempty` tag in Go. Frozen parts of `object` are skipped, because they come
- * from storage and are already normalized.
+ * Replaces empty lists and maps with null, in place, in the fields that have no `omitempty` tag in Go. This imitates
+ * upstream's protobuf storage, which does not distinguish empty from absent. Frozen parts of `object` come from
+ * storage, and need no change.
  *
- * The decoder cannot make this replacement, because managed fields are computed from the decoded object. A manager that
- * sends an empty list owns the field, but a manager that sends null does not.
+ * This must run after managed fields are computed, so the decoder cannot do it. A manager that sends an empty list owns
+ * the field, but a manager that sends null does not.
  */
 export function emptyToNull(struct: StructInfo, object: JsonRecord): void {
   if (Object.isFrozen(object)) return;

@@ -67,8 +67,9 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // A new limit in `spec.hard` is not enforced until the quota controller copies it to `status.hard`. Record its usage
-  // anyway, to avoid a race: the controller may already have counted the existing objects, and would miss this one.
+  // Record usage even for a new limit that is only in `spec.hard`. Such a limit is not enforced until the quota
+  // controller has counted the existing objects and written `status.hard`. But this write races with that count, and
+  // might be missing from it.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -221,8 +221,8 @@ async function removeOnce(
     ? (old.metadata.finalizers ?? [])
     : [...finalizersFor(call, old, deletion), ...cleanupOf(core, call, old)];
   const waits = finalizers.length > 0 || (grace !== null && grace > 0);
-  // Remove a CRD at once if it has no finalizers or custom resources. Upstream always removes CRDs asynchronously, so
-  // use `accepted` to return the same status code as upstream.
+  // A CRD without finalizers or custom resources is removed at once. Upstream removes it asynchronously, so respond
+  // with the status code of a pending deletion.
   if (!waits && startsCleanup(call, old)) return accepted(deletion, await removeNow(core, call, key, entry, false));
   if (!waits) return removeNow(core, call, key, entry, grace !== null);
   return accepted(deletion, await markDeleted(core, call, key, entry, finalizers, grace));

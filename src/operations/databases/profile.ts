@@ -146,8 +146,8 @@ export interface DataProfile {
   /** How often members are queried while nothing is to be done. Default: 60. */
   readonly idleSeconds?: number;
   /**
-   * Requests a switchover from the leader. `{leader}` and `{candidate}` are replaced by pod names, and `{id}` by the
-   * candidate's ID in the database. Success is judged by the observed roles, never by the response.
+   * Sent to the leader to request a switchover. `{leader}` and `{candidate}` are replaced by pod names, and `{id}` by
+   * the candidate's ID in the database. Success is judged by the observed roles, never by the response.
    */
   readonly handOver?: Request;
   /** Sent to a remaining member to remove another from the membership. `{leaving}` is that pod, and `{id}` its ID. */

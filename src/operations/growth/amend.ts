@@ -6,9 +6,9 @@ import type { Amendment, SetUpdate } from '../policy/amend.ts';
 import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
 
 /**
- * Updates from these field managers never cancel a pending resize. A user cancels a resize by applying a manifest with
- * the old volume size. These tools edit the stored StatefulSet instead, so their updates contain the old size even if
- * the user only changed an unrelated field.
+ * Field managers that edit the stored StatefulSet instead of applying a manifest. While a resize is pending, the stored
+ * template still has the old size, so even an unrelated edit sends that size back. `amendSizes` must not mistake this
+ * for a rollback of the resize.
  */
 const EDITORS = ['', 'kubectl-patch', 'kubectl-edit'];
 
@@ -51,9 +51,9 @@ export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<S
     [REQUESTER_ANNOTATION]: requester,
     ...others
   } = next.metadata.annotations ?? {};
-  // Detect a rollback of a pending resize. The stored template keeps the old size until the claims have grown, so a
-  // manifest with the old size looks like no change. The only sign of a rollback is that this manifest comes from the
-  // client that requested the larger size.
+  // Detect a rollback of a pending resize. Suppose that Helm raises the size from 10Gi to 20Gi. The stored template
+  // stays at 10Gi until the claims have grown. If Helm now rolls back to 10Gi, the template appears unchanged. The only
+  // clue is that the update comes from the field manager that asked for 20Gi.
   const isRollback = requester === fieldManager && !EDITORS.includes(fieldManager);
   if (deepEqual(templates, claimTemplates(next)) && !isRollback) return null;
   if (pending !== undefined && larger.size === 0)

@@ -15,9 +15,9 @@ const countsOf = (snapshot: PolicySnapshot) =>
   });
 
 /**
- * Returns the members that have not yet forgotten the deleted member. `before` is the number of voters before the
- * deletion. A member has forgotten once it reports fewer voters than that. Comparing with the number of pods is not
- * enough, because there may be voters outside the StatefulSet.
+ * Returns the members that still count the deleted member as a voter. A member has forgotten it if either holds:
+ * - It reports no more voters than there are pods.
+ * - It reports fewer voters than `before` the deletion. This test is needed if some voters run outside the StatefulSet.
  */
 function remembering(before: number, snapshot: PolicySnapshot) {
   const pods = snapshot.facts.members.length + snapshot.facts.condemned.length;

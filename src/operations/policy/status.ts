@@ -28,8 +28,9 @@ const MAX_IMAGES = 10;
 const LAST_CONDITIONS = ['Healthy', 'Guarded'];
 
 /**
- * Whether a member runs an image that `formatBarrier` would reject, as after an override. Such a member does not prove
- * the image safe for the other members, because a server may start on data that it then corrupts.
+ * Whether a member runs an image that `formatBarrier` considers unsafe for its data. That happens if a user overrode
+ * the barrier. `learnedFormats` must not take this as proof that the image can read the format, because a server may
+ * start on data that it then corrupts.
  */
 const isPastBarrier = (name: string, image: string, format: string, snapshot: PolicySnapshot): boolean =>
   (snapshot.status.formats ?? []).some(({ formats }) => formats.includes(format)) &&

@@ -59,8 +59,9 @@ function evaluate(
         subject,
       ]);
       if (finding !== null) findings.push(finding);
-      // `toFinding` drops a finding that only points back to an earlier object in the chain of causes. The current
-      // object still counts as explained in that case.
+      // `toFinding` returns null in two cases:
+      // - The finding points back to an earlier object in the chain. That object explains this one.
+      // - The finding needs a deeper cause (`onlyIfExplained`), and none was found. It then explains nothing.
       isExplained ||= finding === null ? found.onlyIfExplained !== true : isUnsolved(finding);
     }
   };
@@ -104,7 +105,7 @@ function toFinding(
   const ahead = (found.next ?? []).filter((next) => !trail.some((done) => sameSubject(done, next)));
   if (found.severity === 'follows' && found.next !== undefined && found.next.length > 0 && ahead.length === 0)
     return null;
-  // Nest only the findings that explain this finding, and not the risks and notes of other objects.
+  // The objects in `next` may have unrelated risks and notes. Keep only the findings that could be a cause.
   const explains = (finding: Finding): boolean =>
     isUnsolved(finding) || (found.withWarnings === true && finding.severity === 'warning');
   const below = ahead.flatMap((next) => findingsOf(next, world, trail)).filter(explains);

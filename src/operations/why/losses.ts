@@ -54,7 +54,7 @@ export function fateOfMemory(pod: Pod, world: World): Fate {
   return persistent === null || (database?.storesData && database.storage.oftenEphemeral) ? 'unknown' : 'kept';
 }
 
-/** Why the database cannot do without this member now. */
+/** Returns the reason why the database needs this member now, if it does. */
 export function whyNeeded(set: StatefulSet, member: string, world: World): string | undefined {
   const data = reportsOf(set, world);
   const needed = data && neededMembers(data, policySpec(policyOf(set, world)).maxLag);

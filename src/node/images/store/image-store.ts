@@ -48,8 +48,8 @@ const digestOf = ({ normalised }: ImageReference): string | null => {
   return at < 0 ? null : normalised.slice(at + 1);
 };
 /**
- * Returns the digest that a reference pins, if any. When the user loads an image under such a reference, the image gets
- * that digest.
+ * Returns `{ digest }` for a reference such as `app@sha256:…`, and otherwise `{}`. An image that the user loads under
+ * such a name is stored with the digest from the name.
  */
 export const pinnedTo = (reference: ImageReference): { readonly digest?: string } => {
   const digest = digestOf(reference);
@@ -262,8 +262,9 @@ export class ImageStore {
   }
 
   /**
-   * Returns a directory that gives a layer's files their correct owners in a rootless container. It holds a copy of
-   * each file that the image assigns to a non-root user. The copy belongs to that user's subordinate ID on the host.
+   * Returns a directory with copies of the layer's files that belong to non-root users. A rootless Perdure unpacks
+   * every file as its own user, so those files have the wrong owner in the layer itself. Each copy belongs to the
+   * subordinate host ID of its real owner.
    *
    * The directory is created on first use. Returns null if the layer has no such files, or was stored by a Perdure
    * release that did not record owners.

@@ -73,9 +73,10 @@ export const ownerAmong = ({ users, groups }: OtherUsers, [uid, gid]: readonly [
 ];
 
 /**
- * The steps that create a user namespace with subordinate IDs. `kinds` has a letter for each other namespace to create.
- * The `as` parameter gives the process's IDs. With the value 'all', the process runs as root of the namespace and can
- * access the files of every container user.
+ * Returns the steps that create a user namespace with subordinate IDs.
+ * @param as the UID and GID to run as. Pass 'all' to run as the namespace's root, with access to the files of every
+ * container user.
+ * @param kinds one letter for each additional namespace to create
  */
 export function enterWithOthers({ users, groups, mappers }: OtherUsers, as: Ids | 'all', kinds = ''): Step[] {
   const [uid, gid] = [process.getuid!(), process.getgid!()];

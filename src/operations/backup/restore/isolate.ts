@@ -30,11 +30,10 @@ async function reportedEnforcement({ client }: Context): Promise<Enforcement | u
 }
 
 /**
- * Finds out whether the test's NetworkPolicy blocks traffic. If the nodes report whether they enforce policies, their
- * answer is used. Otherwise a connection is tried.
+ * Finds out whether the test's NetworkPolicy blocks traffic, by trying a connection that it forbids.
  *
- * The nodes' answer is not enough if the namespace has another egress policy, from the user or from a controller.
- * Policies are additive, so that policy could let the traffic through. A connection is then always tried.
+ * The attempt is skipped if the nodes report whether they enforce policies, and the namespace has no other egress
+ * policy. Policies are additive, so another policy could let the traffic through even where policies are enforced.
  */
 async function enforcementFor(run: Run): Promise<Enforcement> {
   const { context, target } = run;

@@ -17,7 +17,10 @@ export interface Streams {
   readonly input?: AsyncIterable<Buffer> | undefined;
   /** Receives the command's output. The transfer does not end this stream. */
   readonly output?: Writable | undefined;
-  /** A command in the container that compresses the output, or decompresses the input. Decompression needs `source`. */
+  /**
+   * A command in the container that compresses the output, or decompresses the input. To decompress, also set `source`
+   * to the length and checksum of the uncompressed data.
+   */
   readonly filter?: string | undefined;
   /** The length and checksum that the command's input must have. */
   readonly source?: Measured | undefined;

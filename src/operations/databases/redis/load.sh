@@ -3,8 +3,8 @@
 rm -rf "$rdb" "$aof" "$aofDirectory"
 mkdir -p "${rdb%/*}/"
 cat >"$rdb"
-# Cut off the 40 hexadecimal digits that diskless replication appends after the RDB file's end marker and checksum. The
-# server would read those digits as AOF commands.
+# Diskless replication appends 40 hexadecimal digits after the RDB file's end marker and checksum. Cut them off. The
+# file also serves as the AOF (see below), where the server would read the digits as commands.
 if [ "$(tail -c 49 "$rdb" | od -An -N1 -tx1)" = ' ff' ] && [ "$(tail -c 40 "$rdb" | tr -cd 0-9a-f | wc -c)" -eq 40 ]; then
   dd if=/dev/null of="$rdb" bs=1 seek=$(($(wc -c <"$rdb") - 40)) 2>/dev/null
 fi

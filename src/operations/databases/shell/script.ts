@@ -24,9 +24,10 @@ export const assign = (name: string, text: string): string => `${name}='${text.r
  * The runtime kills only the first process of an exec command, and PID 1 adopts that process's children. PID 1 may be
  * PostgreSQL, which starts crash recovery if any child dies from a signal or exits with a status above 1.
  *
- * So the script runs in two nested subshells, and PID 1 can adopt only the outer one. That subshell is harmless: it
- * outlives the script, writes nothing, and exits with 0 or 1. Do not put `||` after either subshell, because that would
- * disable `set -e` in the script.
+ * So the process tree is `sh`, then a guard subshell, then the script's subshell. If `sh` is killed, PID 1 adopts only
+ * the guard. The guard waits for the script, writes nothing, and exits with 0 or 1.
+ *
+ * Do not put `||` after either subshell, because that would disable `set -e` in the script.
  */
 const supervised = (script: string): string => `(trap : HUP INT PIPE TERM; (\n${script}\n); [ $? = 0 ]); [ $? = 0 ]`;
 

@@ -76,9 +76,9 @@ function destinationsOf(pod: Pod, mentions: ReadonlySet<string>, world: World) {
 }
 
 /**
- * Finds a destination that NetworkPolicies keep the pod from reaching. Normally all the destination's ports must be
- * denied, so that a blocked metrics port is not blamed. One denied port is enough if that port appears in the pod's
- * configuration or output.
+ * Finds a destination that NetworkPolicies keep the pod from reaching. A destination counts if all its ports are
+ * denied, or if a denied port appears in the pod's configuration or output. This avoids blaming a port that the pod
+ * does not use, such as a metrics port.
  */
 function deniedDestination(pod: Pod, world: World) {
   const policies = world.observed.networkPolicies;

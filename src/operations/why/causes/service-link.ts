@@ -8,9 +8,9 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * Matches the log lines that `isImplicated` ignores. A Service's address in a crash log normally suggests that the
- * program misread a variable such as `DB_PORT=tcp://10.0.0.1:5432`. But a correctly configured client also logs that
- * address when it cannot connect.
+ * Matches connection errors, which are not evidence for this cause. `isImplicated` searches a crash log for a Service's
+ * address, as a sign that the program misread a variable such as `DB_PORT=tcp://10.0.0.1:5432`. But any client may log
+ * that address when it cannot connect.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 

@@ -7,9 +7,9 @@ import type { CallEntry } from '../decisions.ts';
 import { isReady, isTerminating, ordinalOf, replicasOf, setKey } from '../facts.ts';
 
 /**
- * A decision to stop a member may rest on facts that are up to this old. The facts are never fully current, because the
- * DataPolicy controller first probes the members, then records its approval (the "permit") in the policy's status, and
- * only then stops the member.
+ * How stale the facts behind a decision to stop a member may be. Some delay is unavoidable. The DataPolicy controller
+ * first probes the members, then writes its approval (the "permit") to the policy's status, and only then stops the
+ * member.
  */
 export const JUDGED_WITHIN_MS = 20_000;
 /**
