@@ -220,8 +220,9 @@ export class ClaimVolumes implements VolumeManager {
   claimSeen(namespace: string, name: string): void {
     const now = this.#options.lookup.claim(namespace, name);
     if (now === undefined) return;
-    // A pod's claim was replaced if the cached claim has a different UID and a newer revision. The UID alone is no
-    // proof, because the cache may still hold an earlier claim of the same name.
+    // Compare the claim that a pod is waiting for with the claim that is now in the cache. Different UIDs do not show
+    // which is newer: the pod's claim may have been fetched from the API while the cache still held its predecessor. So
+    // compare the revisions too.
     const isStale = ({ claim: { metadata } }: ClaimOfPod): boolean =>
       metadata.namespace === namespace &&
       metadata.name === name &&

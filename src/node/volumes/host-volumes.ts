@@ -220,8 +220,8 @@ class HostVolumes implements VolumeManager {
     const owner = gid === undefined || gid === null || !this.#options.canChangeOwner ? null : { gid };
     if ((await files.info(root)) === null) {
       // Use the kubelet's modes: 0777 for a ConfigMap volume, and 1777 for the volumes that the kubelet puts on a
-      // tmpfs. Programs such as ssh reject these world-writable directories. That is intended, because it also happens
-      // on a real cluster.
+      // tmpfs. Do not tighten them for programs such as ssh, which reject world-writable directories. A pod that fails
+      // on a real cluster should fail here too.
       await files.makeDirectory(root, (volume.configMap ? 0o777 : 0o1777) | (owner === null ? 0 : 0o2000));
       if (owner !== null) await files.setOwner(root, -1, owner.gid);
     }

@@ -57,8 +57,8 @@ const RULES: Readonly<Record<string, FileCopyRule>> = {
 };
 
 /**
- * The databases that store their members' addresses in their data files. Quorum-based databases do that too, but
- * `storesPeers` recognizes them without this list.
+ * Databases that store their members' addresses in their data files. Quorum-based databases need no entry, because
+ * `storesPeers` assumes that they all do so.
  */
 const STORES_PEERS = ['kafka', 'rabbitmq', 'cassandra', 'redis-cluster', 'redis-sentinel', 'patroni'];
 

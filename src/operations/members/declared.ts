@@ -110,8 +110,8 @@ async function observeMember(
   session: Session,
   askCluster: AskCluster,
 ): Promise<Observed> {
-  // If the profile declares `persistent`, start it as null (unknown). Otherwise a failed query would leave it
-  // undefined, as if the profile did not check persistence at all.
+  // For `persistent`, undefined means that the profile does not check persistence, and null means unknown. Start with
+  // null, so that a failed query leaves the fact unknown.
   const found: Found = declares(profile, 'persistent') ? { persistent: null } : {};
   const answers: unknown[] = [];
   const objections: Found = {};

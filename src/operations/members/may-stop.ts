@@ -109,8 +109,8 @@ function mayBeLastInSync(member: MemberFacts, data: SetDataFacts, maxLag: number
 }
 
 /**
- * Why the state of `other` keeps `member` from stopping, or null. If `other` is merely lagging, `member` may still
- * stop, unless `member` could be the last in-sync follower.
+ * Returns a reason if `member` must keep running because `other` is unhealthy. Mere lag on `other` is a reason only if
+ * `member` could be the last in-sync follower.
  */
 export function whyOtherObjects(
   member: MemberFacts,
@@ -157,8 +157,8 @@ function isCurrent(member: MemberFacts, data: SetDataFacts, maxLag: number): boo
 }
 
 /**
- * Why the other voters with current data would not form a quorum once this member stops; null if they would. Learners
- * do not count.
+ * Checks that a quorum of up-to-date voters would remain without the member `stopping`. Returns null if so, and
+ * otherwise the reason. Learners do not count.
  */
 export function withoutQuorum(data: SetDataFacts, stopping: string, maxLag: number): Reason | null {
   const members = data.members.filter(({ learner }) => learner !== true);

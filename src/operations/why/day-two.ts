@@ -126,8 +126,9 @@ export function moveFix(set: StatefulSet, pod: Pod, world: World): readonly Fix[
 }
 
 /**
- * Suggests `perdure rebuild` to resync a replica whose only problem is its replication link. Besides the replica and
- * the leader, there must be a healthy member to confirm the leader's data. The command never includes --discard.
+ * Suggests `perdure rebuild` to resync a replica whose only problem is its replication link. The database needs at
+ * least three members, so that another replica can confirm the leader's data. The suggestion never includes --discard,
+ * because that flag accepts the loss of data that only this replica has.
  */
 export function rebuildFix(set: StatefulSet, member: string, world: World): readonly Fix[] {
   const [data, health] = [reportsOf(set, world), dataHealthOf(set, world)];

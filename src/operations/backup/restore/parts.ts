@@ -19,7 +19,10 @@ const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.na
 const belongsToSource = (object: KubeObject): boolean =>
   ['Ingress', 'CronJob', 'DaemonSet', 'HorizontalPodAutoscaler'].includes(object.kind ?? '') || isReleaseRecord(object);
 
-/** Assigns each object to the first part that contains it. Objects that are in no part go to the first part. */
+/**
+ * Decides which part restores each object. An object that several parts contain goes to the earliest of them. `others`
+ * are the objects that belong to no particular part. They go to `parts[0]`.
+ */
 function distribute(parts: readonly (readonly KubeObject[])[], others: readonly KubeObject[]): KubeObject[][] {
   const seen = new Set<string>();
   const isNew = (object: KubeObject): boolean => !seen.has(keyOf(object)) && seen.add(keyOf(object)) !== null;

@@ -13,8 +13,8 @@ import type { PlacedVolume } from './choose-volumes.ts';
 /** The volumes of a restore. */
 export interface Storage {
   /**
-   * The claims that the restore creates for the first member. They come from the volumeClaimTemplates, or are named in
-   * the pod template and hold data to restore. `checkPlace` refuses the restore if one already exists.
+   * The claims that must be new: the first member's claims from the volumeClaimTemplates, and any claim in the pod
+   * template that gets restored data. `checkPlace` refuses the restore if one already exists.
    */
   readonly newClaims: readonly KubeObject[];
   /** Other claims that the pod template names. They are created empty unless they exist. */

@@ -37,9 +37,9 @@ export async function prune(
     suspended ??= suspensionOf({ ...facts, listing: await store.list(MARKER_PREFIX) });
     return suspended === undefined;
   };
-  // Record `--accept-change NAME` in the store. The flag lets retention delete NAME and earlier backups of the same
-  // data, even though newer backups lack that data. NAME is marked last, in case this loop is interrupted: a rerun that
-  // found NAME marked would skip the others.
+  // Retention normally keeps backups that have data that newer backups lack. `--accept-change NAME` lifts that
+  // protection from NAME and from earlier backups of the same data. Record this by adding an ACCEPTED file to each.
+  // Mark NAME last. If the loop were interrupted after marking NAME, a rerun would skip the other backups.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
   const removed = new Set<string>();

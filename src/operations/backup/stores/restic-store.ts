@@ -140,9 +140,8 @@ export class ResticStore implements BackupStore, Repository {
     const tags = [...this.tagsOf(name, file), ...(revision > 0 ? [`revision=${revision}`] : [])];
     const args = ['backup', '--json', '--quiet', '--stdin', '--stdin-filename', file, '--tag', tags.join()];
     const source = content[Symbol.asyncIterator]();
-    // Keep the bytes that were sent, so that the write can be retried if the repository turns out to be locked. Few
-    // bytes have to be kept: restic reads nothing until it has the lock, so a failed attempt only fills the pipe's
-    // buffer.
+    // Keep the first bytes that were sent, so that the write can be retried if the repository is locked. A small buffer
+    // is enough. restic reads nothing until it has the lock, so a failed attempt consumes only what fits in the pipe.
     const sent: Buffer[] = [];
     let bytes = 0;
     const canRepeat = (): boolean => bytes <= 16 * 1024 * 1024;

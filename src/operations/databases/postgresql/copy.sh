@@ -24,8 +24,8 @@ archive() {
     tar -cf - -b1 --warning=no-file-changed --warning=no-file-removed "$@" || [ $? = 1 ]
     return
   fi
-  # BusyBox tar exits with 1 after any error, so only its messages show whether the error was harmless. Accept messages
-  # about vanished files, but require the closing message, which tar prints only after it has finished the archive.
+  # BusyBox tar exits with 1 after any error, so check its messages instead. Ignore those about vanished files. The only
+  # other message must be $finished, which shows that tar carried on to the end of the archive.
   { errors=$(tar -cf - "$@" 2>&1 >&5) && return; } 5>&1
   finished='tar: error exit delayed from previous errors'
   [ "$(printf '%s\n' "$errors" | grep -v ': No such file or directory$')" = "$finished" ] || { echo "$errors" >&2; return 1; }

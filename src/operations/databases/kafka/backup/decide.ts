@@ -144,9 +144,8 @@ export const whyUnfit = ({ replicationFactor }: Index, _: StatefulSet, members: 
 
 /**
  * Returns the record count of each partition.
- *
- * `isCleaned` is true after a restore that is not a test. Retention and compaction may then have deleted records
- * already, so the partition's end offset is used as the count. It equals the number of records restored.
+ * @param isCleaned true if retention or compaction may already have deleted restored records. That is possible in any
+ * restore except a test. The end offset then serves as the count, because a restore numbers the records from 0.
  */
 export const countsOf = (report: string, isCleaned: boolean): readonly CountRow[] => [
   ...rows(report, 'partition').map(([name = '', count = '', checksum = '', end = '']) =>

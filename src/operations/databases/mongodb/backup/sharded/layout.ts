@@ -78,8 +78,9 @@ export function primaryOf({ shard, statefulSet, replicaSet, hosts }: RunningPart
     );
   if (!hosts.includes(set.primary.host)) throw elsewhere;
   const primary = members.find(({ host }) => host === set.primary.host)!;
-  // A snapshot read waits until a majority of the members has an oplog entry at or after the snapshot's time. That may
-  // take a new write, so the read could hang if the primary is locked or its writes do not reach a majority.
+  // A snapshot read waits until a majority of the members has reached the snapshot's time. An idle replica set gets
+  // there only by committing a new write. So the read could hang if the primary is locked, or if its writes do not
+  // reach a majority.
   if (primary.lock === 'db.fsyncLock()')
     throw refusal(`${subject} cannot serve a snapshot, because db.fsyncLock() has locked ${primary.pod}`);
   if (whyUnacknowledged({ ...set, defaultW: 'majority' }) !== null)
