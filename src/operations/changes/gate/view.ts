@@ -77,9 +77,9 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     ...journal.state,
     memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
   };
-  // If all members are followers, the leader may be in another StatefulSet. `PolicyReader` searches for that set only
-  // if `status.members` shows that the leader is missing, and the first call has no such status. The roles are now in
-  // `memory`, so a second call can find the set.
+  // If all members are followers, the leader may be in another StatefulSet. Unless labels identify that set,
+  // `PolicyReader` searches for it only when `status.members` has no leader. This call began without recorded roles.
+  // They are now in `memory`, so a second call can find the set.
   const isLeaderless =
     members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
   if (isLeaderless && status.members === undefined) return look(run, { member, query });
