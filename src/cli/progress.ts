@@ -105,9 +105,11 @@ class Awaited {
   }
 
   /**
-   * Records a pod's latest state. Returns true if the command is waiting for this pod and can trust the pod's status.
-   * A Ready status is trusted only if the `runs` callback confirms that the pod is really running. An unconfirmed pod
-   * is kept in `#unproved`, where it counts as not ready until it is confirmed, finishes or is deleted.
+   * Records a pod's latest state, and returns whether that state should be printed. Returns false for deleted and
+   * unrelated pods.
+   *
+   * It also returns false if the API shows the pod as Ready, but the `runs` callback cannot confirm that it is running.
+   * Such a pod goes into `#unproved`. It then counts as not ready until it is confirmed, finishes or is deleted.
    */
   proves(pod: KubeObject, gone: boolean): boolean {
     const uid = pod.metadata.uid!;

@@ -10,8 +10,8 @@ export interface LogPlace {
 }
 
 /**
- * To tie a log position to a time, Perdure has the leader write a timestamped log record, called a mark. This is the
- * state of the log just after that write.
+ * The state of the log just after Perdure has had the leader write a mark. A mark is a log record with a timestamp, and
+ * ties a log position to a time.
  */
 export interface Mark {
   /**
@@ -141,8 +141,8 @@ export function cursorSpan(
  * Returns where a `LogDriver` may begin the next piece. The first choice is the end of the `last` piece. The second is
  * the start of the newest backup.
  *
- * A failover can discard writes that a backup already holds. The new piece must not be replayed onto such a backup, so
- * only places after that backup's end are returned.
+ * A backup may contain writes that a failover later discarded. Replaying the new leader's log onto it would mix two
+ * histories. To rule that out, the new piece must begin after the end of every such backup.
  * @param backups the newest backup, followed by all others that ended after `last`
  * @param diverged cursors that are not in the leader's history, because a failover discarded their writes
  */

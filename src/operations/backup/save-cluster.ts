@@ -120,8 +120,9 @@ async function readSets(context: Context, { set, profile, knownPartners }: Clust
 }
 
 /**
- * Switches the backup from gzip to zstd if the members can run zstd in their own containers. This applies only if gzip
- * was a fallback (`prefersZstd`), chosen because this Node.js is too old to write zstd.
+ * Returns the destination with its final compression. If this Node.js is too old to write zstd, the destination has
+ * fallen back to gzip and has `prefersZstd` set. The backup can still use zstd if the members can run it in their own
+ * containers.
  */
 async function destinationFor(
   context: Context,

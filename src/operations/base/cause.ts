@@ -21,8 +21,8 @@ export interface Found {
   readonly rule?: Rule;
   readonly ways?: readonly Fix[];
   /**
-   * If true, the fixes in `ways` replace the fixes of the findings under `next`. Read-only fixes of those findings are
-   * kept.
+   * If true, the user should apply this finding's fixes (`ways`) instead of fixing the objects in `next`. The findings
+   * about those objects then show only their read-only suggestions.
    */
   readonly instead?: boolean;
   /** The objects that explain this finding further. */

@@ -72,8 +72,8 @@ export interface Members {
   /** Where the reports are from. Absent if there are none. */
   readonly source?: 'members' | 'policy' | undefined;
   /**
-   * While the UI shows a StatefulSet, the monitor can query its members by running commands in their pods. `yes` means
-   * that it does. The other values say why it does not.
+   * `yes` if the monitor queries the members directly, by running commands in their pods while the UI shows this
+   * StatefulSet. Any other value is the reason why it does not.
    */
   readonly querying: 'yes' | 'disabled' | 'no-profile' | 'needs-secret';
   /** The error from querying the members directly. It is set when the reports come from the DataPolicy instead. */

@@ -12,7 +12,10 @@ import { about, progress, type Statement } from './reasons.ts';
 import { focusOn, isStopped } from './sets.ts';
 import { type PolicySnapshot, reportOf } from './snapshot.ts';
 
-/** A member's preparation for a restart is undone if no rollout or client has requested the restart for this long. */
+/**
+ * How long a member stays prepared (`beforeStop`) after the last request to restart it, from a rollout or a client.
+ * After that, `afterStart` undoes the preparation.
+ */
 const PREPARATION_EXPIRES_MS = 60_000;
 
 interface ActionState {

@@ -48,10 +48,11 @@ const apartFromRenewal = ({ metadata: { uid, generation, annotations }, status }
 });
 
 /**
- * Like `storeStatus`, but tolerates one kind of Conflict. While a client retries an eviction, the admission guard keeps
- * renewing the timestamp `status.action.wantedAt`. If the database is slow to query, every decision would conflict with
- * a renewal, and the member would never be prepared to stop. So the write is retried if that timestamp is the only
- * change to the policy.
+ * Like `storeStatus`, but retries after a Conflict if only `status.action.wantedAt` has changed.
+ *
+ * The admission guard renews that timestamp each time a client retries an eviction. These renewals race with the
+ * controller, which reads the policy, queries the database, and then writes. With a slow database, the controller would
+ * lose every race, and the member would never be prepared to stop.
  */
 export async function storeDecision(
   client: Client,

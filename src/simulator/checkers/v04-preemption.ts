@@ -7,8 +7,8 @@ import type { CallEntry, WriteEntry } from './decisions.ts';
 import { claimKey, described, isTerminating, nodeKey, podKey } from './facts.ts';
 
 /**
- * A preemption is justified if a pod of higher priority was pending at most this long ago. The scheduler's cache may
- * lag, so "now" is taken to be the time of the last pod write that the cache has seen.
+ * A preemption is justified if a pod of higher priority was pending within this period. The period is counted back from
+ * the last pod write that the scheduler's cache had seen, because that cache may lag.
  */
 const WAITED_MS = 60_000;
 /** The outcome of a preemption is checked for this long after the victims were chosen. */

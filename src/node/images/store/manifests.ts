@@ -81,8 +81,9 @@ async function imageOf({ config, layers, ...manifest }: Partial<Manifest>, docum
 }
 
 /**
- * Returns the index entries whose manifests are present, because an archive may omit some platforms. If none is
- * present, the archive is damaged. All entries are then returned, so that reading one reports the missing manifest.
+ * Drops the index entries whose manifests are missing, because an archive may omit some platforms. If all are missing,
+ * the archive is damaged. Nothing is dropped in that case, so that the caller fails with an error about a missing
+ * manifest.
  */
 async function presentAmong(entries: readonly Descriptor[], documents: Documents): Promise<readonly Descriptor[]> {
   if (documents.has === undefined || entries.length > MOST_MANIFESTS) return entries;

@@ -5,7 +5,10 @@ import type { Contents, Counted, Reading } from '../format.ts';
 export interface Outcome {
   readonly result: 'passed' | 'failed' | 'skipped' | 'unknown';
   readonly detail: string;
-  /** Set if a comparison with the source passed. `counted`: for some or all objects, only counts or sizes were compared. */
+  /**
+   * How thorough the comparison with the source was, if it passed. `values`: all values were compared. `counted`: at
+   * least some of the data was compared only by count or size.
+   */
   readonly compared?: 'values' | 'counted';
   /**
    * True if this check could not examine some of the data. The backup then does not count as verified, even if other

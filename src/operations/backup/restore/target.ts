@@ -86,8 +86,8 @@ export interface Target extends ChosenVolumes {
   readonly storage: Storage;
   readonly fieldManagers: FieldManagers;
   /**
-   * True if a restore test must call `isolate` before it runs any container. If NetworkPolicies may not be enforced,
-   * that function restricts the test by changing `set` or `staysStopped` below.
+   * True if a restore test must call `isolate` (isolate.ts) before it runs any container. `isolate` may modify the next
+   * two fields, to restrict the test if it cannot confirm that NetworkPolicies are enforced.
    */
   readonly needsIsolation: boolean;
   set: StatefulSet;

@@ -85,8 +85,8 @@ export async function endDisruption(run: Run): Promise<void> {
   const { disruption } = run.journal.state;
   if (disruption === undefined) return;
   await withdrawOverride(run);
-  // If the undo fails, warn instead of throwing. Otherwise a member that stays down would keep this change from
-  // releasing its lock on the StatefulSet, and so block the command that repairs the member.
+  // If the undo fails, for example because the member stays down, only warn. Throwing would leave this change holding
+  // its lock on the StatefulSet. That lock would block the command that repairs the member.
   if (disruption.action !== undefined)
     await complete(run, 'afterStart').catch((error: Error) => {
       run.context.signal.throwIfAborted();

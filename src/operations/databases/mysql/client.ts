@@ -12,8 +12,8 @@ export const loginTo = (flavor: Flavor): readonly string[] => [`flavor=${flavor}
 
 /**
  * A member's first answer (`before`) and latest answer (`now`). Members are not queried at the same instant, so ongoing
- * writes could make one appear to lag. Member A therefore counts as behind member B only if A's `now` is behind B's
- * `before`.
+ * writes could make one appear to lag. A member therefore counts as lagging only if its latest answer still lacks
+ * writes that another member had in its first answer.
  */
 export interface Sample {
   readonly peer: Peer;
