@@ -12,7 +12,9 @@ export interface ServedKind {
   readonly subject: Subject;
   /** Store prefix of the collection: `apps/statefulsets/`. */
   readonly prefix: string;
-  /** The JSON prefix of every stored object: `{"kind":"Pod","apiVersion":"v1",`. List items omit it. */
+  /**
+   * How every stored object's JSON begins: `{"kind":"Pod","apiVersion":"v1",`. The items in a list response omit it.
+   */
   readonly head: string;
   /** The version of this kind in which objects are stored. For the storage version itself, `kind.stored === kind`. */
   readonly stored: ServedKind;

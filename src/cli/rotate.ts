@@ -13,7 +13,7 @@ interface RotateFlags extends Options {
 async function readPassword(path: string): Promise<string> {
   if (path === '-' && process.stdin.isTTY)
     throw new UserError('a terminal would show the password. Pipe it in, or name a file.');
-  // The error message omits the path, in case the user passed the password instead of a path.
+  // Keep `path` out of the error message. The user may have passed the password itself by mistake.
   const contents = await text(path === '-' ? process.stdin : createReadStream(path)).catch(
     ({ code }: NodeJS.ErrnoException) => Promise.reject(new UserError(`cannot read --password-file: ${code}.`)),
   );

@@ -2,7 +2,6 @@ import { compareText } from '../base/json.ts';
 import { qualifiedName } from '../base/names.ts';
 import { type LabelOperator, type LabelRequirement, requirementErrors } from './label-requirement.ts';
 
-/** A parser for label selector strings. It throws RangeError with upstream's messages. */
 interface Token {
   readonly kind: 'word' | 'end' | '(' | ')' | ',' | '!' | '=' | '==' | '!=' | '>' | '<';
   readonly text: string;
@@ -134,7 +133,10 @@ function checkedRequirement(reader: Reader): LabelRequirement {
   }
 }
 
-/** Parses a label selector string and returns its requirements in source order. */
+/**
+ * Parses a label selector string and returns its requirements in source order. Throws RangeError with upstream's
+ * message if the selector is invalid.
+ */
 export function parseLabelRequirements(text: string): LabelRequirement[] {
   const reader = new Reader(tokenize(text));
   const requirements: LabelRequirement[] = [];

@@ -87,8 +87,8 @@ const COUNTS = [
 const PARTS = ['updatedReplicas', 'readyReplicas', 'availableReplicas'];
 
 /**
- * apps/v1 Deployment. Its generation is incremented when the spec or the annotations change. Annotations count because
- * they hold the revision history.
+ * apps/v1 Deployment. A change to the spec increments the generation. So does a change to the annotations, because they
+ * hold the revision history.
  */
 export const deployment: KindDefinition = defineKind({
   group: 'apps',

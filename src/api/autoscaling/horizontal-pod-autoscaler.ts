@@ -34,7 +34,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
 const targetText = (object: KubeObject): string =>
   `${object.spec?.scaleTargetRef?.kind ?? ''}/${object.spec?.scaleTargetRef?.name ?? ''}`;
 
-/** autoscaling/v2 HorizontalPodAutoscaler, the storage version. The server does not set its `metadata.generation`. */
+/** autoscaling/v2 HorizontalPodAutoscaler. HPAs are stored in this version. They get no `metadata.generation`. */
 export const horizontalPodAutoscaler: KindDefinition = defineKind({
   group: 'autoscaling',
   version: 'v2',

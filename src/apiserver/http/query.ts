@@ -70,7 +70,10 @@ export function managerOf(userAgent: string | undefined): string {
   return program.slice(0, MAX_MANAGER) || 'unknown';
 }
 
-/** Rejects a `timeout` that is not a valid duration. The timeout is not enforced, because requests finish long before it. */
+/**
+ * Rejects a `timeout` parameter that is not a valid duration. A valid timeout is ignored, because requests finish long
+ * before it would expire.
+ */
 export function checkTimeout(query: URLSearchParams): void {
   const timeout = query.get('timeout');
   if (!timeout) return;

@@ -7,7 +7,10 @@ import type { Relays } from '../../proxy/adapters/relays.ts';
 import type { DataDirectory } from '../data-directory.ts';
 import type { VolumeDirectories } from '../volume-directories.ts';
 
-/** A marker file in the data directory. While it exists, a fault may have left state on the host. */
+/**
+ * A marker file in the data directory. It means that a fault may still need undoing, such as a frozen volume. If the
+ * file exists at startup, recover.ts cleans up.
+ */
 export const FAULT_MARKER = 'faults';
 
 /** The components that only a cluster with real pods has. */

@@ -6,8 +6,8 @@ import type { ReplicaSet, ReplicaSetStatus } from './types.ts';
 const FAILURE = 'ReplicaFailure';
 
 /**
- * Computes the status after a pass. `failure.error` is the error from creating or deleting pods. `failure.missing` is
- * the desired number of pods minus the actual number.
+ * Computes the status at the end of a reconcile. `failure` is set if creating or deleting pods failed.
+ * `failure.missing` is positive if there are too few pods, and negative if there are too many.
  */
 export function statusOf(
   set: ReplicaSet,

@@ -53,7 +53,10 @@ function canRestartAll({ containers = NO_CONTAINERS, initContainers = NO_CONTAIN
   );
 }
 
-/** Builds a pod's whole status (pkg/kubelet/kubelet_pods.go). A terminal phase is withheld while containers still run. */
+/**
+ * Builds a pod's whole status (pkg/kubelet/kubelet_pods.go). A pod that is about to become Succeeded or Failed is
+ * reported as Running until its containers have stopped.
+ */
 export function podStatus(view: PodView): Record<string, unknown> {
   const { pod, now } = view;
   const old = pod.status ?? {};

@@ -11,8 +11,8 @@ export interface Placed {
 }
 
 /**
- * Reads the API objects in which the StatefulSet's members record their leader. Empty if the profile has no
- * `stateAnnotations`.
+ * Finds the ConfigMaps and Endpoints in which the StatefulSet's members record their leader. The profile's
+ * `stateAnnotations` identify these objects. Returns an empty list for a profile without that field.
  */
 export async function leaderRecords(
   { client }: Context,

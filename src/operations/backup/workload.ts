@@ -1,4 +1,5 @@
-// A Deployment with one replica is backed up and restored as a StatefulSet with one member and no claim templates.
+// Backup and restore also support Deployments with one replica. The code passes such a Deployment around under the type
+// `StatefulSet`, and treats it like a set with one member and no claim templates.
 import { controllerOf } from '../../client/meta.ts';
 import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';

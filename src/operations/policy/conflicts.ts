@@ -5,7 +5,7 @@ import { progress } from './reasons.ts';
 import { governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
-/** Why a policy cannot manage all the StatefulSets that it lists, because another policy applies to one of them. */
+/** Returns a reason if a different policy applies to one of the StatefulSets that this policy lists. */
 export function whyContested(policy: DataPolicy, all: readonly DataPolicy[]): Reason | undefined {
   for (const name of setsOf(policy)) {
     const owner = policyFor(policy.metadata.namespace ?? '', name, all)?.metadata.name ?? policy.metadata.name;
@@ -14,7 +14,7 @@ export function whyContested(policy: DataPolicy, all: readonly DataPolicy[]): Re
   return undefined;
 }
 
-/** Why a policy's StatefulSets cannot be managed together: they must belong to one database. */
+/** Returns a reason if a policy's StatefulSets use different profiles. The sets must all belong to one database. */
 export function whyMixed(snapshot: ObjectSnapshot): Reason | undefined {
   const { profiles = [], spec } = snapshot;
   const sets = governedSets(snapshot);

@@ -14,8 +14,8 @@ import {
 } from './facts.ts';
 
 /**
- * Returns the reason why the surplus pod must not be deleted, given the state in `pods`. Returns null if the deletion
- * is allowed.
+ * Returns why the pod `name` must not be deleted yet, or null if it may be. The pod is surplus: its ordinal is outside
+ * the set's range, as after a scale-down.
  */
 function whyNotDeletable({ set, nowMs }: Decision, pods: ReadonlyMap<string, KubeObject>, name: string): string | null {
   const victim = pods.get(name);

@@ -1,6 +1,6 @@
 import type { PodView, Runtime } from '../../node/runtimes/runtime.ts';
 
-/** Supplies behavior annotations (`simulate.perdure.dev/…`) in addition to a pod's own. */
+/** Changes how simulated pods behave by giving them extra annotations, such as `simulate.perdure.dev/never-ready`. */
 export interface PodOverrides {
   annotations(pod: PodView): Readonly<Record<string, string>>;
   /** Calls the listener when the annotations for running pods may have changed. Returns a function that unsubscribes. */

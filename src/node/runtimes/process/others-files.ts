@@ -19,8 +19,8 @@ async function withShim(steps: readonly Step[]): Promise<void> {
 }
 
 /**
- * Runs one step of the shim, the native helper, with access to files that rootless containers wrote as any user.
- * Returns false without running the step if Perdure's user has no subordinate IDs (subuid(5)).
+ * Runs one step in the native shim, with access to the files of rootless containers. Those files may be owned by
+ * subordinate IDs (subuid(5)) of Perdure's user. Does nothing and returns false if the user has no such IDs.
  */
 export async function onFilesOfOthers(step: Step): Promise<boolean> {
   const others = otherUsers();
@@ -30,7 +30,7 @@ export async function onFilesOfOthers(step: Step): Promise<boolean> {
 
 const ALL = { recursive: true, force: true } as const;
 
-/** The shim steps that delete what this process cannot: inaccessible directories and other users' files. */
+/** The shim steps that delete `path`. Unlike `rm`, they handle inaccessible directories and other users' files. */
 function deleteSteps(path: string): Step[] {
   const others = otherUsers();
   const asOwner: Step[] = others === null ? [] : enterWithOthers(others, 'all');

@@ -1,6 +1,6 @@
 /**
- * Lets a script file be imported as a string. Such an import needs both the `?raw` suffix, for Vitest, and `with {
- * type: 'text' }`, for esbuild.
+ * Lets a script file be imported as a string. Write the import with the `?raw` suffix, which Vitest needs. Also add
+ * `with { type: 'text' }`, which esbuild needs.
  */
 declare module '*?raw' {
   const text: string;

@@ -1,5 +1,5 @@
-// Backs up Cassandra with a snapshot on every node. The system tables in the snapshots hold the schema, and each node's
-// tokens and host ID.
+// Backs up Cassandra by taking a snapshot on every node. Each snapshot includes the system tables. Those tables hold
+// the schema as well as the node's tokens and host ID.
 import type { BackupDriver, ClusterBackup } from '../../cluster-backup.ts';
 import { SURVEY } from './commands.ts';
 import { type Index, whyUnfit } from './decide.ts';

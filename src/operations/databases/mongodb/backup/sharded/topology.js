@@ -1,8 +1,8 @@
 // Prints the Topology (layout.ts) that a router sees.
 const { admin, loginError } = open(LOCAL, { socketTimeoutMS: 20000, retryReads: false });
 try {
-  // Allow reads from a secondary. If the config servers have no primary, this query then still succeeds, and the backup
-  // can report the missing primary as the problem.
+  // Fall back to a secondary, so that the query succeeds even if the config servers have no primary. The backup can
+  // then report that the primary is missing.
   const read = (name) => admin.getSiblingDB('config').getCollection(name).find().readPref('primaryPreferred').toArray();
   emit(
     JSON.stringify({
