@@ -77,8 +77,9 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     ...journal.state,
     memory: { ...(history && { history }), ...(formats && { formats }), ...(members && { members }) },
   };
-  // If the first query finds only followers, the leader may be in another StatefulSet. `PolicyReader` needs the
-  // recorded roles before it searches for that StatefulSet. They were just stored in `memory`, so read again.
+  // If all members are followers, the leader may be in another StatefulSet. Unless labels identify that set,
+  // `PolicyReader` searches for it only when `status.members` has no leader. This call began without recorded roles.
+  // They are now in `memory`, so a second call can find the set.
   const isLeaderless =
     members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
   if (isLeaderless && status.members === undefined) return look(run, { member, query });
