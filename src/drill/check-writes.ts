@@ -10,8 +10,8 @@ import { OTHER_SHARD } from './workloads/shared.ts';
 export const MIN_WRITES = 10;
 const MIN_STREAK_MS = 1000;
 /**
- * A flaky database could reach MIN_WRITES by luck. So each time writes start to fail again, the required streak grows
- * by this many writes.
+ * A flaky database could reach MIN_WRITES by luck. So the required streak grows by this many writes for each failure
+ * that follows a client's first success.
  */
 const WRITES_PER_RELAPSE = 4;
 const MAX_WRITES = 100;

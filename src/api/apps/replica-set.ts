@@ -30,7 +30,7 @@ function validate(object: KubeObject, errors: FieldErrors): void {
   validateSelectedTemplate(object.spec, errors);
 }
 
-/** The count fields in the status of a ReplicaSet or ReplicationController. */
+/** The integer fields in the status of a ReplicaSet or ReplicationController. */
 export const REPLICA_COUNTS = [
   'replicas',
   'fullyLabeledReplicas',

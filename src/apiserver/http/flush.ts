@@ -5,9 +5,9 @@ export interface Flushable {
 }
 
 /**
- * If at most this many watchers have events waiting, the events are sent before the response to the API write. This
- * helps an operator that reads from an informer cache. If the response came first, the operator might not find its
- * change in the cache, and would repeat the write.
+ * When a request changes an object, up to this many watchers get their events before the client gets its response.
+ * With more watchers, the response goes first. Sending events first helps operators: an operator that does not find
+ * its own change in its informer cache may repeat the request.
  */
 const FEW = 32;
 /**

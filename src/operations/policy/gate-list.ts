@@ -105,8 +105,8 @@ function memberGates(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
 }
 
 /**
- * Fills in an `unknown` gate from the policy's status. A gate is unknown if we did not query the members, but the
- * policy controller may have queried them. If the controller is holding `next` at that gate, its reason is shown.
+ * If the policy's status says that a gate is holding `next`, copies the reason into that gate. This helps callers that
+ * have not queried the database, and would otherwise show the gate as `unknown`.
  */
 function withStatus(gates: readonly Gate[], next: Member, status: PolicyStatus): readonly Gate[] {
   const { phase, subject, reason = '', message = '', params: { lag, unit } = {} } = status;

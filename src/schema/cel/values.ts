@@ -179,10 +179,12 @@ const numeric = (value: unknown): bigint | number | null => {
   return value instanceof Uint ? value.value : null;
 };
 
+const containsAll = (list: readonly unknown[], items: readonly unknown[]): boolean =>
+  items.every((item) => list.some((other) => sameValue(item, other)));
+
 function sameList(a: readonly unknown[], b: readonly unknown[]): boolean {
   if (a.length !== b.length) return false;
-  if (a instanceof KeyedList || b instanceof KeyedList)
-    return a.every((item) => b.some((other) => sameValue(item, other)));
+  if (a instanceof KeyedList || b instanceof KeyedList) return containsAll(a, b) && containsAll(b, a);
   return a.every((item, i) => sameValue(item, b[i]));
 }
 

@@ -55,7 +55,7 @@ function healthy(ordinals: number, owners?: readonly ClaimRef[]): (setting: Sett
   };
 }
 
-/** S9 in every state: starting from a healthy set, no more pods are ever unavailable than maxUnavailable allows. */
+/** Checks that at most maxUnavailable pods are down (invariant S9 in ../README.md). The set must start out healthy. */
 function withinBudget(world: World): string | null {
   const { setting, slots } = world;
   const allowed = setting.gate ? allowedUnavailable(setting) : 1;
@@ -63,7 +63,7 @@ function withinBudget(world: World): string | null {
   return down <= allowed ? null : `${down} members are down, ${allowed} may be`;
 }
 
-/** S4 in every state: existing PVCs are kept unless the retention policy deletes them. */
+/** Checks that only the retention policy deletes PVCs (invariant S4 in ../README.md). */
 function keepsClaims({ setting, slots }: World): string | null {
   const lost = slots.findIndex(
     ({ claim }, ordinal) => claim === null && (setting.whenScaled === 'Retain' || ordinal < setting.replicas),

@@ -54,7 +54,8 @@ export const noSpread = check({
       labelSelector: set.spec.selector,
     }));
     return {
-      // In a cluster this is only a note, because the check `replicas-together` reports the actual placement.
+      // `written` means that manifest files are being checked. On a live cluster a note is enough, because the rule
+      // `replicas-together` reports where the pods actually run.
       severity: world.observed.written ? 'risk' : 'note',
       says: reason(
         'NoSpreadConstraints',

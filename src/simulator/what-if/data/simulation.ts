@@ -101,9 +101,10 @@ export class DataSimulation {
   }
 
   /**
-   * If `withoutPolicies` is set, deletes the DataPolicies and resets the partitions of their StatefulSets. The policies
-   * are installed and then deleted, rather than left out, so that a new set's pods land on the same nodes as in a run
-   * with policies.
+   * If `withoutPolicies` is set, deletes the DataPolicies and resets the partitions of their StatefulSets.
+   *
+   * Runs with and without policies are compared, so their pods must start on the same nodes. To ensure that, both runs
+   * go through the same setup, which installs the policies.
    */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;
