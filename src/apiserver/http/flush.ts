@@ -5,9 +5,10 @@ export interface Flushable {
 }
 
 /**
- * When a request changes an object, up to this many watchers get their events before the client gets its response.
- * With more watchers, the response goes first. Sending events first helps operators: an operator that does not find
- * its own change in its informer cache may repeat the request.
+ * A threshold for the number of watchers that have events waiting. Up to the threshold, a write request's events are
+ * sent before its response. Above the threshold, the response is sent first.
+ *
+ * Sending events first helps operators, which may repeat a write that is still missing from their informer cache.
  */
 const FEW = 32;
 /**

@@ -94,7 +94,7 @@ export const spreadOfOthers = check({
             ),
           }
         : {
-            // This is only a risk, because the anti-affinity to another workload may be deliberate.
+            // The anti-affinity to another workload may be deliberate, so use a lower severity than `warning`.
             severity: 'risk',
             says: reason(
               'AntiAffinitySelectsOtherPods',

@@ -103,8 +103,8 @@ export class DataSimulation {
   /**
    * If `withoutPolicies` is set, deletes the DataPolicies and resets the partitions of their StatefulSets.
    *
-   * Runs with and without policies are compared, so their pods must start on the same nodes. To ensure that, both runs
-   * go through the same setup, which installs the policies.
+   * The setup always installs the policies, so that pods start on the same nodes in every simulation that is compared.
+   * A simulation without policies therefore has to remove them afterwards.
    */
   async release(): Promise<void> {
     if (!this.#o.withoutPolicies) return;
