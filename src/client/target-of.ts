@@ -8,7 +8,10 @@ export function kindOf({ apiVersion, kind }: Pick<KubeObject, 'apiVersion' | 'ki
   return KINDS.find((each) => each.kind === kind && groupVersion(each.group, each.version) === apiVersion);
 }
 
-/** The target for an object of a built-in kind, with the namespace defaulting to `default`; null for other kinds. */
+/**
+ * Returns the resource and namespace to use in client calls for `object`, or null if its kind is not built in. A
+ * namespaced object that names no namespace goes to `default`.
+ */
 export function targetOf(object: KubeObject): Target | null {
   const kind = kindOf(object);
   if (kind === undefined) return null;

@@ -258,7 +258,7 @@ async function createOnceServed(client: Client, clock: Clock, target: Target, wa
   }
 }
 
-/** Installs the volume snapshot kinds, which are CRDs upstream too, and a default VolumeSnapshotClass. */
+/** Installs the volume snapshot CRDs and a default VolumeSnapshotClass. As upstream, these kinds are not built in. */
 export async function ensureSnapshotKinds(client: Client, clock: Clock): Promise<void> {
   for (const kind of [SNAPSHOT, CONTENT, CLASS]) await createUnlessThere(client, DEFINITIONS, definition(kind));
   await createOnceServed(client, clock, VOLUME_SNAPSHOT_CLASSES, {

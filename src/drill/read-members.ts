@@ -4,7 +4,7 @@ import type { Look } from './database.ts';
 import type { Scene } from './scene.ts';
 
 /**
- * Reads the drill's values from each member in turn. If a member should exist but cannot be read, its reading has
+ * Reads back the values that the drill wrote, from one member at a time. An expected member that cannot be read gets
  * `values: null`.
  */
 export async function readMembers(

@@ -17,7 +17,7 @@ export interface Measured extends Span {
   readonly healedMs: number;
   readonly disruptions: readonly Disruption[];
   readonly data: DataCheck;
-  /** The longest time in which no client pod had a write acknowledged. */
+  /** The longest period during which the database acknowledged no write from any client pod. */
   readonly pause: Span;
   readonly twoLeaders: readonly TwoLeaders[];
   /** The time from `healedMs` until the database had fully recovered. Null if it did not recover by itself. */
@@ -27,7 +27,10 @@ export interface Measured extends Span {
   readonly cause?: Cause;
   /** The leaders at the end of the round. */
   readonly leaders: readonly string[];
-  /** How long the drill's own process got no CPU during the pause in writes, and during the recovery. */
+  /**
+   * How long the drill process itself was starved of CPU. `inPause` covers `pause`, and `inRecovery` covers the
+   * recovery. The verdict uses these times to tell a slow database from an overloaded host.
+   */
   readonly stalledMs: { readonly inPause: number; readonly inRecovery: number };
 }
 

@@ -7,7 +7,10 @@ interface StrayOptions {
   readonly directory?: string;
 }
 
-/** Removes the sandboxes and containers in `found` (by pod UID) whose pods are no longer in the API. */
+/**
+ * Removes the sandboxes and containers of pods that are no longer in the API. `found` holds the candidates, keyed by
+ * pod UID.
+ */
 export async function removeStrays(
   { runtime, files, directory = '' }: StrayOptions,
   found: { readonly sandboxes: ReadonlyMap<string, object>; readonly containers: ReadonlyMap<string, object> } | null,
@@ -20,7 +23,10 @@ export async function removeStrays(
   }
 }
 
-/** Removes the directories of pods that were deleted while the node was off, and so have no sandbox. */
+/**
+ * Removes the directories of pods that were deleted while the node was off. `removeStrays` misses those pods, because
+ * they have no sandbox.
+ */
 export async function removeStrayDirectories(
   { files, directory = '' }: StrayOptions,
   isKnown: (uid: string) => boolean,

@@ -13,8 +13,8 @@ export interface TryProfileOptions {
   /** The name of a StatefulSet. */
   readonly name: string;
   /**
-   * The name of a profile, or a DataProfile that need not be installed. Default: the profile that matches the
-   * StatefulSet.
+   * The name of a profile, or a DataProfile object. The object does not have to exist in the cluster. Default: the
+   * profile that matches the StatefulSet.
    */
   readonly profile?: string | KubeObject | undefined;
 }
@@ -36,7 +36,8 @@ function named(name: string, profiles: readonly DataProfile[]): DataProfile {
 }
 
 /**
- * Sends a profile's queries to the members of a StatefulSet, with the connection settings of its DataPolicy. It runs no action.
+ * Sends a profile's queries to the members of a StatefulSet. Uses the connection settings of the set's DataPolicy. The
+ * profile's actions, such as a switchover, are not run.
  * @throws OperationError
  */
 export async function tryProfile(options: TryProfileOptions, given: OperationContext): Promise<ProfileTrial> {

@@ -50,7 +50,10 @@ export class CommittedEvent implements StoreEvent {
     return this.#frames;
   }
 
-  /** Frees the cached frames and the parsed form of superseded values, keeping only their bytes. */
+  /**
+   * Saves memory by dropping the cached frames. Also drops the parsed copy of the object that this event replaced or
+   * deleted. The object's bytes are kept, so it can be parsed again.
+   */
   shrink(): void {
     this.#frames = null;
     this.previous?.dropValue();

@@ -18,7 +18,7 @@ export interface MetricsPages {
   /** The object state metrics. */
   objects(): Promise<string>;
   /**
-   * Renders the list of nodes and pods for Prometheus to scrape. `host` is the address that the client connected to.
+   * Lists the nodes and pods that Prometheus should scrape. `host` is this server's address, as given in the request.
    */
   targets(host: string): Promise<string>;
 }

@@ -53,8 +53,8 @@ function holdsLayers(dataDir: string, root: boolean): boolean | null {
 }
 
 /**
- * Tests whether the host can create pod links, NetworkPolicy rules and egress rules. Each test runs in a temporary
- * network namespace.
+ * Tests whether the host can create a bridge and veth pair, NetworkPolicy rules and egress rules. Each test runs in a
+ * temporary network namespace.
  */
 async function networkTrials(): Promise<Pick<HostFacts, 'networkFailure' | 'policyFailure' | 'egressFailure'>> {
   const links = 'ip link add name pods type bridge && ip link add one type veth peer name other';

@@ -29,8 +29,8 @@ export function createClusterRoleAggregation({ client, informers, clock, hooks }
     },
   });
   /**
-   * Requeue every aggregated role when any ClusterRole changes, because any of their selectors may match the changed
-   * role's old or new labels.
+   * Requeues all aggregated roles. A change to one ClusterRole can affect any of them, because they select their source
+   * roles by label.
    */
   const enqueue = (): void => {
     for (const role of roles.list()) if (role.aggregationRule !== undefined) reconciler.queue.add(keyOf(role));

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Condition, LabelSelector, Pod } from '../framework/objects.ts';
 import { share } from '../framework/share.ts';
 
-/** A granted eviction stops counting against the budget if the pod has not been deleted within this time. */
+/** How long a pod counts as disrupted after its eviction is granted, if the pod is never actually deleted. */
 const DELETION_TIMEOUT_MS = 120_000;
 const DISRUPTION_ALLOWED = 'DisruptionAllowed';
 

@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { amountText, type Shortage } from './thresholds.ts';
 
-/** One container's usage and request of the scarce resource. */
+/** How much one container uses and requests of the resource that the node is short of, such as memory. */
 export interface ContainerUsage {
   readonly name: string;
   readonly used: number;
@@ -23,8 +23,8 @@ export function isCritical(pod: KubeObject): boolean {
 }
 
 /**
- * Picks the pod to evict (pkg/kubelet/eviction). Pods that exceed their request come first. Ties go to the lower
- * priority, and then to the larger excess. Returns null if all pods are critical.
+ * Picks the pod to evict (pkg/kubelet/eviction). Prefers pods that use more than they request, then pods with a lower
+ * priority, then the pod that is furthest above its request. Returns null if all pods are critical.
  */
 export function victimOf(candidates: readonly Candidate[]): Candidate | null {
   const order = (a: Candidate, b: Candidate): number =>

@@ -6,7 +6,10 @@ import type { Subject } from '../base/subject.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import type { DatabaseAccess } from './session.ts';
 
-/** How to reach the database of a StatefulSet, as its DataPolicy would. Undefined if no profile matches it, or no member runs. */
+/**
+ * Returns what is needed to query a StatefulSet's database. Uses the connection settings of the set's DataPolicy, if
+ * there is one. Returns undefined if no profile matches the set or no member is running.
+ */
 export async function accessTo(
   subject: Subject,
   observed: Observed,
@@ -42,7 +45,10 @@ export async function accessTo(
   return { access, profiles };
 }
 
-/** Queries the members of a StatefulSet and of its partners; undefined if no profile matches it. */
+/**
+ * Queries the members of a StatefulSet, and of any other StatefulSets that belong to the same database. Returns
+ * undefined if no profile matches the set or no member is running.
+ */
 export async function querySet(
   subject: Subject,
   observed: Observed,

@@ -2,7 +2,7 @@ import { parseSchedule, scheduleError, timeZoneError } from '../../api/batch/sch
 import { nextTime } from '../../api/batch/schedule-times.ts';
 import { type ScheduleSpec, TASKS, type Task } from '../base/backup-schedule.ts';
 
-/** The maximum number of consecutive missed runs that are counted. */
+/** `timesDue` stops counting missed runs at this number. */
 const MOST_COUNTED = 10_000;
 
 /** Validates the parts of the spec that the CRD's schema cannot check. Returns null if they are valid. */

@@ -24,7 +24,10 @@ const one = ({ targetRef }: Address, ready: boolean | undefined): string =>
   `${targetRef?.uid} ${ready === false ? 'not ready' : 'ready'}`;
 const listed = (all: readonly string[]): string => [...new Set(all)].sort().join(', ') || 'nothing';
 
-/** Checks that a Service's endpoints match its selector: in the steady state, and within a bounded delay during changes. */
+/**
+ * Checks that a Service's endpoints are the pods that its selector matches. Once faults have stopped, a mismatch must
+ * be corrected within `BOUND_MS`. Once the cluster has settled, no mismatch is allowed.
+ */
 class Endpoints implements Checker {
   readonly #context: CheckerContext;
   /** Current mismatches, and when each was first seen. */

@@ -5,7 +5,7 @@ import { annotationOf, controllerRef, described, replicasOf } from './facts.ts';
 
 const DESIRED = 'deployment.kubernetes.io/desired-replicas';
 
-/** Resolves a count or a percentage of `of`. */
+/** Converts maxSurge or maxUnavailable to a number of pods. A percentage is relative to the replica count `of`. */
 function resolved(value: number | string | undefined, of: number, round: (value: number) => number): number {
   return typeof value === 'string' ? round((Number.parseInt(value, 10) * of) / 100) : (value ?? 0);
 }

@@ -8,7 +8,7 @@ export interface Violation {
   readonly invariant: string;
   /** Description of the violation. */
   readonly text: string;
-  /** One-line description of the world (the state of a StatefulSet, its pods and its PVCs) that has the violation. */
+  /** Describes in one line the state of the StatefulSet, its pods and its PVCs when the violation occurred. */
   readonly world: string;
 }
 
@@ -75,7 +75,10 @@ export class Findings {
   };
 }
 
-/** The number of states per configuration in one part of the exploration. */
+/**
+ * How many states one part of the exploration checked, in total and for each StatefulSet configuration. For example,
+ * each `Family` in families.ts is one part.
+ */
 export interface PartReport {
   readonly name: string;
   readonly states: number;
@@ -88,7 +91,7 @@ export interface Configuration {
   readonly states: number;
 }
 
-/** Checks every world of every family once, and adds to the tallies. */
+/** Runs `checkWorld` on each cluster state that the families in families.ts generate. Updates `tallies`. */
 export function exploreWorlds(options: WorldsOptions, tallies: Tally[], findings: Findings): readonly PartReport[] {
   const { stride = 1, decisions = DECISIONS, families = FAMILIES } = options;
   return families.map((family) => {

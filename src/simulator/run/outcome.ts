@@ -19,9 +19,9 @@ export interface Outcome {
   /** Hash of the journal. It is the same for the same seed, steps and code. */
   readonly digest: string;
   readonly finding: Finding | null;
-  /** The faults and operations, in order. They are enough to replay and shrink the run. */
+  /** The faults and operations, in order. They are enough to replay the run, or to reduce it to a smaller test case. */
   readonly steps: readonly Step[];
-  /** How often each fault, user operation and mishap (a fault's effect, such as a lost request) happened. */
+  /** How often each fault and user operation occurred. Also counts the effects of faults, such as lost requests. */
   readonly counts: Readonly<Record<string, number>>;
   /** How often each invariant was evaluated. */
   readonly evaluations: Readonly<Record<string, number>>;

@@ -40,15 +40,15 @@ const machinesOf = ({ count, zones }: Machines): WorldNode[] =>
     return { name: `node-${index + 1}`, ...(zone === undefined ? {} : { zone }) };
   });
 
-/** The third-party provisioners named by the StorageClasses among the objects. */
+/** Returns the third-party provisioners that the StorageClasses in `objects` use. */
 export function foreignProvisioners(objects: readonly KubeObject[]): readonly string[] {
   const named = objects.flatMap((object) => (object.kind === 'StorageClass' ? [String(object.provisioner)] : []));
   return [...new Set(named)].filter((name) => !SERVED_BY_NOBODY.includes(name));
 }
 
 /**
- * Builds a scenario's starting point (stage), which applies the manifests to a new cluster. Throws WhatIfError if they
- * contain no StatefulSet.
+ * Builds the starting point of a scenario: a new cluster with the manifests applied. Throws WhatIfError if the
+ * manifests contain no StatefulSet.
  */
 export function stageOfManifests(given: readonly Manifest[], machines: Machines): Stage {
   for (const { source, object } of given) {

@@ -37,7 +37,10 @@ interface OpenLine {
 
 const ABSENT: Seen = { state: 'absent', node: '', image: '' };
 
-/** Tracks the state of every StatefulSet pod over time, from its object in the store and its node's reachability. */
+/**
+ * Tracks the state of every StatefulSet pod over time. The state depends on the Pod object and on whether the pod's
+ * node is reachable.
+ */
 export class MemberLines {
   readonly #lines = new Map<string, OpenLine>();
   readonly #downNodes = new Set<string>();

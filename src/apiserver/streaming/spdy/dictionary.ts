@@ -1,6 +1,7 @@
 /**
- * The preset zlib dictionary for SPDY/3 header blocks (draft-mbelshe-httpbis-spdy-00, 2.6.10.1). Both ends must use identical bytes,
- * oddities included: words with a 32-bit length prefix, then a tail without prefixes.
+ * The preset zlib dictionary for SPDY/3 header blocks (draft-mbelshe-httpbis-spdy-00, 2.6.10.1). Client and server must
+ * use identical bytes, so do not correct apparent typos. Each word is stored with a 32-bit length prefix. `TAIL`
+ * follows the words and has no prefixes.
  */
 const WORDS = [
   'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow',

@@ -39,7 +39,10 @@ function credentialOf({ auth = '', username, password, identitytoken }: Entry): 
   };
 }
 
-/** Whether an auth entry applies to an image, by the kubelet's rules: `*` wildcards in host labels, and a path prefix. */
+/**
+ * Whether the `auths` entry with this key applies to an image, by the kubelet's rules. The key's host may contain
+ * wildcards, as in `*.example.com`. If the key has a path, the repository must be at or below that path.
+ */
 function covers(key: string, registry: string, repository: string): boolean {
   const [host = '', ...path] = key
     .replace(/^https?:\/\//, '')

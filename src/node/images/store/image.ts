@@ -37,7 +37,7 @@ export interface Configuration {
 export const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const ARCHITECTURES: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
 
-/** The host's architecture, under the Go name that images use. */
+/** The host's architecture as images name it (Go's GOARCH): for example `amd64`, where Node.js says `x64`. */
 export const ARCHITECTURE = ARCHITECTURES[process.arch] ?? process.arch;
 
 /** Thrown for an image that was built for a different platform than this host's. */

@@ -9,7 +9,10 @@ const CLUSTERS = [
   ...['containerd', 'containers', 'docker', 'etcd', 'kubelet', 'rancher'].map((name) => `/var/lib/${name}`),
 ];
 
-/** The host directories, including the data directory, that are hidden from containers that run host binaries. */
+/**
+ * Lists the host directories to hide from a container that runs a host binary. The list always covers Perdure's data
+ * directory.
+ */
 export function hiddenFrom(dataDirectory: string): string[] {
   const data = resolve(dataDirectory);
   const hidden = [...PRIVATE, ...CLUSTERS];

@@ -6,8 +6,9 @@ import { statusOf } from './processes.ts';
 const POLL_MS = 1_000;
 
 /**
- * Enforces memory limits when cgroups are unavailable. Polls once a second while a container with a limit runs, and
- * kills any that exceeds it. Between polls, only the host's own memory limits a container.
+ * Enforces memory limits when cgroups are unavailable. Once a second, it kills any container that is over its limit.
+ * Between checks, a container can use as much memory as the host has. Polling stops when no running container has a
+ * limit.
  */
 export class MemoryGuard {
   readonly #clock: Clock;

@@ -5,8 +5,8 @@ import { momentOf } from './moment.ts';
 
 export interface BackupChoice {
   /**
-   * A backup's path, or a custom store and a name. A name without a timestamp selects the workload's newest backup,
-   * together with the transaction log that was archived after it.
+   * The backup to restore: either its path, or its name in a custom store. A full backup name includes a timestamp. If
+   * the timestamp is omitted, the workload's newest backup is used, along with the transaction log archived since then.
    */
   readonly backup: string | { readonly store: BackupStore; readonly name: string };
   /** A time with its time zone. Writes after this time are not restored. */

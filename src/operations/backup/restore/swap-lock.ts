@@ -5,8 +5,8 @@ import type { RestoreState } from './state.ts';
 import { discardStaged } from './swap-in.ts';
 
 /**
- * Runs `work` while holding the workload's restore lock. If `work` succeeds, the journal and staged volumes of any
- * abandoned restore are deleted.
+ * Runs `work` while holding the workload's restore lock. `abandoned` is the journal of an earlier, unfinished restore.
+ * If `work` succeeds, that journal is deleted, along with the volumes that the earlier restore had prepared.
  */
 export async function withSwapLock<T>(
   given: Context,

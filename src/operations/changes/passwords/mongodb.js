@@ -1,4 +1,5 @@
-// This script is appended to connect.js. The server hashes the password, and redacts it in its log.
+// Changes or tests an account's password. This script is appended to connect.js, which defines `open`, `emit` and
+// `env`. The new password is sent unhashed. The server hashes it and keeps it out of the server log.
 const AUTHENTICATION_FAILED = 18;
 const { admin, hello } = open(LOCAL);
 

@@ -1,4 +1,4 @@
-// Checks of what the members report when they are queried, and of the DataPolicy that queries them.
+// Rules about the status that database members report, and about the StatefulSet's DataPolicy.
 
 import { policyOf } from '../../base/facts/policy.ts';
 import { reportsOf } from '../../base/facts/reports.ts';

@@ -1,7 +1,7 @@
 // What survey.erl reports.
 import type { Peer } from '../driver.ts';
 
-/** A member of the cluster. A member that cannot be reached has only its name. */
+/** A RabbitMQ node. If the node cannot be reached, only the `node` field is set. */
 export interface Broker {
   readonly node: string;
   readonly host?: string;

@@ -14,7 +14,7 @@ type BlockedPods = { readonly pods: readonly { readonly pod: string; readonly bu
 const podsText = ({ pods }: BlockedPods): string =>
   listed(pods.map(({ pod, budgets }) => `${pod} (${plural(budgets, 'budget')} ${listed(budgets)})`));
 
-/** Pods that cannot be evicted block a drain, or would block one. */
+/** The node has pods that cannot be evicted. They block the current drain, or would block a future one. */
 export const drainBlocked = cause({
   id: 'drain-blocked',
   kind: 'Node',

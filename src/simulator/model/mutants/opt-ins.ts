@@ -1,9 +1,7 @@
 import { OPT_IN } from '../../../api/apps/stateful-set-opt-ins.ts';
 import { type Mutant, seeing, withoutOptIn, withPods } from './mutant.ts';
 
-/**
- * Deliberate bugs in the features that a StatefulSet opts in to by annotation. The model's invariants must catch them.
- */
+/** Deliberate bugs in the StatefulSet features that annotations enable. The model's invariants must catch each bug. */
 export const OPT_INS: readonly Mutant[] = [
   {
     name: 'stuck-was-ready',

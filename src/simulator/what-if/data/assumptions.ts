@@ -14,7 +14,10 @@ const FAILOVER_MS = 30_000;
 
 export const failingOverAfter = (ms: number) => ({ electAfterMs: ms, giveUpAfterMs: ms });
 
-/** The assumed behavior of a set's database, from its profile, its pod template and what its members reported. */
+/**
+ * Chooses how the simulator models failover for a set's database. The choice depends on the profile, the pod template
+ * and the status that the members reported.
+ */
 export function assumptionsFor(set: StatefulSet, profile: DataProfile | undefined, reported: readonly MemberStatus[]) {
   const votes = profile?.votes ?? databaseOf(set)?.database.votes ?? false;
   const {

@@ -4,7 +4,10 @@ import type { Report } from '../report.ts';
 
 export { durationText, STATE_TEXT };
 
-/** The displayed time range of a step: up to its last change, plus a margin. */
+/**
+ * The part of the timeline that shows one step of the scenario. If the cluster settled during the step, the panel ends
+ * shortly after the last change.
+ */
 export interface Panel {
   /** The number of the step, counted from 1. */
   readonly number: number;

@@ -7,7 +7,7 @@ import run from './run.sh?raw' with { type: 'text' };
 import scratch from './scratch.sh?raw' with { type: 'text' };
 import survey from './survey.sh?raw' with { type: 'text' };
 
-/** The stored file, whose format is described in java/Format.java. */
+/** The name of the backup file that holds the Kafka records. java/Format.java describes its format. */
 export const RECORDS = 'records';
 
 export const SURVEY: Command = shell([ROWS, JAVA, server, survey]);

@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Reports the results of the checksum queries in the dump. Those queries compared each table with the source's checksum
-# during the load, before any client or scheduled event could change the table.
+# Reports whether the restored tables match the source database. The dump contains queries that compare each table's
+# checksum with the source's. They already ran while the dump was loaded, before any client or scheduled event could
+# change a table. This script only reads their results.
 results=/perdure-restore/mysql/results
 grep -qsx perdure-end "$results" || skip 'the dump has no checksums'
 differing=$(sed -n "/^perdure-checksum${tab}1$tab/d; s/^perdure-checksum${tab}[^$tab]*$tab//p" "$results" | head -n 5 | tr '\n' ' ')
