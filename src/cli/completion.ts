@@ -22,7 +22,9 @@ end
 complete -c perdure -f -a '(__perdure_candidates)'`,
 } as const;
 
-/** Completions for the last of `words`, which are the arguments after the program's name. */
+/**
+ * Returns the completions for the word being typed. `words` holds the arguments after `perdure`, ending with that word.
+ */
 export function candidatesFor(program: Command, words: readonly string[]): readonly string[] {
   const before = words.slice(0, -1);
   const current = words.at(-1) ?? '';

@@ -5,7 +5,7 @@ import type { Reply } from './history.ts';
 import { unknown } from './workloads/shared.ts';
 import type { Exchange } from './workloads/workload.ts';
 
-/** A client that prints more than this without answering is broken. */
+/** `ask` closes the database client if it prints more than this many lines without completing a reply. */
 const MAX_LINES = 1000;
 const MAX_LINE_LENGTH = 64 * 1024;
 
@@ -54,7 +54,8 @@ export class LineProcess {
   }
 
   /**
-   * Sends a request and awaits its reply. Calls must not overlap. If the command exits first, the outcome is unknown.
+   * Sends a request and waits for the reply. Calls must not overlap. If the command exits without replying, the result
+   * has the outcome `unknown`.
    */
   ask({ send, reply }: Exchange): Promise<Reply> {
     return new Promise((resolve) => {

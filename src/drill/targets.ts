@@ -24,7 +24,7 @@ function podsNamed(name: string, { members, pods }: Placement): Placement['pods'
   return pods.filter((pod) => pod.name === name);
 }
 
-/** The names of the pods or nodes that a target stands for now. Throws OperationError if there are none. */
+/** Resolves a target such as `leader` to the current pod or node names. Throws OperationError if nothing matches. */
 export function resolveTarget({ scope, name }: Target, placement: Placement): readonly string[] {
   const { nodes, members } = placement;
   const pods = podsNamed(name, placement);

@@ -26,8 +26,8 @@ const isRunning = ({ status }: Pod, container: string): boolean =>
   status.containerStatuses?.some(({ name, state }) => name === container && state?.running !== undefined) === true;
 
 /**
- * Runs two kinds of writers: one on each node, which uses the Service, and one inside each member. Each kind makes half
- * of the writes.
+ * Generates the drill's writes. Half come from client pods, one per node, that connect through the Service. The other
+ * half come from clients inside the database pods. With `onlyClientPods`, the client pods send all writes.
  */
 export class Writers {
   /** The most recent error from any client pod. */

@@ -26,7 +26,10 @@ export interface NodeAgentOptions {
   /** Records this node's events. If null, none are recorded. */
   readonly recorder: EventRecorder | null;
   readonly profile: NodeProfile;
-  /** True if a client created the Node. The agent simulates it but does not change its labels or capacity. */
+  /**
+   * True if an API client, rather than this agent, created the Node object. The agent then simulates the node, but
+   * leaves the Node's labels and capacity unchanged.
+   */
   readonly adopted?: boolean;
   /**
    * Access to the host's files. A node with real pods needs this option and `dialers`. A simulated node needs neither.

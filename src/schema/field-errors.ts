@@ -33,7 +33,7 @@ const WITHOUT_VALUE: ReadonlySet<FieldErrorKind> = new Set([
   'internal',
 ]);
 
-/** Pass as the value to omit it from an error type that normally prints one. */
+/** Pass this as a field error's `value` to leave the value out of the message. */
 export const OMITTED: unique symbol = Symbol('omitted');
 
 /**

@@ -22,7 +22,7 @@ export interface SimulateOptions {
   readonly budgetMs: number;
   /** Minimize the list of steps of a failing seed. */
   readonly shrink: boolean;
-  /** Skip seeds without this theme. */
+  /** Run only the seeds that exercise this optional feature, such as `snapshots`. */
   readonly theme: keyof Themes | null;
 }
 

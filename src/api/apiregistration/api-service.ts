@@ -79,8 +79,8 @@ export const apiService = defineKind({
     prepare(draft, old) {
       const { deletionTimestamp } = draft.metadata;
       takeStatusAlone(draft, old);
-      // Other kinds ignore a deletionTimestamp in a status update. An APIService keeps the value that the client sent,
-      // so that validation rejects it.
+      // Put back the deletionTimestamp that the client sent, so that validation rejects an attempt to set it. This is
+      // specific to APIService. Other kinds silently ignore the field in a status update.
       if (deletionTimestamp !== undefined) draft.metadata.deletionTimestamp = deletionTimestamp;
     },
     validate(object, _old, errors) {

@@ -15,7 +15,10 @@ export interface Place {
    * True if a pod that is already on the node may keep running. Unlike `wanted`, this field ignores NoSchedule taints.
    */
   readonly mayStay: boolean;
-  /** Pods on the node or targeted at it: scheduled ones first, then oldest first. */
+  /**
+   * The pods that are on the node, or pinned to it by node affinity. Scheduled pods come before unscheduled ones.
+   * Within each group, the oldest comes first.
+   */
   readonly pods: readonly Pod[];
 }
 
@@ -44,7 +47,7 @@ function scheduledAndOldFirst(a: Pod, b: Pod): number {
 
 export interface Places {
   readonly nodes: readonly Place[];
-  /** Unscheduled pods targeted at a deleted node. No other controller removes them. */
+  /** Unscheduled pods whose node affinity pins them to a deleted node. No other controller removes them. */
   readonly stranded: readonly Pod[];
 }
 

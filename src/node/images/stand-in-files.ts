@@ -1,4 +1,7 @@
-/** A minimal `nslookup NAME` for images that include it, on hosts that do not. It uses the system resolver. */
+/**
+ * A minimal `nslookup NAME` that uses the system resolver. It is needed when host binaries run in place of an image
+ * that ships nslookup, and the host has no nslookup.
+ */
 export const NSLOOKUP = `#!/bin/sh
 name=
 for word in "$@"; do
@@ -17,7 +20,7 @@ echo "$found" | cut -d ' ' -f 1 | sort -u | while read -r address; do
 done
 `;
 
-/** Configures the host's nginx with the config and content paths of the `nginx` image, whatever the host package uses. */
+/** Configuration files that make the host's nginx use the same config and content paths as the `nginx` image. */
 export const NGINX_FILES: Readonly<Record<string, string>> = {
   '/etc/nginx/nginx.conf': `user nginx;
 worker_processes auto;

@@ -15,7 +15,10 @@ interface ContainerSecurity {
 
 const nameOf = (capability: string): string => capability.toUpperCase().replace(/^CAP_/, '');
 
-/** Applies a securityContext's `drop` and `add` to the default capabilities, in the same order as container engines. */
+/**
+ * Applies a securityContext's `add` and `drop` to the default capabilities. The order matches container engines: add
+ * `ALL`, drop `ALL`, add the named capabilities, then drop the named capabilities.
+ */
 function capabilitiesOf(context: ContainerTemplate): readonly string[] | null {
   const add: string[] = (context.capabilities?.add ?? []).map(nameOf);
   const drop: string[] = (context.capabilities?.drop ?? []).map(nameOf);

@@ -4,8 +4,8 @@ import { SIMULATE } from '../runtimes/simulated/behaviour.ts';
 import type { Observation, Reading } from './thresholds.ts';
 
 /**
- * The available resources of a simulated node, from its `memory-available` and `disk-available` annotations. Without
- * them the node is never under pressure.
+ * Reads a simulated node's free memory and disk space from its `memory-available` and `disk-available` annotations. A
+ * node without these annotations is never under pressure.
  */
 export function simulatedLeft(node: KubeObject | null): Observation {
   const annotations: Readonly<Record<string, string>> = node?.metadata.annotations ?? {};

@@ -8,7 +8,10 @@ import { until } from './pods/wait.ts';
 import { memberOf } from './transfer/member.ts';
 import { runningPods } from './workload.ts';
 
-/** The timeout for a query to a member. A backup can wait longer for a busy member than a rollout's checks do. */
+/**
+ * The timeout for a query to a member. It is longer than the timeout used during rollouts, because a backup can afford
+ * to wait for a busy member.
+ */
 const ANSWER_MS = 20_000;
 
 /**

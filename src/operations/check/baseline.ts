@@ -4,7 +4,10 @@ import type { CheckFinding } from './survey.ts';
 
 const VERSION = 1;
 
-/** Identifies a finding across runs by its check and object, so that rewording does not change it. */
+/**
+ * Returns the key that identifies a finding across runs. The key leaves out the message, so rewording a message does
+ * not invalidate a baseline.
+ */
 export function keyOf({ check, subject }: CheckFinding): string {
   return `${check} ${subject.namespace === '' ? '' : `${subject.namespace}/`}${shortName(subject)}`;
 }

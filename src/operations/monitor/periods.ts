@@ -19,7 +19,7 @@ export function gapsIn(whole: Period, periods: readonly Period[]): Period[] {
     .filter(({ fromMs, toMs }) => toMs > fromMs);
 }
 
-/** The periods during which a series had each value, limited to `windows`. */
+/** Converts samples to periods. Each sample's value lasts until the next sample. The result is clipped to `windows`. */
 export function periodsOf<T>(
   samples: readonly Sample<T>[] | undefined,
   windows: readonly Period[],

@@ -4,7 +4,7 @@ import { StatusError } from '../status.ts';
 import { type Entries, fieldsOf, identityOf } from './entries.ts';
 import { type FieldSet, intersection, isEmpty, pathsOf } from './field-set.ts';
 
-/** Paths another manager owns and this apply would change. */
+/** The fields that this server-side apply would change, but that another field manager owns. */
 export interface Conflict {
   readonly entry: ManagedFieldsEntry;
   readonly paths: FieldSet;

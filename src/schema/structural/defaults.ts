@@ -6,8 +6,8 @@ import type { Schema } from './schema.ts';
 import { validateSchema } from './validate.ts';
 
 /**
- * Returns the errors from validating a schema's `default` value against that schema. Upstream reports these errors
- * under the path of the `default` field.
+ * Validates a schema's `default` value against that schema. The paths in the returned errors are relative to the value.
+ * `validateDefaults` prefixes them with the path of the `default` field, as upstream does.
  */
 function judge(value: unknown, schema: Schema): readonly FieldError[] {
   const errors = new FieldErrors();

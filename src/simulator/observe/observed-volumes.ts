@@ -2,7 +2,7 @@ import type { ClaimOfPod, VolumeManager } from '../../node/volumes/volume-manage
 import type { KubeObject } from '../../schema/object.ts';
 import type { ContainerWatch } from './container-watch.ts';
 
-/** Names of the claims a pod refers to, those of its ephemeral volumes included. */
+/** Returns the names of the PVCs that a pod uses, including the PVCs of ephemeral volumes. */
 export function claimsOf(pod: KubeObject): string[] {
   // biome-ignore lint/suspicious/noExplicitAny: volumes as stored
   return (pod.spec?.volumes ?? []).flatMap((volume: any) => {

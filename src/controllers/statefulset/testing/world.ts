@@ -63,7 +63,7 @@ export async function startWorld(gates: Readonly<Record<string, boolean>> = {}) 
     setStatus,
     ready: (name: string) => readiness(name, 'True'),
     unready: (name: string) => readiness(name, 'False'),
-    /** Marks the pod Running and never Ready. */
+    /** Makes the pod look newly started: it is Running, but has not been Ready yet. */
     begin: async (name: string) => {
       await setStatus(name, { startTime: now() });
       await readiness(name, 'False');

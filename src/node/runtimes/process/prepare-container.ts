@@ -1,4 +1,4 @@
-// Turns a container's spec into its record on disk and the arguments of its launch.
+// Prepares a container to start. From the spec, it builds the state file to save and the arguments for `launch`.
 import type { Clock } from '../../../base/clock.ts';
 import { requireBoot } from '../../../host/proc.ts';
 import type { ImageCatalog } from '../../images/catalog.ts';
@@ -96,8 +96,8 @@ export async function prepareContainer(host: ContainerHost, request: ContainerRe
   const { stored } = spec.image;
   const layers = stored === undefined ? null : host.images.paths(stored.layers);
   const identity = identityOf(spec);
-  // In rootless mode, a container that starts as root sees its files with the owners that the image specifies. In a
-  // container that starts as another user, that user owns all files.
+  // In rootless mode, file ownership depends on the container's user. If that user is root, files keep the owners that
+  // the image specifies. Otherwise, all files appear to belong to the container's user.
   const others = identity.uid === 0 && mayHaveOthers(processes) ? (host.support.others ?? null) : null;
   const shown =
     stored === undefined || others === null ? layers : await host.images.pathsWithOwners(stored.layers, others);

@@ -30,7 +30,7 @@ export const revisionLabel = (pod: Pod): string => pod.metadata.labels?.[REVISIO
 
 export const graceSeconds = (pod: Pod): number => pod.spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_SECONDS;
 
-/** When the deletion was requested: the deadline minus the grace period. */
+/** When the pod's deletion was requested. `deletionTimestamp` is later: it marks the end of the grace period. */
 export function deletionRequestedAt(pod: Pod): number {
   return parseTime(pod.metadata.deletionTimestamp) - (pod.metadata.deletionGracePeriodSeconds ?? 0) * 1000;
 }

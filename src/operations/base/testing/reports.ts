@@ -12,7 +12,10 @@ const FOLLOWER = {
   at: 0,
 } as const;
 
-/** The healthy world, and what its members report. By default a member is a follower that has caught up. */
+/**
+ * Builds a test fixture: the objects of a healthy StatefulSet, and a database status for each entry of `reported`. Each
+ * status defaults to that of a follower with no lag.
+ */
 export function reporting(votes: boolean, ...reported: readonly Partial<MemberFacts>[]) {
   const members = reported.map((part, ordinal) => ({ ...FOLLOWER, name: `web-${ordinal}`, ...part }));
   return {

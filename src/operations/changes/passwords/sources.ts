@@ -16,7 +16,7 @@ export interface Value {
   /** Undefined if only the running container knows the value. */
   readonly text?: string | undefined;
   readonly secret?: SecretKey;
-  /** The kubelet updates the value in a running container. */
+  /** True if changes reach the container without a restart. That holds for files that are mounted without a subPath. */
   readonly isLive?: boolean;
 }
 

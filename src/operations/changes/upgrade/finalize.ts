@@ -13,7 +13,9 @@ import { compare } from './versions.ts';
 
 interface Finalizer {
   readonly description: string;
-  /** The next release series refuses to start unless this step has run on the current series. */
+  /**
+   * True if this step must also run before an upgrade, on the old version. Otherwise the new version will not start.
+   */
   readonly isPrerequisite?: boolean;
   /** Finalizes the upgrade to `series`. It is safe to run more than once. */
   run(session: Session, series: string): Promise<unknown>;

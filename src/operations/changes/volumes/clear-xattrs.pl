@@ -1,4 +1,4 @@
-# Removes the user attributes and ACLs of the paths on stdin, each of which ends in NUL.
+# Reads NUL-terminated paths from stdin. Removes each path's ACLs and its user.* extended attributes.
 use strict;
 use Config;
 my $calls = { x86_64 => [195, 198], aarch64 => [12, 15] }->{ $Config{archname} =~ s/-.*//r } or exit;

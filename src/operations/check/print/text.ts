@@ -56,7 +56,10 @@ function findingText(finding: CheckFinding, first: boolean, report: Report, opti
   return [head, ...ruleText, ...ways.map((way) => fixText(way, inManifests, options))].join('\n');
 }
 
-/** Formats a fix as commands. When manifests were checked, a fix that has a patch is shown as YAML instead. */
+/**
+ * Formats a fix as shell commands. If the StatefulSet came from a manifest file and the fix has a patch, prints the
+ * patch as YAML instead.
+ */
 function fixText(fix: Fix, inManifests: boolean, options: PrintOptions): string {
   const { width, paint } = options;
   const { patch, commands } = fix;

@@ -8,8 +8,8 @@ import { patroni } from './profile.ts';
 const IMAGES = /^(patroni|spilo-\d+)$/;
 
 /**
- * Whether a StatefulSet runs Patroni. Besides the known Patroni images, any container with a `PATRONI_` variable
- * counts, because other PostgreSQL images include Patroni too.
+ * Whether a StatefulSet runs Patroni. Looks for a known Patroni image or a `PATRONI_*` environment variable. The
+ * variable identifies other PostgreSQL images that include Patroni.
  */
 export const runsPatroni = ({ spec }: StatefulSet): boolean =>
   spec.template.spec.containers.some(
@@ -26,6 +26,7 @@ export const PATRONI: Database = {
   },
   peerPorts: [5432, 8008],
   profile: patroni,
-  // The default maximum_lag_on_failover is 1 MiB.
+  // By default, Patroni promotes a replica that is at most 1 MiB behind (maximum_lag_on_failover). That is 1024
+  // simulated writes of 1 KiB each.
   failover: { maxLostWrites: 1024, stepsDown: true },
 };

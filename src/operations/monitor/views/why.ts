@@ -15,7 +15,7 @@ import type { Explanation } from '../types.ts';
 import { fixesFor, type ViewContext, ViewError } from './context.ts';
 
 const LOGS_EVERY_MS = 10_000;
-/** When a node is explained, at most this many of its pods' namespaces are examined. */
+/** Explaining a node means reading the namespace of each pod on the node. At most this many namespaces are read. */
 const MAX_NAMESPACES = 20;
 const NOT_WATCHED = 'not watched; use perdure why';
 
@@ -41,7 +41,7 @@ const shown = (finding: Finding, context: ViewContext): Finding => ({
   because: finding.because.map((deeper) => shown(deeper, context)),
 });
 
-/** What `perdure why` says, except that no Secret or ConfigMap is read. */
+/** Explains an object for the UI, as `perdure why` does. Unlike the command, it reads no Secrets or ConfigMaps. */
 export function whyView(subject: Subject, context: ViewContext): Explanation | undefined {
   const { cache, client, clock } = context;
   if (!cache.isComplete) return undefined;

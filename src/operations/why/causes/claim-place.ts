@@ -21,7 +21,10 @@ import { VOLUME_TOPOLOGY_RULE } from '../messages.ts';
 
 const MAX_EXPLAINED = 3;
 
-/** The volume is tied to particular nodes, for example those of one zone. All of them are lost, cordoned or deleted. */
+/**
+ * The volume can be used only on certain nodes, such as those in one zone. Each of those nodes is lost, cordoned or
+ * deleted.
+ */
 export const claimPlace = cause({
   id: 'claim-place',
   kind: 'PersistentVolumeClaim',

@@ -6,7 +6,10 @@ import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listedAre, namesOf } from '../../base/text.ts';
 
-/** A scale-down waits for a terminating pod, or stops at one of several unhealthy pods (stateful_set_control.go). */
+/**
+ * A scale-down is held up by the next pod to be removed (stateful_set_control.go). Either that pod is still
+ * terminating, or it is unhealthy and so is another pod that is due for removal.
+ */
 export const condemnedWait = cause({
   id: 'condemned-wait',
   kind: 'StatefulSet',

@@ -8,8 +8,8 @@ import { ageText, counted, listed, namesOf } from '../../base/text.ts';
 import { readLog } from '../fixes.ts';
 
 /**
- * A restart within this time is reported as a warning. The kubelet resets a container's restart backoff after the same
- * time.
+ * A restart in the last ten minutes is a warning, and an older one is a note. Ten minutes is also how long the kubelet
+ * waits before it resets a container's restart backoff.
  */
 const WARN_WITHIN_MS = 600_000;
 

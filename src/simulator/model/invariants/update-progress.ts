@@ -14,8 +14,9 @@ import {
 import type { Invariant } from './invariant.ts';
 
 /**
- * L1: a rollout proceeds from the highest ordinal down. An outdated pod is deleted once all pods above it are updated
- * and available. With maxUnavailable, one reconcile deletes as many pods as that limit allows.
+ * L1: a rollout must make progress, from the highest ordinal down. The controller must delete an outdated pod once all
+ * pods with higher ordinals are updated and available. If maxUnavailable applies, each reconcile must delete as many
+ * pods as the limit allows.
  */
 export const updateProceeds: Invariant = {
   id: 'L1',

@@ -5,7 +5,7 @@ import { podsHere } from '../lookup.ts';
 import type { Scene } from './scene.ts';
 
 const COUNT = 4;
-/** Maximum delay of watch events, so that a Job's events can arrive before those of its pods. */
+/** Watch events are delayed by up to this long, so the controller may see Job and pod updates out of order. */
 const LATE_MS = 2_000;
 
 export const interrupted: Scene = {

@@ -10,7 +10,7 @@ import { request } from '../session.ts';
 
 const EXAMPLES = ['drain NODE', 'lose-zone ZONE', 'delete-pod POD', 'roll set=NAME IMAGE never-ready=1 then undo'];
 
-/** On a set's page, the lanes of the namespace's other sets are collapsed. */
+/** Renders a simulation report. If `set` is given, the timelines of all other StatefulSets are collapsed. */
 function ReportSections({ report, set }: { readonly report: HtmlReport; readonly set: SetName | undefined }) {
   const { sections, summary = [] } = report;
   const isOther = ({ heading, blocks }: Section): boolean =>

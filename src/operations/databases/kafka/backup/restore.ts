@@ -22,8 +22,8 @@ const brokersOf = async (access: RestoreAccess<Index>) => {
 };
 
 /**
- * Waits until the members have formed one cluster, verifies that the cluster has no other nodes, and returns the name
- * of a broker.
+ * Waits until the restored members have formed a Kafka cluster, and returns the name of one broker pod. Throws if they
+ * have joined brokers of another cluster, such as the one that was backed up.
  */
 async function ownCluster(access: RestoreAccess<Index>): Promise<string> {
   let brokers: Awaited<ReturnType<typeof brokersOf>> = [];

@@ -41,7 +41,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
   };
 }
 
-/** Copies of the files, by mariadb-backup or MySQL's clone plugin. */
+/** Physical backups, which copy the data files with mariadb-backup or MySQL's clone plugin. */
 export function physicalBackup(flavor: Flavor): BackupProfile {
   const { checks = [], ...dump } = dumpBackup(flavor);
   return {
