@@ -105,8 +105,8 @@ function memberGates(next: Member, snapshot: PolicySnapshot): readonly Gate[] {
 }
 
 /**
- * If the policy's status says that a gate is holding `next`, copies the reason into that gate. This helps callers that
- * have not queried the database, and would otherwise show the gate as `unknown`.
+ * Marks a gate as closed if the policy's status says that the gate blocks the next member's update. A caller that has
+ * not queried the database would otherwise show the gate as `unknown`.
  */
 function withStatus(gates: readonly Gate[], next: Member, status: PolicyStatus): readonly Gate[] {
   const { phase, subject, reason = '', message = '', params: { lag, unit } = {} } = status;

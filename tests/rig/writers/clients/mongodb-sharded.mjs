@@ -88,6 +88,13 @@ export async function fill() {
     .collection('collections')
     .updateOne({ _id: buckets }, { $set: { noBalance: true } });
   await admin({ configureCollectionBalancing: buckets, chunkSize: 55 });
+  const zoned = await shop.createCollection('zoned', { timeseries });
+  const range = { min: { meta: { id: 0 } }, max: { meta: { id: 9 } } };
+  await admin({ updateZoneKeyRange: 'shop.system.buckets.zoned', ...range, zone: 'europe' });
+  await zoned.dropIndexes();
+  await admin({ shardCollection: 'shop.zoned', key: { sensor: 1 } });
+  await admin({ shardCollection: 'shop.bare', key: { n: 'hashed' } });
+  await shop.collection('bare').dropIndex('n_hashed');
   await shop.createCollection('view', { viewOn: 'hashed', pipeline: [{ $project: { one: { $literal: Long.ONE } } }] });
 
   const odd = await other.createCollection(`it's a/"näme".%20*`, { validator: { valid: true } });

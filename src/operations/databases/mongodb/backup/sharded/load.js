@@ -42,7 +42,7 @@ function shardKeyOf({ sharded: { key }, options: { timeseries } }) {
 // Shards a collection, and gives each shard the key ranges that it had in the source. When an empty collection is
 // sharded, MongoDB places its first chunks according to its zones. So each range is assigned to a temporary zone that
 // contains only the right shard, and no chunk has to migrate.
-async function shard(router, collection) {
+async function shard(router, collection, zones) {
   const { config, run } = router;
   const { ns, database, name, sharded, ranges, indexes, options } = collection;
   // The config servers know a time series by the name of its buckets collection.
@@ -53,6 +53,8 @@ async function shard(router, collection) {
     await createIndexes(router, collection, options.timeseries ? indexes : indexes.filter(startsWithKey));
     for (const { min, max, shard } of ranges)
       await run({ updateZoneKeyRange: ns, min, max, zone: temporaryZone(shard) });
+    // MongoDB accepts some zone ranges of a time series only before the time series is sharded.
+    for (const zone of zones) if (options.timeseries && zone.ns === tracked) await assignZone(router, zone);
     await run({
       shardCollection: ns,
       key: shardKeyOf(collection),
@@ -68,10 +70,24 @@ async function shard(router, collection) {
     await run({ configureCollectionBalancing: tracked, chunkSize: Number(sharded.maxChunkSizeBytes) / 2 ** 20 });
 }
 
-async function create(router, collection, isPresent) {
+const assignZone = ({ run }, { ns, min, max, tag }) =>
+  about({ ns }, run({ updateZoneKeyRange: ns, min, max, zone: tag }));
+
+// Drops the indexes that MongoDB added to a new collection by itself, if the source did not have them.
+async function dropAutomaticIndexes({ client }, { database, name, indexes }) {
+  const collection = client.db(database).collection(name);
+  for (const index of await collection.listIndexes().toArray())
+    if (!indexes.some((each) => each.name === index.name))
+      await collection.dropIndex(index.name).catch((error) => {
+        if (error.codeName !== 'CannotDropShardKeyIndex') throw error;
+      });
+}
+
+async function create(router, collection, isPresent, zones) {
   const { database, name, options, sharded } = collection;
   if (!isPresent) await router.client.db(database).command({ create: name, ...options, ...MAJORITY });
-  if (sharded) await shard(router, collection);
+  if (sharded) await shard(router, collection, zones);
+  if (!isPresent && (sharded || options.timeseries)) await dropAutomaticIndexes(router, collection);
 }
 
 // Skips a time series that an earlier run has loaded, and fails if that load is incomplete. A time series has no unique
@@ -151,11 +167,10 @@ async function loadUsers({ client, run, isLoggedIn }, { users, roles }, configSe
 }
 
 async function loadSettings({ config, run }, { shards, zones, settings, concerns }) {
-  for (const { _id, tags = [] } of shards) {
-    await run({ removeShardFromZone: _id, zone: temporaryZone(_id) });
-    for (const zone of tags) await run({ addShardToZone: _id, zone });
-  }
-  for (const { ns, min, max, tag } of zones) await run({ updateZoneKeyRange: ns, min, max, zone: tag });
+  for (const { _id } of shards) await run({ removeShardFromZone: _id, zone: temporaryZone(_id) });
+  for (const zone of zones)
+    if ((await config.collection('tags').findOne({ ns: zone.ns, min: zone.min })) === null)
+      await assignZone({ run }, zone);
   if (Object.keys(concerns).length > 0) await run({ setDefaultRWConcern: 1, ...concerns });
   if (!settings.some(({ _id }) => _id === 'balancer')) await run({ balancerStart: 1 });
   for (const each of settings)
@@ -180,13 +195,17 @@ async function load({ configServer }) {
   const { client, run } = router;
   const catalog = EJSON.parse(readFrame().toString(), { relaxed: false });
   await run({ balancerStop: 1 });
-  for (const { _id } of catalog.shards) await run({ addShardToZone: _id, zone: temporaryZone(_id) });
+  for (const { _id, tags = [] } of catalog.shards)
+    for (const zone of [temporaryZone(_id), ...tags]) await run({ addShardToZone: _id, zone });
   const present = await router.config.collection('databases').distinct('_id');
   for (const { _id, primary } of catalog.databases)
     if (!present.includes(_id)) await run({ enableSharding: _id, primaryShard: primary });
   for (const each of catalog.collections) {
     const [found] = await client.db(each.database).listCollections({ name: each.name }, EXACT).toArray();
-    await about(each, create(router, each, found !== undefined && textOf(found.options) === textOf(each.options)));
+    await about(
+      each,
+      create(router, each, found !== undefined && textOf(found.options) === textOf(each.options), catalog.zones),
+    );
   }
   for (const each of catalog.collections.filter(({ type }) => type !== 'view')) {
     await about(each, loadDocuments(router, each));

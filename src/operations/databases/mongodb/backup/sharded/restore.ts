@@ -1,10 +1,9 @@
 // Restores a sharded cluster: sets up an empty cluster, then loads the dump through a router. The dump contains no host
 // names from the original cluster.
 
-import { OperationError } from '../../../../base/context.ts';
 import { listed } from '../../../../base/text.ts';
 import type { Command } from '../../../backup-profile.ts';
-import type { CountRow, RestoreAccess } from '../../../cluster-backup.ts';
+import { type CountRow, JoinedOtherCluster, type RestoreAccess } from '../../../cluster-backup.ts';
 import { DUMP_FILE, type Index, isAmong, podOf, setOf } from './layout.ts';
 import { ADD_SHARDS, COUNT, INITIATE, LOAD } from './programs.ts';
 
@@ -50,7 +49,7 @@ async function initiate(access: Access, { statefulSet, replicaSet, shard, needsU
   );
   const stranger = hosts.find((host) => !isAmong(host, own));
   if (stranger !== undefined)
-    throw new OperationError(`${pods[0]} is in a replica set with ${stranger}, which is not a restored pod`);
+    throw new JoinedOtherCluster(`${pods[0]} is in a replica set with ${stranger}, which is not a restored pod`);
   if (needsUser) await persist(access, `${replicaSet} has a user`, podOf(primary), INITIATE, { ...request, needsUser });
   return { name: shard, address: `${replicaSet}/${hosts.join()}`, primary };
 }
@@ -61,7 +60,7 @@ export async function restore(access: Access): Promise<void> {
   const router = routerOf(access);
   const request = { shards, configServer: config!.primary, sourceId, compatibility, logsIn };
   if (!(await persist<boolean>(access, `${router} has the shards`, router, ADD_SHARDS, request)))
-    throw new OperationError(
+    throw new JoinedOtherCluster(
       `${router} is not connected to the restored config servers, so nothing was loaded. Check its --configdb`,
     );
   if (expiring.length > 0)

@@ -39,9 +39,8 @@ async function initiate({ name, hosts, isConfig, needsUser }) {
   return { hosts: [...hello.hosts, ...(hello.passives ?? [])], primary: hello.primary };
 }
 
-// Adds the shards to the cluster through the router. As a safeguard, it first checks that the router uses the restored
-// config servers rather than those of the source cluster. If not, it adds nothing and returns false. `configServer` is
-// the address of the primary among the restored config servers.
+// Adds the shards to the cluster through the router. `configServer` is the address of the restored config primary.
+// Returns false without adding anything if the router uses other config servers, such as the source's.
 async function addShards({ shards, configServer, sourceId, compatibility, logsIn }) {
   const first = await within(60, () => connect());
   const router = logsIn ? await withFirstUser(first) : first;
