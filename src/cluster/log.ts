@@ -2,7 +2,7 @@ import { closeSync, openSync, writeSync } from 'node:fs';
 import type { Clock } from '../base/clock.ts';
 import { rfc3339 } from '../base/time.ts';
 
-/** The control plane's log. Each entry is one line: `<time> <level> <text>`. */
+/** The control plane's log. Each entry is `<time> <level> <text>`. Further lines of the text are indented. */
 export interface Log {
   write(level: 'info' | 'warn' | 'error', text: string): void;
   close(): void;

@@ -3,7 +3,7 @@ import type { Json } from './json.ts';
 
 function overlap(a: string, b: string): boolean {
   if (a === '' || b === '') return false;
-  return a === b || `${a}/`.startsWith(b) || `${b}/`.startsWith(a);
+  return `${a}/`.startsWith(`${b}/`) || `${b}/`.startsWith(`${a}/`);
 }
 
 function mappingWarnings(paths: readonly string[], what: string, out: string[]): void {

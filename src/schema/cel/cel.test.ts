@@ -63,3 +63,7 @@ it.each(recorded.expressions.map((one) => [one.expression, one] as const))('answ
   const most = wanted.cost === undefined ? {} : { cost: String(Number(wanted.cost.split('-').at(-1))) };
   expect(answer(expression)).toEqual({ ...wanted, ...most });
 });
+
+it('rejects a leading zero in the last octet of an address', () => {
+  expect(answer("[isIP('1.2.3.04'), isCIDR('1.2.3.00/24'), isIP('1.2.3.0')]").value).toBe('[false false true]');
+});

@@ -46,7 +46,7 @@ class Url implements Value {
 }
 
 /** Matches an IPv4 octet with a leading zero, which Go's `netip` package rejects. */
-const ZEROS = /(^|[.:])0\d+\./;
+const ZEROS = /(^|[.:])0\d+\.|\.0\d/;
 
 function addressOf(text: string): Address {
   const quoted = JSON.stringify(text);

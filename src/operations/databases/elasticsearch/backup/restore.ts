@@ -25,7 +25,7 @@ async function ownCluster(access: Access, user: string): Promise<Api> {
   await access.until('the members have formed a cluster', hasFormed, FORMING_MS);
   if (api.outsiders.length > 0 || api.state.uuid === access.index.cluster)
     throw new OperationError(
-      'the members have joined another cluster, so nothing was restored. Check discovery.seed_hosts',
+      'the members have joined another cluster, so nothing was restored. That cluster may be moving shards to them: exclude them from allocation before you delete them. Check discovery.seed_hosts',
     );
   return api;
 }
