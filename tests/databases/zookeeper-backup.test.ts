@@ -1,6 +1,6 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished } from 'vitest';
 import { kubectl } from '../rig/cluster.ts';
 import { restore } from '../rig/databases/commands.ts';
 import { ZOOKEEPER_CLIENT, zookeeperImage } from '../rig/databases/zookeeper.ts';
@@ -65,6 +65,17 @@ describe.skipIf(!kubectl || images.includes(null))('the backup of ZooKeeper', ()
     await call('create', host('copy'), '/only', '00');
     expect(await call('children', host('default'), '/')).not.toContain('only');
     await destroy(rig.in('copy'));
+  });
+
+  it('is scaled to zero if its ensemble turns out to be in another namespace', async () => {
+    const manifests = join(path, 'manifests.yaml');
+    const saved = readFileSync(manifests, 'utf8');
+    onTestFinished(() => writeFileSync(manifests, saved));
+    writeFileSync(manifests, saved.replaceAll('.default.svc', '.other.svc'));
+    const copy = rig.in('stray');
+    await expect(restore(copy.kube, path, '--source-is-gone')).rejects.toThrow('not a restored pod');
+    expect(await copy.kube.ok(['get', 'sts/zookeeper', '-o', 'jsonpath={.spec.replicas}'])).toBe('0');
+    await destroy(copy);
   });
 
   it('is restored in place', async () => {

@@ -3,7 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { withTexts } from './apart.ts';
 import { isWorkload } from './workload.ts';
 
-interface Setting {
+export interface Setting {
   readonly line: string;
   /** The line before its variables were expanded. */
   readonly written: string;

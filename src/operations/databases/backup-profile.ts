@@ -1,3 +1,4 @@
+import type { Container } from '../base/observed.ts';
 import type { Session } from './driver.ts';
 import type { LogDriver } from './log-driver.ts';
 
@@ -108,6 +109,8 @@ export interface BackupProfile {
    * or a variable (`NAME=VALUE`).
    */
   readonly namesPeers?: (line: string) => boolean;
+  /** A warning for a restore that creates the workload. `settings` has the lines of the workload's configuration. */
+  readonly restoreWarning?: (containers: readonly Container[], settings: readonly string[]) => string | undefined;
   /** The variable that names the namespace in which a member looks for its peers. */
   readonly namespaceVariable?: string;
   /**

@@ -62,6 +62,11 @@ it.each([
   ['zk.$X', field("metadata.labels['stage']"), true],
   ['zk.$X', { valueFrom: { secretKeyRef: { name: 's', key: 'stage' } } }, true],
   ['zk.$APP_stage', {}, true],
+  ['echo zk.__NS__.svc >a\nsed -i "s/__NS__/$X/" a', { value: 'shop' }, true],
+  ['echo zk.__NS__.svc >a\nsed -i "s/__NS__/$X/" a', field('metadata.namespace'), false],
+  ['zk.{{ .Env.X }}:2181', { value: 'shop' }, true],
+  ['printf zk.%s.svc "$X"', { value: 'shop' }, true],
+  ['printf zk.%s.svc "$X"', field('metadata.namespace'), false],
   ['ZK.Shop:2181', {}, true],
   ['zk.$X', field('metadata.namespace'), false],
   [`X=\${X:-shop}; zk.$X`, field('metadata.namespace'), false],
@@ -93,4 +98,17 @@ it.each([
     to: 'copy',
   });
   expect(await links).toHaveLength(count);
+});
+
+it('warns that separate Sentinels are not restored', () => {
+  const warns = (line: string, ...names: string[]) =>
+    redisBackup.restoreWarning(
+      names.map((name) => ({ name })),
+      [line],
+    ) !== undefined;
+  expect([warns('-p 26379', 'db'), warns('-p 26379', 'db', 'sentinel'), warns('-p 6379', 'db')]).toEqual([
+    true,
+    false,
+    false,
+  ]);
 });

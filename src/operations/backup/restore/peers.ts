@@ -6,7 +6,7 @@ import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { setApart } from '../apart.ts';
 import { namesNeeded, nullIfMissing } from '../manifests.ts';
-import { settingsOf } from '../settings.ts';
+import { type Setting, settingsOf } from '../settings.ts';
 import { isWorkload } from '../workload.ts';
 import { HOST_ADDRESS, namespacePattern, SERVICE_DOMAIN } from './offline.ts';
 
@@ -14,6 +14,26 @@ interface Move {
   readonly from: string;
   readonly to: string;
   readonly isRenamed: boolean;
+}
+
+/** Matches a placeholder in the position of a host name's namespace, such as `__NS__`, `{{ .Env.STAGE }}` or `%s`. */
+const PLACEHOLDER = String.raw`(\{\{[^{}]{1,80}\}\}|(?!\$\(|\x60)[^\s.:a-z0-9][^\s.:]{0,80})(?=\.svc\b|:\d)`;
+
+/**
+ * Finds the addresses whose placeholder a script fills with the source's namespace. For `db.__NS__.svc`, the evidence
+ * is a line such as `sed s/__NS__/shop/`.
+ */
+function filledAddresses(settings: readonly Setting[], service: string, from: string): readonly string[] {
+  const text = settings.map(({ line }) => line).join('\n');
+  const precedesSource = new RegExp(String.raw`\b(\w+)[^\w\n]{1,8}${from}(?![\w.-])`, 'g');
+  const filled = new Set([...text.matchAll(precedesSource)].map(([, word]) => word));
+  const address = new RegExp(String.raw`${service}\.${PLACEHOLDER}`, 'g');
+  return settings.flatMap(({ line, where }) => {
+    const hasArgument = line.split(/[\s"'),]/).includes(from);
+    return [...line.matchAll(address)]
+      .filter(([, name = '']) => (name === '%s' ? hasArgument : filled.has(name.match(/\w+/g)?.at(-1))))
+      .map(([host]) => `a script may put ${from} into the address ${host} (${where})`);
+  });
 }
 
 /**
@@ -26,14 +46,13 @@ export function sourceAddresses(
 ): readonly string[] {
   const services = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata.name);
   if (from === to || services.length === 0) return [];
-  const address = new RegExp(
-    String.raw`(?<![\w-])(?:${services.join('|')})\.${from}(?=\.svc\b|\.[$%{]|[^\w.-]|$)`,
-    'i',
-  );
-  const found = settingsOf(objects, from, to).flatMap(({ line, where }) =>
+  const service = String.raw`(?<![\w-])(?:${services.join('|')})`;
+  const address = new RegExp(String.raw`${service}\.${from}(?=\.svc\b|\.[$%{]|[^\w.-]|$)`, 'i');
+  const settings = settingsOf(objects, from, to);
+  const found = settings.flatMap(({ line, where }) =>
     (address.exec(line) ?? []).map((host) => `it would still connect to ${host} (${where})`),
   );
-  return [...new Set(found)];
+  return [...new Set([...found, ...filledAddresses(settings, service, from)])];
 }
 
 /**

@@ -1,3 +1,4 @@
+import type { Container } from '../../base/observed.ts';
 import type { BackupProfile } from '../backup-profile.ts';
 import { assign, ROWS, shell } from '../shell/script.ts';
 import { confirmMaster } from './backup/sentinels.ts';
@@ -40,13 +41,21 @@ const SENTINEL_USES = [
   /-h +\S*sentinel|sentinel\w*=\S*\w\.\w|sentinel\S*\.svc\b/i,
 ];
 
+const usesSentinel = (line: string): boolean => SENTINEL_USES.some((use) => use.test(line));
+const isSentinel = ({ name, ports = [] }: Container): boolean =>
+  name.includes('sentinel') || ports.some(({ containerPort }) => containerPort === 26379);
+
 /** Snapshots of Redis and Valkey as RDB files, whatever persistence the server is set to. */
 export const redisBackup: BackupProfile = {
   // The replication offset restarts at 0 when a server loads an AOF or, before version 7, an RDB file.
   keepsPosition: false,
   verbatim: true,
   confirmLeader: confirmMaster,
-  namesPeers: (line) => SENTINEL_USES.some((use) => use.test(line)),
+  namesPeers: usesSentinel,
+  restoreWarning: (containers, settings) =>
+    settings.some(usesSentinel) && !containers.some(isSentinel)
+      ? 'its Sentinels are not in this backup. Unless they still run in this namespace, apply their manifests before a member restarts'
+      : undefined,
   survey: inServer(survey),
   save: inServer(save),
   count: inServer(`${assign('CHECKSUM', checksum)}\n${count}`, '{state}', '{checksums}'),

@@ -37,7 +37,7 @@ export const leads = ({ mode }: Server): boolean => mode === 'leader' || mode ==
 export const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
   shell([JAVA, SETTINGS, script], ...args);
 
-const entriesIn = (config: string): readonly Entry[] =>
+export const entriesIn = (config: string): readonly Entry[] =>
   [...config.matchAll(/^\s*server\.\d+ *= *(.+?):\d+:\d+.*/gm)].map(([line, host = '']) => ({
     host,
     votes: !line.includes(':observer'),

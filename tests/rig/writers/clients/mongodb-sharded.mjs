@@ -160,7 +160,7 @@ async function describeCollection(client, database, { name, type, options, info 
 export const describe = (host) =>
   using(open(host, ROOT), async (client) => {
     const read = (name, projection, filter = {}) =>
-      client.db('config').collection(name).find(filter, { projection }).sort({ _id: 1 }).toArray();
+      client.db('config').collection(name).find(filter, { projection }).sort({ ns: 1, _id: 1 }).toArray();
     const app = open(host, { auth: { username: 'app', password: 'secret' }, authSource: 'shop' });
     const all = {
       keys: await read(

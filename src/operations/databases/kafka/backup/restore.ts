@@ -1,7 +1,6 @@
 import { OperationError } from '../../../base/context.ts';
 import { listed } from '../../../base/text.ts';
-import type { CountRow, RestoreAccess } from '../../cluster-backup.ts';
-import { JoinedOtherCluster } from '../../cluster-backup.ts';
+import { type CountRow, JoinedOtherCluster, type RestoreAccess } from '../../cluster-backup.ts';
 import { Client } from '../client.ts';
 import { program, RECORDS } from './commands.ts';
 import { countsOf, foreignHosts, type Index, isSource, names } from './decide.ts';

@@ -1,9 +1,9 @@
 // The backup of ZooKeeper: the leader's snapshots and transaction log. A restore loads the data into every member,
 // because otherwise empty members could form the quorum.
-import type { BackupDriver, ClusterAccess, ClusterBackup } from '../../cluster-backup.ts';
+import { type BackupDriver, type ClusterAccess, type ClusterBackup, JoinedOtherCluster } from '../../cluster-backup.ts';
 import { ROWS, shell } from '../../shell/script.ts';
 import { escaped } from '../protocol.ts';
-import { askClientPort, counterOf, epochOf, inServer, type Server } from '../server.ts';
+import { askClientPort, counterOf, entriesIn, epochOf, inServer, type Server } from '../server.ts';
 import FINISH from './finish.sh?raw' with { type: 'text' };
 import LOG from './log.sh?raw' with { type: 'text' };
 import { inOrder, leaderIn, logsFrom, outsiderIn, snapshotsIn, zxidOf } from './plan.ts';
@@ -29,6 +29,7 @@ row data logs "$log/version-2"
 row data myid "$data/myid"
 [ -z "$dynamic" ] || row missing 'dynamic configuration' 'a restored ensemble has the members that its manifests name'`);
 const LIST = inServer('ls "$data/version-2" "$log/version-2"');
+const SERVERS = inServer(`sed -n '/^[[:space:]]*server[.]/p' "\${dynamic:-$configuration}"`);
 const SAVE_SNAPSHOT = inServer('cat "$data/version-2/$1"', '{file}');
 /**
  * Checks that a snapshot file is complete. An uncompressed snapshot must end with the string "/". Snappy-compressed
@@ -152,7 +153,22 @@ const load: Driver['load'] = async ({ index, member, feed, text }) => {
   await text(onFiles(FINISH, '{epoch}', '{id}'), { epoch: epochOf(BigInt(index.zxid)), id });
 };
 
+/** Reads a restored member's configuration. This needs no quorum, which a wrongly configured copy may never reach. */
+async function refuseOutsiders({ set: { metadata }, text, until }: ClusterAccess, member: string): Promise<void> {
+  let configuration = '';
+  const isRead = async (): Promise<boolean> => {
+    configuration = await text(member, SERVERS);
+    return true;
+  };
+  await until(`${member} runs ZooKeeper`, isRead, START_MS);
+  const outsider = outsiderIn({ ensemble: entriesIn(configuration) }, metadata.name ?? '', metadata.namespace ?? '');
+  if (outsider !== undefined)
+    throw new JoinedOtherCluster(`the ensemble includes ${outsider}, which is not a restored pod`);
+}
+
 const restore: Driver['restore'] = async (access) => {
+  access.progress('waiting until all members are in the quorum');
+  await refuseOutsiders(access, access.members[0]!);
   let leader: Server | undefined;
   const allServe = async (): Promise<boolean> => {
     const servers = await serversOf(access);

@@ -46,7 +46,11 @@ export function leaderIn(servers: ReadonlyMap<string, Server | Error>): readonly
 }
 
 /** The first host of the ensemble that is not a pod of this StatefulSet. */
-export function outsiderIn({ ensemble = [] }: Server, set: string, namespace: string): string | undefined {
+export function outsiderIn(
+  { ensemble = [] }: Pick<Server, 'ensemble'>,
+  set: string,
+  namespace: string,
+): string | undefined {
   const own = new RegExp(`^localhost$|^127\\.0\\.0\\.1$|^${set}-\\d+(\\.[^.]+)?(\\.${namespace}(\\.svc\\b.*)?)?$`);
   return ensemble.find(({ host }) => !isWildcard(host) && !own.test(host))?.host;
 }
