@@ -1,4 +1,3 @@
-import { OperationError } from '../../../base/context.ts';
 import { listed } from '../../../base/text.ts';
 import { type CountRow, JoinedOtherCluster, type RestoreAccess } from '../../cluster-backup.ts';
 import { Client } from '../client.ts';
