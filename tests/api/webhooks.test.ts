@@ -158,10 +158,19 @@ describe('mutating webhooks', () => {
   it("can inject a sidecar, which gets the ServiceAccount's token", async () => {
     await install('mutating', 'injects', { rules: [rule('pods', ['CREATE'])] });
     answers.set('/injects', () => patch([{ op: 'add', path: '/spec/containers/-', value: { name: 's', image: 'i' } }]));
-    const pod = { metadata: { name: 'injected' }, spec: { containers: [{ name: 'c', image: 'i' }] } };
+    const runtimeClass = {
+      metadata: { name: 'r' },
+      handler: 'r',
+      scheduling: { tolerations: [{ key: 'r', operator: 'Exists' }] },
+    };
+    await client.create({ group: 'node.k8s.io', version: 'v1', resource: 'runtimeclasses' }, runtimeClass);
+    const pod = {
+      metadata: { name: 'injected' },
+      spec: { runtimeClassName: 'r', containers: [{ name: 'c', image: 'i' }] },
+    };
     const { spec } = await client.create(core('pods'), pod);
     expect(spec.volumes).toHaveLength(1);
-    expect(spec.tolerations).toHaveLength(2);
+    expect(spec.tolerations).toHaveLength(3);
     for (const { volumeMounts } of spec.containers)
       expect(volumeMounts).toMatchObject([{ name: spec.volumes[0].name }]);
   });

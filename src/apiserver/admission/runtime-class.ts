@@ -34,7 +34,9 @@ export const runtimeClass: AdmissionPlugin = {
       spec.nodeSelector = { ...found.scheduling.nodeSelector, ...spec.nodeSelector };
     }
     if (found.scheduling?.tolerations !== undefined) {
-      spec.tolerations = [...(spec.tolerations ?? []), ...found.scheduling.tolerations];
+      const present: readonly unknown[] = spec.tolerations ?? [];
+      const isNew = (toleration: unknown): boolean => !present.some((each) => deepEqual(each, toleration));
+      spec.tolerations = [...present, ...found.scheduling.tolerations.filter(isNew)];
     }
   },
   validate({ core, kind, name, object }) {

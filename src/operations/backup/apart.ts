@@ -65,8 +65,8 @@ export function setApart(saved: readonly KubeObject[], { from, to, profile, test
 }
 
 /**
- * Rules that rewrite addresses such as `db-0.db.shop.svc`, `db.shop:5432` and `$(SERVICE).shop.svc`. Addresses of
- * Services that are not in the backup are left unchanged.
+ * Rules that rewrite addresses such as `db-0.db.shop.svc`, `db.shop:5432` and `$(SERVICE).shop.svc`. An address that
+ * spells out a Service outside the backup, such as `ldap.shop.svc`, is left unchanged.
  */
 function addressRules(
   saved: readonly KubeObject[],
@@ -79,7 +79,7 @@ function addressRules(
     { match: `(?<=(?:[)}]|\\$\\w+)\\.)${from}(?=\\.svc\\b)`, to },
     // The namespace's domain by itself, as in `DOMAIN=shop.svc.cluster.local` or `"$HOST".shop.svc`.
     { match: String.raw`(?<=(?:^|[^\w.-]|:-|%s)\.?)${from}(?=\.svc\b)`, to },
-    ...services.map((service) => ({ match: `(?<=${service}\\.)${from}(?=\\.svc\\b|\\.[$%{]|[^\\w.-]|$)`, to })),
+    ...services.map((service) => ({ match: `(?<=${service}\\.)${from}(?=\\.svc\\b|\\.(?:[{$]|%s)|[^\\w.-]|$)`, to })),
   ];
 }
 

@@ -40,7 +40,9 @@ describe('the metadata store of a cluster', () => {
   });
 
   it('is found through a variable that the manifests define', () => {
-    expect(find('zk.shop', [setOf('kafka', ['STAGE=shop; connect=zk.$STAGE'])])).toBe('zk');
+    const own = 'N=$(cat /var/run/secrets/kubernetes.io/serviceaccount/namespace)';
+    for (const script of ['N=shop; connect=zk.$N', `${own}; connect=zk.$N`, 'connect=\\\n  zk.shop'])
+      expect(find('zk.shop', [setOf('kafka', [script])])).toBe('zk');
   });
 
   it("is refused if a copy would still use the source's address or volume", () => {

@@ -1,5 +1,7 @@
 // Reads the configuration in a backup's manifests as lines of text, so that a restore can search it for addresses.
+
 import type { KubeObject } from '../../schema/object.ts';
+import { OperationError } from '../base/context.ts';
 import { withTexts } from './apart.ts';
 import { isWorkload } from './workload.ts';
 
@@ -18,13 +20,21 @@ const ASSIGNMENT = /(?<![\w.-])(?=(\w+)=([^\s;]{1,1000}))/g;
 /** A variable with a longer value is not expanded. This limits the growth of nested variables. */
 const MAX_VALUE = 1000;
 const MAX_NESTING = 8;
+const MAX_EXPANSION_MB = 32;
+/** Matches the shell command that reads the pod's own namespace. */
+const OWN_NAMESPACE = /\$\((?:cat |<) ?\S{1,60}\/serviceaccount\/namespace"?\)/g;
+/** Matches a line continuation in a list of values, as in a Java properties file. */
+const CONTINUATION = /(?<=[=,])\\\r?\n[ \t]*/g;
 
 /** Returns each line of the objects' configuration as `key=line`, except for comments. */
-function linesOf(objects: readonly KubeObject[]): readonly Omit<Setting, 'written'>[] {
+export function linesOf(objects: readonly KubeObject[]): readonly Omit<Setting, 'written'>[] {
   const settings: Omit<Setting, 'written'>[] = [];
   const collect = (text: string, key: string, where: string): string => {
-    for (const line of text.split('\n').filter((each) => !/^\s*#/.test(each)))
-      settings.push({ line: `${key}=${line}`, where });
+    for (const line of text
+      .replace(CONTINUATION, '')
+      .split('\n')
+      .filter((each) => !/^\s*#/.test(each)))
+      settings.push({ line: `${key}=${line.replaceAll('kubernetes.default', '')}`, where });
     return text;
   };
   for (const object of objects) withTexts(object, collect);
@@ -35,9 +45,12 @@ function linesOf(objects: readonly KubeObject[]): readonly Omit<Setting, 'writte
 function indirectVariables(workload: KubeObject, objects: readonly KubeObject[], namespace: string): Definition[] {
   const { metadata, spec } = workload.spec.template;
   const pod = `${workload.metadata.name}-0`;
-  function entriesOf(kind: string, reference?: { readonly name: string }): Definition[] {
-    const found = objects.find((each) => each.kind === kind && each.metadata.name === reference?.name);
-    return Object.entries<string>(found?.data ?? {}).map(([key, text]) => [key, kind === 'Secret' ? atob(text) : text]);
+  function entriesOf(kind: string, reference?: { readonly name: string; readonly key?: string }): Definition[] {
+    const data = objects.find((each) => each.kind === kind && each.metadata.name === reference?.name)?.data ?? {};
+    const keys = reference?.key === undefined ? Object.keys(data) : [reference.key];
+    return keys
+      .filter((key) => Object.hasOwn(data, key))
+      .map((key) => [key, kind === 'Secret' ? atob(data[key]) : data[key]]);
   }
   function fieldAt(path = ''): string | undefined {
     const [, field = '', key = ''] = /^metadata\.(\w+)(?:\['(.*)'\])?$/.exec(path) ?? [];
@@ -47,8 +60,8 @@ function indirectVariables(workload: KubeObject, objects: readonly KubeObject[],
   for (const { env = [], envFrom = [] } of [...(spec.initContainers ?? []), ...spec.containers]) {
     for (const { name, valueFrom = {} } of env) {
       const { fieldRef, configMapKeyRef, secretKeyRef } = valueFrom;
-      const entries = new Map([...entriesOf('ConfigMap', configMapKeyRef), ...entriesOf('Secret', secretKeyRef)]);
-      const value = entries.get((configMapKeyRef ?? secretKeyRef)?.key) ?? fieldAt(fieldRef?.fieldPath);
+      const [entry] = [...entriesOf('ConfigMap', configMapKeyRef), ...entriesOf('Secret', secretKeyRef)];
+      const value = entry?.[1] ?? fieldAt(fieldRef?.fieldPath);
       if (value !== undefined) variables.push([name, value.trim()]);
     }
     for (const { prefix = '', configMapRef, secretRef } of envFrom)
@@ -66,7 +79,7 @@ function indirectVariables(workload: KubeObject, objects: readonly KubeObject[],
  * is preferred.
  */
 export function settingsOf(objects: readonly KubeObject[], from: string, to: string): readonly Setting[] {
-  const settings = linesOf(objects);
+  const settings = linesOf(objects).map(({ line, where }) => ({ line: line.replace(OWN_NAMESPACE, to), where }));
   const definitions = new Map<string, Set<string>>();
   const define = (name = '', value = ''): unknown =>
     definitions.set(name, (definitions.get(name) ?? new Set<string>()).add(value));
@@ -87,16 +100,21 @@ export function settingsOf(objects: readonly KubeObject[], from: string, to: str
     values.set(name, candidates.find((value) => value.split(/[^\w-]/).includes(from)) ?? candidates[0]);
     return values.get(name);
   }
+  let inserted = 0;
   const expand = (text: string, depth: number): string =>
-    text.replace(
-      REFERENCE,
-      (whole, bare, round, curly, fallback) => resolve(bare ?? round ?? curly, depth) ?? fallback ?? whole,
-    );
+    text.replace(REFERENCE, (whole, bare, round, curly, fallback) => {
+      const value = resolve(bare ?? round ?? curly, depth) ?? whole;
+      inserted += value.length;
+      if (inserted > MAX_EXPANSION_MB * 1e6)
+        throw new OperationError(
+          `the manifests' variables expand to more than ${MAX_EXPANSION_MB} MB, so their addresses cannot be checked`,
+        );
+      const mayBeEmpty = value === '' || value.startsWith('$');
+      return mayBeEmpty ? (fallback ?? value) : value;
+    });
   return settings.map(({ line, where }) => ({
     where,
     written: line,
-    line: expand(line, 0)
-      .replace(/["']{0,2}\.["']{0,2}/g, '.')
-      .replaceAll('kubernetes.default', ''),
+    line: line.includes('$') ? expand(line, 0).replace(/["']{0,2}\.["']{0,2}/g, '.') : line,
   }));
 }

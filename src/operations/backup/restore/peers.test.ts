@@ -12,6 +12,7 @@ it.each([
   ['redis-cli -h sentinel.shop -p 26379', true],
   ['HOST=watch.shop\nredis-cli -h $HOST sentinel masters', true],
   ['redis-cli -h sentinel.shared.svc', true],
+  [`H=local; redis-cli -h \${H:-sentinel.shop.svc}`, true],
   ['STAGE=shop\nredis-cli -h sentinel.$STAGE -p 26379', true],
   ['HOST=10.0.0.7\nredis-cli -h $HOST sentinel masters', true],
   ['sentinel monitor main 10.0.0.7 6379 2', true],
@@ -40,6 +41,8 @@ it.each([
   ['kafka-0.kafka:9093', 0],
   ['kafka-0.kafka.kafka:9093', 1],
   ['NAME=kafka; $NAME-$i.$NAME:9093', 0],
+  ['NAME=kafka; $host.$NAME:9093', 0],
+  ['NAME=kafka; other.$NAME.svc', 1],
   ['other.kafka:9093', 1],
 ])('tells a Service from a namespace of the same name in %s', (text, count) => {
   const objects = ['ConfigMap', 'Service'].map((kind) => ({
@@ -67,6 +70,10 @@ it.each([
   ['zk.{{ .Env.X }}:2181', { value: 'shop' }, true],
   ['printf zk.%s.svc "$X"', { value: 'shop' }, true],
   ['printf zk.%s.svc "$X"', field('metadata.namespace'), false],
+  [`N=$1; zk.\${N:-shop}`, {}, true],
+  ['--configdb cfg/zk.$X:27017', { value: 'shop' }, true],
+  ['dump >/backups/zk.$X', { value: 'shop' }, false],
+  ['SELECT * FROM "zk"."shop"', {}, false],
   ['ZK.Shop:2181', {}, true],
   ['zk.$X', field('metadata.namespace'), false],
   [`X=\${X:-shop}; zk.$X`, field('metadata.namespace'), false],
@@ -111,4 +118,8 @@ it('warns that separate Sentinels are not restored', () => {
     false,
     false,
   ]);
+});
+
+it('refuses variables that expand without bounds', () => {
+  expect(() => isShared(`V=${'v'.repeat(900)} ${'$V'.repeat(50_000)}`)).toThrow('32 MB');
 });

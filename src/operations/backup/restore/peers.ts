@@ -47,10 +47,12 @@ export function sourceAddresses(
   const services = objects.filter(({ kind }) => kind === 'Service').map(({ metadata }) => metadata.name);
   if (from === to || services.length === 0) return [];
   const service = String.raw`(?<![\w-])(?:${services.join('|')})`;
-  const address = new RegExp(String.raw`${service}\.${from}(?=\.svc\b|\.[$%{]|[^\w.-]|$)`, 'i');
+  // A file name such as /backups/db.shop is not an address, unless a domain or port follows.
+  const host = String.raw`${service}\.${from}`;
+  const address = new RegExp(String.raw`${host}(?=\.svc\b|:\d)|(?<![^/]/)${host}(?=\.[$\{]|[^\w.-]|$)`, 'i');
   const settings = settingsOf(objects, from, to);
   const found = settings.flatMap(({ line, where }) =>
-    (address.exec(line) ?? []).map((host) => `it would still connect to ${host} (${where})`),
+    (address.exec(line) ?? []).map((match) => `it would still connect to ${match} (${where})`),
   );
   return [...new Set([...found, ...filledAddresses(settings, service, from)])];
 }
@@ -73,7 +75,14 @@ export function sharedPeers(
   const inSource = new RegExp(String.raw`\w\.${namespacePattern(from, objects)}(?=\.svc\b|[: ]\d|["']?$| -p )`);
   const isOutside = (line: string): boolean =>
     line.search(HOST_ADDRESS) >= 0 || [...line.matchAll(SERVICE_DOMAIN)].some(([, namespace]) => namespace !== to);
-  const stray = settings.filter(({ line, written }) => inSource.test(line) || (namesPeers(written) && isOutside(line)));
+  // If a Service has the namespace's name, `$POD.$SERVICE` would look like an address in the source once it is expanded.
+  const isAmbiguous = objects.some(({ kind, metadata }) => kind === 'Service' && metadata.name === from);
+  const stray = settings.filter(
+    ({ line, written }) =>
+      inSource.test(written) ||
+      (isAmbiguous ? line.includes(`.${from}.svc`) : inSource.test(line)) ||
+      (namesPeers(written) && (isOutside(written) || isOutside(line))),
+  );
   return [...new Set(stray.map(({ where }) => `an address outside namespace ${to} may be that of a peer (${where})`))];
 }
 

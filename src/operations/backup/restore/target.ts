@@ -21,7 +21,7 @@ import { isLeaderRecord } from '../leader-records.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { disowned, movedTo } from '../owners.ts';
 import { selectorsIn } from '../pods/labels.ts';
-import { settingsOf } from '../settings.ts';
+import { linesOf } from '../settings.ts';
 import type { StoredBackup } from '../stored.ts';
 import { claimsIn } from '../swap/rebind.ts';
 import { setsIn } from '../swap/volume-set.ts';
@@ -250,11 +250,11 @@ export async function targetOf(
   const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
-      `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. ${strays.length > 0 && !isRenamed ? `Correct the address in ${address}/manifests.yaml, or in the Secret. ` : ''}If the source and its state are gone or unreachable, pass --source-is-gone`,
+      `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. ${strays.length > 0 && !isRenamed ? "Correct the address in the backup's manifests, or in the Secret. " : ''}If the source and its state are gone or unreachable, pass --source-is-gone`,
     );
 
-  const linesOf = (): string[] => settingsOf(objects, move.from, namespace).map(({ written }) => written);
-  const advice = !test && !inPlace && commands?.restoreWarning?.(placed.spec.template.spec.containers, linesOf());
+  const settings = (): string[] => linesOf(objects).map(({ line }) => line);
+  const advice = !test && !inPlace && commands?.restoreWarning?.(placed.spec.template.spec.containers, settings());
   if (advice) context.warn(advice);
 
   const isClaim = ({ kind }: KubeObject): boolean => kind === 'PersistentVolumeClaim';
