@@ -29,7 +29,9 @@ const LOOKS_UP = /\b(getent +a?hosts|nslookup|dig +[+"$]|wait_for_dns_lookup|pee
  */
 export function namespacePattern(namespace: string, objects: readonly KubeObject[]): string {
   const isAlsoService = objects.some(({ kind, metadata }) => kind === 'Service' && metadata.name === namespace);
-  return isAlsoService ? String.raw`(?<!-(?:\d+|\$\w+)\.(?!${namespace}\.svc\b))${namespace}` : namespace;
+  return isAlsoService
+    ? String.raw`(?<!(?:-\d+|-\$\w+|\$HOSTNAME|\$POD_NAME)\.(?!${namespace}\.svc\b))${namespace}`
+    : namespace;
 }
 
 interface Offline {

@@ -43,6 +43,7 @@ it.each([
   ['NAME=kafka; $NAME-$i.$NAME:9093', 0],
   ['NAME=kafka; $host.$NAME:9093', 0],
   ['NAME=kafka; other.$NAME.svc', 1],
+  ['$HOSTNAME.kafka:9093', 0],
   ['other.kafka:9093', 1],
 ])('tells a Service from a namespace of the same name in %s', (text, count) => {
   const objects = ['ConfigMap', 'Service'].map((kind) => ({
