@@ -113,6 +113,8 @@ describe.skipIf(!CHARTS)('topology mongodb-sharded', () => {
     await release.kube.ok(['delete', 'datapolicy', '--all']);
     await release.helm('uninstall');
     await release.kube.ok(['delete', 'pvc,secret,pdb', '--all']);
+    // Deleting the claims waits only for the pods that use them, and the routers have none.
+    await release.kube.ok(['delete', 'pod', '-l', 'statefulset.kubernetes.io/pod-name', '--ignore-not-found']);
     await restore(release.kube, path);
     await release.settled();
     dropped = new Set((await release.writer.call('acknowledged')).slice(saved.length));
