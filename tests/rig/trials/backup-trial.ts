@@ -1,4 +1,4 @@
-// The trial of a backup driver on its real server. PERDURE_TRIAL=short stops after the restore test, and records nothing.
+// The trial of a backup driver on its real server. PERDURE_TRIAL=short stops after the restore test.
 
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -63,8 +63,7 @@ export function describeBackup(trial: BackupTrial): void {
     let [cluster, source] = [undefined as Cluster, undefined as Source];
     let [store, path] = ['', ''];
     let [seeded, acknowledged] = [undefined, [] as number[]];
-    if (!isShort)
-      recordIfPassed({ profile, variant: variant ?? 'backup', folder, versions: [version], tested: ['backup'] });
+    recordIfPassed({ profile, variant: variant ?? 'backup', folder, versions: [version], tested: ['backup'] }, isShort);
 
     const call = (name: string, ...args: unknown[]) =>
       retry(`${name} succeeds`, () => source.writer.call(name, ...args), 90_000);

@@ -34,14 +34,14 @@ export function writeResult(
 }
 
 /** Records that the short form passed on this source. The claims stay those of the last full trial. */
-export function writeShortResult(profile: string, shortFingerprint: string): void {
+export function writeShortResult(name: string, shortFingerprint: string): void {
   if (process.env.PERDURE_UPSTREAM) return;
-  const file = join(results, `${profile}.json`);
+  const file = join(results, `${name}.json`);
   writeFileSync(file, `${JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), shortFingerprint }, null, 2)}\n`);
 }
 
 /** Call it in a `describe`. The claim is recorded if all its tests pass, apart from those that skip themselves. */
-export function recordIfPassed(claim: Claim): void {
+export function recordIfPassed(claim: Claim, isShort = false): void {
   const fingerprint = fingerprintOf(claim.folder);
   let last = null;
   afterEach(({ task }) => {
@@ -49,6 +49,8 @@ export function recordIfPassed(claim: Claim): void {
   });
   afterAll(() => {
     const isComplete = last?.suite.tasks.every(({ result }) => result !== undefined && result.state !== 'fail');
-    if (isComplete) writeResult(claim, basename(last.file.filepath), fingerprint);
+    if (!isComplete) return;
+    if (isShort) writeShortResult([claim.profile, claim.variant].filter(Boolean).join('.'), fingerprint);
+    else writeResult(claim, basename(last.file.filepath), fingerprint);
   });
 }
