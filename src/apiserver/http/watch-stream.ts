@@ -134,9 +134,8 @@ export class WatchStream implements Flushable {
     if (this.#closed) return;
     const { revision, initial, selection } = this.#start;
     const { store } = this.#core;
-    const state =
-      initial && this.#kind.custom?.webhook ? list(this.#core, this.#kind, this.#namespace, {}).entries : [];
-    const converting = this.#ready(state);
+    const state = initial ? list(this.#core, this.#kind, this.#namespace, {}).entries : [];
+    const converting = this.#kind.custom?.webhook ? this.#ready(state) : null;
     if (converting !== null) {
       converting.then(
         () => this.#begin(),
@@ -146,7 +145,7 @@ export class WatchStream implements Flushable {
     }
     const now = store.revision;
     if (initial) {
-      this.#state = this.#stateFrames(list(this.#core, this.#kind, this.#namespace, {}).entries, now);
+      this.#state = this.#stateFrames(state, now);
       this.#queue.add(this);
     }
     // `ofVersion` means that the selector uses fields of the watch's API version. Stored objects may lack those fields

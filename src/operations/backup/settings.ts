@@ -30,10 +30,8 @@ const CONTINUATION = /(?<=[=,])\\\r?\n[ \t]*/g;
 export function linesOf(objects: readonly KubeObject[]): readonly Omit<Setting, 'written'>[] {
   const settings: Omit<Setting, 'written'>[] = [];
   const collect = (text: string, key: string, where: string): string => {
-    for (const line of text
-      .replace(CONTINUATION, '')
-      .split('\n')
-      .filter((each) => !/^\s*#/.test(each)))
+    const uncommented = text.split('\n').filter((each) => !/^\s*#/.test(each));
+    for (const line of uncommented.join('\n').replace(CONTINUATION, '').split('\n'))
       settings.push({ line: `${key}=${line.replaceAll('kubernetes.default', '')}`, where });
     return text;
   };

@@ -12,6 +12,7 @@ it.each([
   ['redis-cli -h sentinel.shop -p 26379', true],
   ['HOST=watch.shop\nredis-cli -h $HOST sentinel masters', true],
   ['redis-cli -h sentinel.shared.svc', true],
+  ['# old=\\\nredis-cli -h sentinel.shop.svc', true],
   [`H=local; redis-cli -h \${H:-sentinel.shop.svc}`, true],
   ['STAGE=shop\nredis-cli -h sentinel.$STAGE -p 26379', true],
   ['HOST=10.0.0.7\nredis-cli -h $HOST sentinel masters', true],

@@ -65,15 +65,16 @@ async function listShardCollections({ client }) {
 
 // Returns the collection without the indexes and TTL that are unsafe to restore. `omitted` lists what was removed.
 async function withoutDifferences(router, collection, shardCollections) {
-  const { ns, uuid, indexes, options } = collection;
+  const { ns, uuid, sharded, indexes, options } = collection;
   const reasons = await about(collection, omittedIndexes(router, collection));
   const omitted = [...reasons].map(([name, reason]) => ({ name: `index ${name} of ${ns}`, reason }));
   const safe = { ...collection, indexes: indexes.filter(({ name }) => !reasons.has(name)), omitted };
   const { expireAfterSeconds, ...otherOptions } = options;
-  if (expireAfterSeconds === undefined || shardCollections === null) return safe;
-  const copies = shardCollections.filter((each) => each.uuid.equals(uuid));
-  if (!differ(copies.map(({ ttl }) => ttl))) return safe;
-  omitted.push({ name: `the TTL of ${ns}`, reason: 'the shards define it differently' });
+  if (expireAfterSeconds === undefined || !sharded) return safe;
+  const ttls = (shardCollections ?? []).filter((each) => each.uuid.equals(uuid)).map(({ ttl }) => ttl);
+  if (ttls.length > 0 && !differ(ttls)) return safe;
+  const reason = ttls.length > 0 ? 'the shards define it differently' : "the shards' definitions could not be compared";
+  omitted.push({ name: `the TTL of ${ns}`, reason });
   return { ...safe, options: otherOptions };
 }
 

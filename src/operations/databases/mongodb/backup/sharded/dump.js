@@ -5,18 +5,10 @@ const UNDECODED = { fieldsAsRaw: { firstBatch: true, nextBatch: true } };
 const STALLED_MS = 120000;
 const HISTORY_LOST = ['SnapshotTooOld', 'StaleChunkHistory'];
 
-const writeAll = require('node:util').promisify(fs.writeFile);
-let lastWrite;
-
-// Waits for the previous frame to be written, and starts writing this frame. The caller can fetch the next batch while
-// that write is in progress.
-async function writeFrame(parts) {
+function writeFrame(parts) {
   const frame = Buffer.concat([Buffer.alloc(4), ...parts]);
   frame.writeUInt32LE(frame.length - 4);
-  await lastWrite;
-  lastWrite = writeAll(STREAM, frame);
-  // A failed write is reported by the next `await lastWrite`.
-  lastWrite.catch(() => {});
+  for (let at = 0; at < frame.length; ) at += fs.writeSync(STREAM, frame, at);
 }
 
 // Passes a collection's BSON documents to `take` in batches, and returns the collection's CountRow. The checksum is a
@@ -30,7 +22,7 @@ async function scan(router, collection, readConcern, wantsChecksum, take) {
     count += batch.length;
     for (const document of hasChecksum ? batch : [])
       sum = (sum + createHash('sha256').update(document).digest().readUIntBE(0, 6)) % 2 ** 48;
-    if (batch.length > 0) await take(batch);
+    if (batch.length > 0) take(batch);
   }
   return (expires(collection) ? [ns, count, 0] : [ns, count, count, 'exact', hasChecksum ? sum : '']).map(String);
 }
@@ -48,7 +40,7 @@ async function dump({ checksums, snapshotsCapped }) {
   const shardCollections = await listShardCollections(router);
   const { schema, readConcern } = await chooseSnapshot(router);
   const catalog = await readCatalog(router, schema, readConcern, shardCollections).catch(explainLostHistory);
-  await writeFrame([Buffer.from(textOf(catalog))]);
+  writeFrame([Buffer.from(textOf(catalog))]);
   const { collections } = catalog;
   const live = collections.filter(({ options }) => options.capped && !snapshotsCapped);
   const counts = [];
@@ -57,9 +49,8 @@ async function dump({ checksums, snapshotsCapped }) {
       ? { level: 'majority', afterClusterTime: readConcern.atClusterTime }
       : readConcern;
     counts.push(await about(each, scan(router, each, concern, checksums, writeFrame).catch(explainLostHistory)));
-    await writeFrame([]);
+    writeFrame([]);
   }
-  await lastWrite;
   // Fail if the schema has changed since the snapshot. A collection that was dropped, renamed or moved in the meantime
   // may have been read as empty.
   const changed = firstChanged(schema, await readSchema(router));

@@ -20,7 +20,7 @@ interface Summary {
 }
 
 const NOT_SAVED = {
-  name: 'replica set settings, cluster parameters, shard removals, the chunks of time series, your collections in config, and shard-local users',
+  name: 'replica set settings, cluster parameters, shard removals, the chunks of time series, your collections in config, and users or data that were created directly on a shard',
   reason: 'the backup reads through mongos, and a restore sets up a new cluster',
 };
 
