@@ -547,6 +547,19 @@ describe('recreate', () => {
     await expectRefused(recreate, { manifest: workload(settings) }, message);
   });
 
+  it.each([
+    [{ matchLabels: { app: 'db' } }],
+    [{ matchExpressions: [{ key: 'tier', operator: 'DoesNotExist' }] }],
+  ])('removes only the pod labels that left the template, with the selector %j', async (selector) => {
+    await install({ labels: { app: 'db', tier: 'old' } });
+    await cluster.client.patch(here(PODS), 'db-0', 'merge', { metadata: { labels: { role: 'leader' } } });
+    const before = await uids(PODS);
+    await run(recreate, { manifest: workload({ selector }) });
+    const { app, tier, role } = (await get(PODS, 'db-0')).metadata.labels;
+    expect([app, tier, role]).toEqual(['db', undefined, 'leader']);
+    expect(await uids(PODS)).toEqual(before);
+  });
+
   it('restarts the members for another Service, grows their claims, and never scales', async () => {
     await install();
     await add('v1', 'Service', 'other', { spec: { clusterIP: 'None', selector: { app: 'db' } } });
@@ -687,6 +700,30 @@ describe('a restart with side effects is refused', () => {
     await add('v1', 'ResourceQuota', 'cpu', { spec: { hard: { 'requests.cpu': '1' } } });
     await cluster.advance(5000);
     await expectRefused(upgrade, NEW_IMAGE, 'would be rejected');
+  });
+
+  it('if admission of the new pod cannot be tested', async () => {
+    await install();
+    const broken = intercepted((call, verb, [{ resource }]) =>
+      verb === 'create' && resource === 'pods' ? Promise.reject(new Error('failed calling webhook')) : call(),
+    );
+    await expect(run(upgrade, { ...NEW_IMAGE, dryRun: true }, broken)).rejects.toThrow(
+      'not known whether admission accepts a new pod: failed calling webhook',
+    );
+  });
+
+  it('if the template drops a toleration that the pod needs, but not if admission added it', async () => {
+    const toleration = (key) => ({ key, operator: 'Exists' });
+    await install({ replicas: 1, pod: { tolerations: [toleration('template')] } });
+    const added = [{ op: 'add', path: '/spec/tolerations/-', value: toleration('admission') }];
+    const { spec } = await cluster.client.patch(here(PODS), 'db-0', 'json', added);
+    const taint = (key) =>
+      cluster.client.patch(NODES, spec.nodeName, 'merge', { spec: { taints: [{ key, effect: 'NoSchedule' }] } });
+    const request = { manifest: workload({ podManagementPolicy: 'Parallel' }), allowDowntime: true, dryRun: true };
+    await taint('template');
+    await expectRefused(recreate, request, 'no node that db-0');
+    await taint('admission');
+    expect((await run(recreate, request)).steps.map(({ name }) => name)).toContain('restart');
   });
 
   it('if it would bring another image, unless that is accepted', async () => {

@@ -50,7 +50,7 @@ export async function deleteIfMarked(
 ): Promise<boolean> {
   const { client } = context;
   const object = await client.get<KubeObject>(target, name).catch((error: unknown) =>
-    // Treat Forbidden as missing: a user who cannot read the object did not create it either.
+    // Skip an object that the user may not read, because its annotation cannot be checked.
     isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
   );
   if (object === null || !isMarked(object, token)) return false;

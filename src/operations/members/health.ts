@@ -17,7 +17,10 @@ function reaches(member: MemberFacts, leader: MemberFacts, { members }: SetDataF
   return false;
 }
 
-/** Why a follower does not get the leader's writes now. Null if it does get them, or the profile reports no links. */
+/**
+ * Why a follower is not replicating, or null if it is. If the leader is known, the follower must replicate from it.
+ * Always null for a profile that reports no links.
+ */
 export function whyNotFollowing(report: MemberFacts, data: SetDataFacts): Reason | null {
   const { name: member, link } = report;
   if (link === undefined) return null;
@@ -73,8 +76,8 @@ export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: n
   whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
 
 /**
- * Detects split brain: several leaders in the same shard. In a profile with `verdicts`, roles may be only for display.
- * Such a profile's leaders therefore count only if they also report which data they hold (`identity`).
+ * Detects split brain: several leaders in the same shard. Some profiles with `verdicts` use "leader" only as a label
+ * for display. They report no data `identity`, and are skipped.
  */
 export function whySplit(data: SetDataFacts): Reason | null {
   for (const shard of new Set(data.members.map((each) => each.shard))) {

@@ -43,8 +43,8 @@ function commitGate(name: string, { data, spec }: PolicySnapshot, purpose: 'rest
 }
 
 /**
- * Whether a member's state is known. If the database gives its own verdicts, any answer is enough. Otherwise the member
- * must report its role, because a member without a known role could be a second leader.
+ * Whether a member's state is known. Normally it must report its role, or else it could be a second leader. Profiles
+ * with `verdicts` judge safety without roles, so their members only need to respond.
  */
 const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
   data.verdicts === true ? responds(report) : report.role !== null || report.learner === true;
@@ -101,7 +101,7 @@ function sideEffectGate(pod: Pod, snapshot: PolicySnapshot, isUpdate: boolean): 
   return spec.allowDataLoss || acceptsSideEffects ? null : sideEffectOf(pod, snapshot, set);
 }
 
-/** Checks whether the member's own reported state allows a restart. */
+/** Checks whether the members' reports and this pod's claims allow its restart. */
 export function restartGate(pod: Pod, snapshot: PolicySnapshot, isUpdate = false): Reason | null {
   const { data, claimsAtRisk } = snapshot;
   const atRisk = claimsAtRisk?.[pod.metadata.name ?? ''];
@@ -122,7 +122,10 @@ export function restartGate(pod: Pod, snapshot: PolicySnapshot, isUpdate = false
   );
 }
 
-/** Whether a scale-down destroys a member's data: its claims are deleted, or it has none. */
+/**
+ * Whether a scale-down deletes a member's claims. A member without claims loses its data too, so that also counts,
+ * unless the policy sets `allowDataLoss`.
+ */
 const deletesData = ({ facts: { set }, spec }: ObjectSnapshot): boolean =>
   (set.spec.volumeClaimTemplates ?? []).length === 0
     ? !spec.allowDataLoss
@@ -137,9 +140,9 @@ export function withOverrideWarning(member: string, why: Reason, snapshot: Objec
 }
 
 /**
- * Returns a reason unless the remaining members are proven to have all of this member's data. Being behind the leader
- * is no proof, because a leader that has lost writes soon overtakes its followers with new writes. A live replication
- * link is proof, because a database accepts only followers that share its history.
+ * Returns a reason unless the remaining members are proven to have all of this member's data. The proof is a live
+ * replication link, because a database accepts only followers that share its history. Comparing log positions is not
+ * enough: after a leader loses data, new writes soon give it the highest position again.
  */
 function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   if (isEmpty(report)) return null;
@@ -148,7 +151,7 @@ function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySn
   const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   if (unwritable !== undefined) return unwritable;
   // If the database gives its own verdicts, its `mayLeave` verdict replaces the checks below (see verdict-gates.ts).
-  // Data that only this member holds is no obstacle here, because the driver moves it off before the member leaves.
+  // The driver moves unreplicated data off the member before it leaves. Refuse only if that data could not be listed.
   if (data.verdicts === true) return report.soleCopies?.known === false ? whyUnique(report) : null;
   const { name: member, term, persistent } = report;
   const latestTerm = newestTerm(data.members);
@@ -182,8 +185,8 @@ function whyContentsNeeded(pod: Pod, data: SetDataFacts, snapshot: PolicySnapsho
 }
 
 /**
- * Checks the other members that this scale-down will remove, in case one of them is a second leader. That must be
- * noticed before `pod` is removed. By the time it is the second leader's turn, all real replicas might be gone.
+ * Blocks a scale-down if another departing member is unresponsive, diverged or disconnected. Checking each member only
+ * when its turn comes would be too late, because the healthy replicas might be gone by then.
  */
 function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   for (const other of snapshot.facts.condemned.filter((each) => each !== pod && isReady(each))) {
@@ -199,7 +202,7 @@ function otherLeaversGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot
   return null;
 }
 
-/** Checks whether the member's own reported state allows its permanent removal. */
+/** Checks whether the members' reports allow this pod's permanent removal. */
 export function departureGate(pod: Pod, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   const name = pod.metadata.name ?? '';
   if (hasBegunToLeave(name, snapshot) && (data.votes || data.verdicts === true)) return null;

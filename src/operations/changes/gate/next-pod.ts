@@ -1,4 +1,5 @@
 // Checks whether a running member's pod could be recreated and scheduled.
+import { deepEqual } from '../../../base/json.ts';
 import { CONFIG_MAPS, NODES, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
@@ -14,7 +15,9 @@ import { selects } from '../../base/facts/selects.ts';
 import { tolerates } from '../../base/facts/toleration-facts.ts';
 import type { Node, Pod, StatefulSet } from '../../base/observed.ts';
 import type { Run } from '../change.ts';
+import { templateOfPod } from '../set/pod-template.ts';
 import { affinitiesOf, nodesWithin } from '../volumes/placement.ts';
+import type { View } from './view.ts';
 
 const RESOURCES = { ConfigMap: CONFIG_MAPS, Secret: SECRETS, ServiceAccount: SERVICE_ACCOUNTS };
 const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' } as const;
@@ -53,34 +56,47 @@ export async function podRejection(
     metadata: { ...metadata, name },
     spec: { ...spec, volumes: volumesOf(set, name) },
   };
-  // The old pod still exists, so the dry run may conflict with its name or exceed a quota. Ignore both errors. The API
-  // server checks the name last, so a name conflict means that the pod passed admission.
-  const error = await context.client.create(pods, pod as KubeObject, { dryRun: true }).catch((each: unknown) => each);
-  return isRejection(error) && !error.message.includes('exceeded quota')
-    ? `a new pod would be rejected: ${error.message}`
-    : undefined;
+  try {
+    await context.client.create(pods, pod as KubeObject, { dryRun: true });
+    return undefined;
+  } catch (error) {
+    const { message } = error as Error;
+    // The old pod still holds its name and its share of the quota, so those two errors are expected. The API server
+    // checks both only after the rest of admission has passed.
+    if (isStatus(error, 'AlreadyExists') || message.includes('exceeded quota')) return undefined;
+    return isRejection(error)
+      ? `a new pod would be rejected: ${message}`
+      : `it is not known whether admission accepts a new pod: ${message}`;
+  }
+}
+
+/** The tolerations that admission added to a pod. Its replacement is expected to get them too. */
+async function addedTolerations(run: Run, view: View, pod: Pod): Promise<NonNullable<Pod['spec']['tolerations']>> {
+  const template = await templateOfPod(run, view, pod).catch(unlessForbidden);
+  if (!template) return [];
+  const { tolerations: declared = [] } = template.spec;
+  return (pod.spec.tolerations ?? []).filter((each) => !declared.some((other) => deepEqual(each, other)));
 }
 
 /**
  * Returns a message if no node could run the member's next pod. Only cordons, taints, the node selector and node
  * affinity are considered. The check is skipped if the user may not list nodes.
  */
-export async function lackOfNode(
-  { context, options: { namespace } }: Run,
-  set: StatefulSet,
-  pod: Pod,
-): Promise<string | undefined> {
+export async function lackOfNode(run: Run, view: View, set: StatefulSet, pod: Pod): Promise<string | undefined> {
+  const { context, options } = run;
   const nodes = (await context.client.list<KubeObject>(NODES).catch(unlessForbidden))?.items;
   const { spec } = set.spec.template;
   if (nodes === undefined) context.warn('you may not list nodes, so it is not known whether one accepts a new pod');
   if (nodes === undefined || spec.nodeName) return undefined;
-  const claims = (await claimsIn(context, namespace)).filter((each) => claimNames(pod).includes(nameOf(each)));
+  const claims = (await claimsIn(context, options.namespace)).filter((each) => claimNames(pod).includes(nameOf(each)));
   const volumes = await Promise.all(claims.map((each) => volumeOf(context, each).catch(unlessForbidden)));
   const affinity = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [];
+  const tolerations = [...(spec.tolerations ?? []), ...(await addedTolerations(run, view, pod))];
+  const next = { ...pod, spec: { ...spec, tolerations } };
   const admits = ({ metadata, spec: node }: Node): boolean =>
     selects({ matchLabels: spec.nodeSelector ?? {} }, metadata.labels) &&
     [...(node?.taints ?? []), ...(node?.unschedulable ? [CORDON] : [])].every(
-      (taint) => taint.effect === 'PreferNoSchedule' || tolerates(pod, taint) || tolerates({ ...pod, spec }, taint),
+      (taint) => taint.effect === 'PreferNoSchedule' || tolerates(next, taint),
     );
   const candidates = nodesWithin([affinitiesOf(volumes), affinity].flat(), nodes) as unknown as readonly Node[];
   return candidates.some(admits) ? undefined : `no node that ${nameOf(pod)} and its volumes can use accepts new pods`;

@@ -12,7 +12,7 @@ import { databaseOf, type View } from './view.ts';
 
 /** The intended effects of the change on the members. */
 export interface Intent {
-  /** The StatefulSet after the change. Default: the members keep their template. */
+  /** The StatefulSet after the change. Default: the current StatefulSet. */
   readonly set?: StatefulSet;
   /** The members get new volumes, so their current volumes do not restrict scheduling. */
   readonly getsVolumes?: boolean;
@@ -67,7 +67,7 @@ export async function checkSideEffects(
   const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
   for (const member of serving) {
     found.push(await bySettings(run, view, member));
-    if (!getsVolumes) obstacles.push(await lackOfNode(run, set, member.pod!));
+    if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
   }
   const dangers = [...obstacles.filter((each) => each !== undefined), ...found.flatMap((each) => each.dangers)];
   if (dangers.length > 0 && !run.options.acceptRisks)

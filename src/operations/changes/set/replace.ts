@@ -16,6 +16,7 @@ import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import { look } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
+import { labelPatch } from './pod-template.ts';
 
 export const setsOf = ({ options: { namespace } }: Run): Target => ({ ...STATEFUL_SETS, namespace });
 
@@ -78,7 +79,7 @@ async function adopt(run: Run, set: KubeObject, before: KubeObject): Promise<voi
     [set, before].some(({ spec }) => selects(spec.selector, object.metadata.labels));
   const leftOf = async (resource: Target) =>
     (await client.list<KubeObject>({ ...resource, namespace })).items.filter(isLeft);
-  const { labels } = set.spec.template.metadata;
+  const labels = labelPatch(before.spec.template, set.spec.template);
   for (const resource of [CONTROLLER_REVISIONS, PODS])
     for (const object of await leftOf(resource))
       if (!selects(set.spec.selector, object.metadata.labels))

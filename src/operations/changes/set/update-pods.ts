@@ -1,7 +1,7 @@
 // Updates the existing pods of a recreated StatefulSet to match the new manifest.
 
 import { deepEqual } from '../../../base/json.ts';
-import { CONTROLLER_REVISIONS, PODS } from '../../../client/resources.ts';
+import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { detached, restoreManagers } from '../../backup/swap/objects.ts';
@@ -15,42 +15,30 @@ import { restartOrder } from '../gate/judge.ts';
 import { restart } from '../gate/restart.ts';
 import { look, type View } from '../gate/view.ts';
 import { hasOtherService, lacksClaims, restartingChanges } from './compare.ts';
+import { labelPatch, templateOfPod } from './pod-template.ts';
 import { setsOf } from './replace.ts';
 
 /** Compares a member's pod with the `wanted` manifest, and lists the differences that require a restart. */
-async function missingFrom(
-  { pod }: Member,
-  { context, options }: Run,
-  { set, snapshot }: View,
-  wanted: KubeObject,
-): Promise<readonly string[]> {
+async function missingFrom({ pod }: Member, run: Run, view: View, wanted: KubeObject): Promise<readonly string[]> {
   if (pod === null) return [];
-  const revision = revisionLabel(pod);
-  const source =
-    revision === snapshot.facts.updateRevision
-      ? set
-      : ((
-          await context.client
-            .get({ ...CONTROLLER_REVISIONS, namespace: options.namespace }, revision)
-            .catch(nullIfMissing)
-        )?.data as KubeObject | undefined);
+  const template = await templateOfPod(run, view, pod);
   return [
     ...(lacksClaims(pod, wanted) ? ['a new claim'] : []),
     ...(hasOtherService(pod, wanted) ? ['serviceName'] : []),
-    ...(source === undefined ? ['the pod template'] : restartingChanges(source.spec.template, wanted.spec.template)),
+    ...(template === undefined ? ['the pod template'] : restartingChanges(template, wanted.spec.template)),
   ];
 }
 
 async function relabel(run: Run, members: readonly Member[]): Promise<void> {
-  const {
-    set,
-    snapshot: { facts },
-  } = await look(run, { query: false });
-  const labels = { ...set.spec.template.metadata.labels, [REVISION_LABEL]: facts.updateRevision };
-  for (const { name } of members)
+  const view = await look(run, { query: false });
+  const { set, updateRevision, namespace } = view.snapshot.facts;
+  for (const { name, pod } of members) {
+    const before = await templateOfPod(run, view, pod!);
+    const labels = { ...labelPatch(before, set.spec.template), [REVISION_LABEL]: updateRevision };
     await run.context.client
-      .patch({ ...PODS, namespace: facts.namespace }, name, 'merge', { metadata: { labels } })
+      .patch({ ...PODS, namespace }, name, 'merge', { metadata: { labels } })
       .catch(nullIfMissing);
+  }
 }
 
 export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<void> {
