@@ -94,6 +94,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['restore', 'restored and temporary objects', 'an ID', 'The restore or backup that created the object.', 'restore.md#failure-and-interruption'],
     ['former-uids', 'PersistentVolumeClaim', 'UIDs', 'The UIDs that the claim had before its volume was swapped.', 'restore.md#restore-in-place'],
     ['upgrade', 'StatefulSet', 'JSON', 'The images, backup and former update strategy of an unfinished upgrade.', 'upgrade.md#go-back'],
+    ['recreating', 'StatefulSet', '`true`', 'Some pods are not updated yet.', 'recreate.md#how-it-works'],
     ['original-uid', 'StatefulSet', 'two UIDs', 'Ties a recreated StatefulSet to its backups and to the history of its DataPolicy.', 'recreate.md#how-it-works'],
     ['change', 'Pod, as a finalizer', '', 'Keeps a member stopped while its volumes are exchanged.', 'changes.md#interruptions'],
     ['reclaim-policy', 'PersistentVolume', 'a reclaim policy', 'The policy that the volume gets back after a swap.', 'restore.md#if-it-fails'],

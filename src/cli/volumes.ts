@@ -7,6 +7,7 @@ interface Options extends ReachOptions {
   readonly namespace?: string;
   readonly allNamespaces?: boolean;
   readonly force?: boolean;
+  readonly discard?: boolean;
 }
 
 const NAME = 'as "perdure volumes kept" lists it';
@@ -26,6 +27,7 @@ export function registerVolumes(program: Command): void {
   subcommand('kept', 'list the volumes that are kept').option('-A, --all-namespaces', 'in all namespaces').action(list);
   subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn')
     .argument('<name>', NAME)
+    .option('--discard', 'even if the member may have accepted writes since')
     .action(use);
   subcommand('release', 'delete kept volumes')
     .argument('<name>', NAME)
@@ -75,7 +77,7 @@ async function use(name: string, options: Options, command: Command): Promise<vo
   const [{ useVolumes }, { keptLines }] = await modules();
   const result = await operate(options, command, async (context, own) => {
     const { namespace = own } = options;
-    return { namespace, ...(await useVolumes({ namespace, name }, context)) };
+    return { namespace, ...(await useVolumes({ namespace, name, discard: options.discard }, context)) };
   });
   const { namespace, workload, kept } = result;
   printResult(options, result, [

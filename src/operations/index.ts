@@ -33,7 +33,7 @@ export { type ResizeOptions, resize } from './changes/resize.ts';
 export { type RotateOptions, rotate } from './changes/rotate.ts';
 export { type SwitchoverOptions, switchover } from './changes/switchover.ts';
 export { type UpgradeOptions, type UpgradeResult, upgrade } from './changes/upgrade.ts';
-export { useVolumes } from './changes/use-volumes.ts';
+export { type UseVolumesOptions, useVolumes } from './changes/use-volumes.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
 export { type ExplainOptions, explain } from './explain.ts';
 export type * from './monitor/index.ts';

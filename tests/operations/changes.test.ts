@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
+import { restart } from '../../src/operations/changes/gate/restart.ts';
 import { runChange } from '../../src/operations/changes/run.ts';
 import { cutOver } from '../../src/operations/changes/upgrade/postgresql/cut-over.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
@@ -20,7 +21,7 @@ import {
   useVolumes,
 } from '../../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
+import { crashLooping, intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
 const { STATEFUL_SETS, PODS, CONFIG_MAPS, NAMESPACES, NODES, EVENTS } = resources;
 const { PERSISTENT_VOLUME_CLAIMS: CLAIMS, PERSISTENT_VOLUMES: VOLUMES } = resources;
@@ -71,6 +72,7 @@ function workload({
   size = '2Gi',
   className = undefined,
   labels = { app: 'db' },
+  annotations = undefined,
   mounts = { data: '/data' },
   image = 'app:1',
   pod = {},
@@ -89,7 +91,10 @@ function workload({
         ...{ serviceName: 'db', replicas: 2, selector: { matchLabels: labels } },
         persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Delete', whenScaled: 'Delete' },
         volumeClaimTemplates: volumeMounts.map(({ name }) => ({ metadata: { name }, spec: claim })),
-        template: { metadata: { labels }, spec: { containers: [{ name: 'db', image, volumeMounts }], ...pod } },
+        template: {
+          metadata: { labels, annotations },
+          spec: { containers: [{ name: 'db', image, volumeMounts }], ...pod },
+        },
         ...spec,
       },
     }),
@@ -478,7 +483,7 @@ describe('move', () => {
     expect(await run(listKeptVolumes)).toMatchObject([{ state: 'Kept', claims: [{ volume: volumeName }] }]);
   });
 
-  it('can be undone while the member does not start, and until then keeps the old volume', async () => {
+  it('is undone only on request if the member was Ready while nothing watched it', async () => {
     await install();
     const { uid } = (await get(PODS, 'db-1')).metadata;
     const breaking = intercepted(async (call, verb, args) => {
@@ -492,8 +497,11 @@ describe('move', () => {
     await cluster.advance(30_000);
     const [{ name, claims }] = await run(listKeptVolumes);
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
-    await run(useVolumes, { name });
+    await expectRefused(useVolumes, { name }, 'may have accepted writes');
+    const { kept } = await run(useVolumes, { name, discard: true });
     expect((await get(CLAIMS, 'data-db-1')).spec.volumeName).toBe(claims[0].volume);
+    await expect(run(releaseVolumes, { name: kept })).rejects.toThrow('may have data');
+    await run(releaseVolumes, { name: kept, force: true });
     await expectTidy();
   });
 
@@ -606,6 +614,8 @@ it('takes the empty volume back from a replica that starts as a second leader', 
     })(context);
   await expect(run(rebuild, { member: '1' }, initialising)).rejects.toThrow('second leader');
   expect((await get(CLAIMS, 'data-db-1')).spec.volumeName).toBe(volumeName);
+  const [{ name }] = await run(listKeptVolumes);
+  await expect(run(releaseVolumes, { name })).rejects.toThrow('may have data');
 });
 
 it('releases what a rebuild has discarded only by force', async () => {
@@ -640,6 +650,18 @@ it.each([
     return context;
   };
   expect((await run(operation, options, catchesUp)).done).toBe(true);
+});
+
+it('stops no member beside a crash loop, even if the change may override a DataPolicy', async () => {
+  await install();
+  const step = {
+    name: 'restart',
+    description: '',
+    run: (within) => restart(within, 'db-1', { answers: ['StopUnknown'] }),
+  };
+  const change = (options, context) =>
+    runChange(context, options, { command: 'rotate', plan: async () => ({ steps: [step] }) });
+  await expect(run(change, { timeoutMs: 20_000 }, crashLooping('db-0'))).rejects.toThrow('crashed repeatedly');
 });
 
 describe('upgrade', () => {
@@ -685,7 +707,99 @@ describe('upgrade', () => {
   });
 });
 
+describe('after a run that failed', () => {
+  const SLOW = { annotations: { 'simulate.perdure.dev/ready-after': '40s' } };
+  const HURRIED = { timeoutMs: 20_000 };
+  const FAST = { storageClass: 'fast' };
+  const stepsOf = async (operation, options) =>
+    (await run(operation, { ...options, dryRun: true })).steps.map(({ name }) => name);
+
+  async function moveSlowMember() {
+    await install({ ...SLOW, replicas: 1 });
+    await expect(run(move, { ...FAST, ...HURRIED })).rejects.toThrow('db-0 is Ready');
+    return (await run(listKeptVolumes))[0].name;
+  }
+
+  it('a member that was never Ready can go back to its old volume', async () => {
+    await run(useVolumes, { name: await moveSlowMember() });
+    expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
+    await cluster.advance(5000);
+    await expectTidy();
+  });
+
+  it.each([
+    ['has failed', () => cluster.pod('db-0', namespace).notReady()],
+    ['has been recreated', () => cluster.client.delete(here(PODS), 'db-0')],
+  ])('a member that started late and %s since does not go back', async (_, disturb) => {
+    const name = await moveSlowMember();
+    await ready();
+    await disturb();
+    await cluster.advance(20_000);
+    await expectRefused(useVolumes, { name }, 'may have accepted writes');
+  });
+
+  it('a move succeeds only once the member is healthy', async () => {
+    await moveSlowMember();
+    await expect(run(move, { ...FAST, timeoutMs: 2000 })).rejects.toThrow('db-0 is Ready');
+    await run(move, FAST);
+    expect(await stepsOf(move, FAST)).toEqual([]);
+    await expectTidy();
+  });
+
+  it('a recreation succeeds only once the last member is healthy', async () => {
+    await install({ ...SLOW, replicas: 1 });
+    const manifest = workload({ ...SLOW, ...WITH_LOGS });
+    await expect(run(recreate, { manifest, ...HURRIED })).rejects.toThrow('db-0 is Ready');
+    await expect(run(recreate, { manifest, timeoutMs: 2000 })).rejects.toThrow('db-0 is Ready');
+    await run(recreate, { manifest });
+    expect((await get(STATEFUL_SETS)).spec.updateStrategy.type).toBe('RollingUpdate');
+  });
+
+  it('a recreation with OnDelete restarts the remaining members', async () => {
+    const updateStrategy = { type: 'OnDelete' };
+    await install({ updateStrategy });
+    const manifest = workload({ ...SLOW, updateStrategy, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest, ...HURRIED })).rejects.toThrow('db-1 is Ready');
+    await ready();
+    expect((await run(recreate, { manifest })).restarts).toMatchObject([{ member: 'db-0' }]);
+    expect(await stepsOf(recreate, { manifest })).toEqual([]);
+  });
+
+  it('an upgrade does not finish while a member is in a crash loop', async () => {
+    await install({ ...SLOW, replicas: 1 });
+    await expect(run(upgrade, { ...NEW_IMAGE, ...HURRIED })).rejects.toThrow('db-0 is Ready');
+    await ready();
+    await expect(run(upgrade, { ...NEW_IMAGE, ...HURRIED }, crashLooping('db-0'))).rejects.toThrow(
+      'crashed repeatedly',
+    );
+  });
+
+  it('a rebuild resumes only the same claims, and not days later', async () => {
+    await install({ ...SLOW, ...LEDGER, ...WITH_LOGS, podManagementPolicy: 'Parallel' });
+    const options = { member: '1', claims: ['data'] };
+    await expect(run(rebuild, { ...options, ...HURRIED })).rejects.toThrow('db-1 is Ready');
+    await ready();
+    expect(await stepsOf(rebuild, options)).toEqual(['sync']);
+    expect(await stepsOf(rebuild, { ...options, claims: ['data', 'logs'] })).toEqual(['rebuild']);
+    const { metadata, data } = (await list(CONFIG_MAPS)).find((each) => each.data.set);
+    const set = JSON.stringify({ ...JSON.parse(data.set), createdAt: new Date(cluster.now() - 2 * 86_400_000) });
+    await cluster.client.patch(here(CONFIG_MAPS), metadata.name, 'merge', { data: { set } });
+    expect(await stepsOf(rebuild, options)).toEqual(['rebuild']);
+  });
+});
+
 describe('a restart with side effects is refused', () => {
+  it('if they arise after the plan was made', async () => {
+    await install();
+    const { metadata, spec } = await get(PODS, 'db-0');
+    const cordon = ahead(
+      (_verb, args) => args[2] === 'eviction',
+      (client) => client.patch(NODES, spec.nodeName, 'merge', { spec: { unschedulable: true } }),
+    );
+    await expect(run(upgrade, { ...NEW_IMAGE, timeoutMs: 60_000 }, cordon)).rejects.toThrow('no node that db-0');
+    expect((await get(PODS, 'db-0')).metadata.uid).toBe(metadata.uid);
+  });
+
   it('if the pod could not come back', async () => {
     await install();
     const manifest = workload({

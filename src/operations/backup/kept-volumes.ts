@@ -181,7 +181,7 @@ export function releaseVolumes(
       );
     if (set.mayHaveMore && !options.force)
       throw new OperationError(
-        `${set.member} was rebuilt with --discard, so ${options.name} may have data that ${workload} lacks. To delete it anyway, pass --force`,
+        `${options.name} may have data from ${set.member} that ${workload} lacks. To delete it anyway, pass --force`,
       );
     const doubt = await whyUnproven(context, set, abandoned);
     if (doubt && !options.force)

@@ -35,7 +35,7 @@ import {
   selectorOf,
   spreadAgainst,
 } from './volumes/placement.ts';
-import { copyOf, planMoves } from './volumes/plan-moves.ts';
+import { copyOf, planMoves, planRechecks } from './volumes/plan-moves.ts';
 import type { CopyOptions, Relocation } from './volumes/relocate.ts';
 import { claimInService, templatesOf } from './volumes/swap.ts';
 
@@ -106,7 +106,10 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
     if (key !== undefined) refuse(`its topology spread constraint on ${key} keeps ${name} from ${placeText(to)}`);
   }
   const where = [storageClass && `class ${storageClass}`, placeText(options)].filter(Boolean).join(' on ');
-  const moves = await planMoves(run, view, relocations, options, where);
+  const moves = inSequence(
+    await planMoves(run, view, relocations, options, where),
+    await planRechecks(run, view, members, relocations),
+  );
   const isGathering = isGiven(options) && members.length > 1;
   const risks = isGathering ? [`all members will be on ${placeText(options)}, and will fail with it`] : [];
   if (storageClass === undefined) return inSequence(moves, { steps: [], risks });

@@ -1,7 +1,9 @@
+import { parseTime } from '../../base/time.ts';
 import { bindingOf, successorOf } from '../backup/swap/bindings.ts';
 import { newSetId } from '../backup/swap/swap.ts';
-import { commandFor, setsIn } from '../backup/swap/volume-set.ts';
+import { commandFor, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
 import type { OperationContext } from '../base/context.ts';
+import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
 import { leadersOf } from '../policy/snapshot.ts';
 import {
@@ -21,6 +23,7 @@ import { judgeRebuild } from './gate/judge-rebuild.ts';
 import { untilHealthy } from './gate/restart.ts';
 import { hasPolicy, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
+import { isUnreadySince } from './volumes/first-start.ts';
 import { checkNewClaims } from './volumes/quota.ts';
 import { restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap, claimInService, KEEPS_VOLUMES, templatesOf } from './volumes/swap.ts';
@@ -51,6 +54,20 @@ const ANSWERED = [
   ],
 ];
 
+/** How long after a rebuild the same command resumes waiting for it. */
+const RESUME_MS = 24 * 3600_000;
+
+/**
+ * Whether the member may still be syncing after the rebuild that replaced the `kept` volumes. Nothing records the end of
+ * a sync that outlasted its command, so an old rebuild counts only if the member has never been Ready since.
+ */
+function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: RebuildOptions, now: number): boolean {
+  if (!kept.isRebuilt || kept.member !== name || kept.isOutdated) return false;
+  const replaced = kept.bindings.map(({ claim }) => claim.metadata.name);
+  if (!claims.every((template) => replaced.includes(`${template}-${name}`))) return false;
+  return now - parseTime(kept.createdAt) < RESUME_MS || isUnreadySince(kept, pod);
+}
+
 async function plan(run: Run, view: View, options: RebuildOptions, earlier: ChangeState | undefined): Promise<Work> {
   const { snapshot, set } = view;
   const member = memberOf(snapshot.facts, options.member);
@@ -58,8 +75,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const reason = `${name} was rebuilt`;
   // A member's sync can outlast the command's timeout, and running the command again must not restart that sync. So
   // check whether an earlier run has already given the member an empty volume.
-  const syncing = (await setsIn(run.context, options.namespace)).find(
-    (each) => each.isRebuilt && each.member === name && !each.isOutdated,
+  const syncing = (await setsIn(run.context, options.namespace)).findLast((each) =>
+    maySync(each, member, options, snapshot.now),
   );
   if (syncing !== undefined || earlier?.keptVolumes?.length) {
     const description = `wait until ${name} has caught up on the volume that it got earlier`;

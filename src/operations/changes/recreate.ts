@@ -23,9 +23,17 @@ import {
   type Work,
 } from './change.ts';
 import { whyBusy } from './gate/judge.ts';
+import { steadyCheck } from './gate/restart.ts';
 import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
-import { changedFields, displacedPaths, hasOtherService, lacksClaims, merged } from './set/compare.ts';
+import {
+  changedFields,
+  displacedPaths,
+  hasOtherService,
+  lacksClaims,
+  merged,
+  RECREATING_ANNOTATION,
+} from './set/compare.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './set/replace.ts';
 import { planPods, restoreStrategy } from './set/update-pods.ts';
 import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
@@ -38,6 +46,19 @@ export interface RecreateOptions extends ChangeOptions {
 }
 
 const isOnDelete = ({ spec }: KubeObject): boolean => spec.updateStrategy?.type === 'OnDelete';
+
+/**
+ * Switches a manifest to `OnDelete` while its pods are updated. The changed strategy also tells a later run that the
+ * update is unfinished. A manifest that already uses `OnDelete` gets an annotation for that instead.
+ */
+function held(manifest: KubeObject): KubeObject {
+  const { metadata, spec } = manifest;
+  if (!isOnDelete(manifest)) return { ...manifest, spec: { ...spec, updateStrategy: { type: 'OnDelete' } } };
+  return {
+    ...manifest,
+    metadata: { ...metadata, annotations: { ...metadata.annotations, [RECREATING_ANNOTATION]: 'true' } },
+  };
+}
 
 /** @throws OperationError if the members would start without their data */
 function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmount: boolean): void {
@@ -117,7 +138,9 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   const given = await admitted(run, options.manifest);
   const wanted = merged(detached(set), given);
   const fields = changedFields(set, wanted);
+  const isMarked = set.metadata.annotations?.[RECREATING_ANNOTATION] !== undefined;
   const isUnfinished =
+    isMarked ||
     (isOnDelete(set) && !isOnDelete(wanted)) ||
     snapshot.facts.members.some(({ pod }) => pod && (lacksClaims(pod, set) || hasOtherService(pod, set)));
   if (fields.length === 0 && !isUnfinished) return NO_WORK;
@@ -131,23 +154,27 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
     ...(replicas === set.spec.replicas ? [] : [`the replicas stay at ${set.spec.replicas}, not ${replicas}`]),
   ];
   const pods = await planPods(run, view, wanted);
-  const isHeld = pods.steps.length > 0 && !isOnDelete(wanted);
+  const isHeld = pods.steps.length > 0;
+  // If an earlier run has restarted all members, it may have failed because the last one did not come back.
+  const isApplied = fields.length === 0 && deepEqual(set.spec.template, wanted.spec.template);
+  const checks = isApplied && !isHeld ? snapshot.facts.members.map(steadyCheck) : [];
   const change = (live: KubeObject): KubeObject => {
     const next = merged(live, given);
-    return isHeld ? { ...next, spec: { ...next.spec, updateStrategy: { type: 'OnDelete' } } } : next;
+    return isHeld ? held(next) : next;
   };
   const description = `recreate sts/${options.name} with the new ${listed(fields) || 'manifest'}; its pods keep running`;
   const replace: Step = { name: 'recreate', description, run: (within) => replaceSet(within, change) };
   const resume: Step = {
     name: 'strategy',
-    description: 'turn rolling updates on again',
+    description: isOnDelete(wanted) ? 'record that all pods are updated' : 'turn rolling updates on again',
     run: (within) => restoreStrategy(within, wanted),
   };
   return inSequence(
     await planClaims(run, view, wanted),
+    { steps: checks },
     { steps: deepEqual(change(set).spec, set.spec) ? [] : [replace], risks, needs: await permissionsToReplace(run) },
     pods,
-    { steps: isHeld ? [resume] : [] },
+    { steps: isHeld || isMarked ? [resume] : [] },
   );
 }
 

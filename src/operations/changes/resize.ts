@@ -11,6 +11,7 @@ import {
   type ChangeResult,
   commandLine,
   inSequence,
+  NO_WORK,
   type Run,
   refuse,
   type Work,
@@ -19,7 +20,7 @@ import type { View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { planTemplates } from './set/templates.ts';
 import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
-import { copyOf, planMoves } from './volumes/plan-moves.ts';
+import { copyOf, planMoves, planRechecks } from './volumes/plan-moves.ts';
 import type { CopyOptions, Relocation } from './volumes/relocate.ts';
 import { claimInService, templatesOf } from './volumes/swap.ts';
 
@@ -73,6 +74,8 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
   return inSequence(
     await planGrowth(run, view, growing, size),
     await planMoves(run, view, moving, options, `a ${options.move ? 'new' : 'smaller'} volume of ${size}`),
+    // An expansion needs no healthy members, because it may be the fix for a full disk.
+    growing.length > 0 ? NO_WORK : await planRechecks(run, view, members, moving),
     await planTemplates(run, view, templates, { size }),
   );
 }

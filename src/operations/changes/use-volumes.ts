@@ -1,41 +1,82 @@
+import { parseTime, rfc3339 } from '../../base/time.ts';
 import { type UsedVolumes, useWorkloadVolumes, type VolumesOptions } from '../backup/kept-volumes.ts';
 import { parkedBindings } from '../backup/swap/bindings.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/swap.ts';
 import { commandFor, setName, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
+import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
-import { reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
+import { allMembers } from '../policy/sets.ts';
+import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
 import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
+import type { Judge } from './gate/judge.ts';
 import type { View } from './gate/view.ts';
 import { runChange } from './run.ts';
+import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
 
-async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
+export interface UseVolumesOptions extends VolumesOptions {
+  /** Returns a member to its old volumes even if it may have accepted writes since. */
+  readonly discard?: boolean | undefined;
+}
+
+/** Whether the member is a follower of the database's only leader, and that leader is healthy. */
+function followsHealthyLeader({ name }: Member, snapshot: PolicySnapshot): boolean {
+  const [leader, second] = allMembers(snapshot).filter((each) => leadersOf(snapshot).includes(each.name));
+  if (leader === undefined || second !== undefined) return false;
+  return reportOf(name, snapshot)?.role === 'follower' && whyUnhealthy(leader, snapshot) === null;
+}
+
+/** @throws OperationError if the database could lose writes when the member returns to the `kept` volumes */
+function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, discard: boolean): void {
+  const { name, pod } = member;
+  // Clients can write to a Ready member that is not a follower, even if it is unhealthy.
+  const serves = whyUnavailable(member, snapshot) === null && reportOf(name, snapshot)?.role !== 'follower';
+  if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
+    refuse(
+      `${name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parkedNames(kept))} to read the old files`,
+    );
+  if (!discard && !isUnreadySince(kept, pod) && !followsHealthyLeader(member, snapshot))
+    refuse(
+      `${name} may have accepted writes since ${rfc3339(parseTime(kept.createdAt))}, which ${setName(kept)} would lack. To go back anyway, pass --discard; its present volumes are kept`,
+    );
+}
+
+const parkedNames = (kept: VolumeSet): readonly string[] => parkedBindings(kept).map(({ claim }) => nameOf(claim));
+
+async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Promise<Work> {
   const { snapshot, set } = view;
   // `runChange` finishes any interrupted swap before it calls this function. If `kept` no longer exists, that swap has
   // already put its volumes back in use.
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
-  const parked = parkedBindings(kept).map(({ claim }) => nameOf(claim));
-  // Refuse if the current volumes may have received writes, because the old volumes lack them. That includes an
-  // unhealthy member that is Ready and not a follower, because clients can still write to it.
-  const serves = whyUnavailable(member, snapshot) === null && reportOf(member.name, snapshot)?.role !== 'follower';
-  if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
-    refuse(
-      `${member.name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parked)} to read the old files`,
-    );
+  checkWrites(member, snapshot, kept, discard);
   await checkWhole(run.context, kept);
-  await checkSwap(run, member, [...parked, ...kept.bindings.map(({ claim }) => nameOf(claim))]);
+  await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);
   const reason = `replaced by ${setName(kept)}`;
+  const back = gateBackTo(kept);
+  // Check again before the eviction, because the member may start while the command waits.
+  const judge: Judge = (latest, state) => {
+    checkWrites(latest, state, kept, discard);
+    return back.judge!(latest, state);
+  };
+  const mayHaveMore = discard || !isUnreadySince(kept, member.pod);
   const step: Step = {
     ...{ name: 'swap', description: `restart ${member.name} on ${setName(kept)}` },
     run: (within) =>
-      restartOnVolumes(within, { set, member: member.name, incoming: kept, reason, gate: gateBackTo(kept) }),
+      restartOnVolumes(within, {
+        set,
+        member: member.name,
+        incoming: kept,
+        reason,
+        mayHaveMore,
+        gate: { ...back, judge },
+      }),
   };
-  return inSequence(await planStops(run, view, [member], gateBackTo(kept)), { steps: [step] });
+  return inSequence(await planStops(run, view, [member], back), { steps: [step] });
 }
 
 /**
@@ -43,8 +84,8 @@ async function plan(run: Run, view: View, kept: VolumeSet): Promise<Work> {
  * deleted: the result names them in `kept`. After an interruption, repeat the call to finish the swap.
  * @throws OperationError
  */
-export async function useVolumes(options: VolumesOptions, context: OperationContext): Promise<UsedVolumes> {
-  const { namespace } = options;
+export async function useVolumes(options: UseVolumesOptions, context: OperationContext): Promise<UsedVolumes> {
+  const { namespace, discard = false } = options;
   const kept = (await setsIn(contextOf(context), namespace)).find((each) => setName(each) === options.name);
   if (kept?.member === undefined) return useWorkloadVolumes(options, context);
   const {
@@ -53,7 +94,12 @@ export async function useVolumes(options: VolumesOptions, context: OperationCont
   } = await runChange(
     context,
     { namespace, name: nameOf(kept.workload) },
-    { operation: 'use', isRepair: true, command: commandFor('use', kept), plan: (run, view) => plan(run, view, kept) },
+    {
+      operation: 'use',
+      isRepair: true,
+      command: commandFor('use', kept),
+      plan: (run, view) => plan(run, view, kept, discard),
+    },
   );
   return { workload: `pod/${kept.member}`, ...(displaced && { kept: displaced }), warnings };
 }

@@ -1,4 +1,4 @@
-// Kills an operation in a simulated cluster.
+// Intercepts the requests of an operation in a simulated cluster, to disturb or kill it.
 
 export const isWrite = (verb: string, args) =>
   ['create', 'createSub', 'update', 'patch', 'delete'].includes(verb) &&
@@ -30,3 +30,14 @@ export const killed = (count: number, operation) => (request, context) =>
       (error) => (error.message === 'planted' ? resolve(false) : reject(error)),
     );
   });
+
+/** A context in which a listed pod has always just restarted after its third crash. */
+export const crashLooping = (name: string) => (context) =>
+  intercepted(async (call, verb, [{ resource }]) => {
+    if (verb !== 'list' || resource !== 'pods') return call();
+    const pods = structuredClone(await call());
+    const running = { startedAt: new Date(context.clock.now()).toISOString() };
+    for (const each of pods.items.find(({ metadata }) => metadata.name === name)?.status.containerStatuses ?? [])
+      Object.assign(each, { restartCount: 3, state: { running } });
+    return pods;
+  })(context);

@@ -43,6 +43,8 @@ export interface VolumeSet {
   readonly mayHaveMore?: boolean | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
+  /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
+  readonly unreadyPod?: string | undefined;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */
   readonly workloadUid?: string | undefined;
   /** True if no workload has run on these volumes, so they hold no writes from the user. */

@@ -25,7 +25,7 @@ const RETRY_MS = 1000;
 const PASSING = ['PreparingToStop', 'SwitchoverPending', 'PermitInUse', 'ActionInProgress', 'ChangingTooFast'];
 
 export interface Gate {
-  /** Default: `judgeRestart`. */
+  /** Only a repair has its own judge. Default: `judgeRestart`. */
   readonly judge?: Judge;
   /**
    * If a DataPolicy refuses the eviction with one of these reason codes, the change overrides the refusal. List only
@@ -149,12 +149,9 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
  * Waits until a member may safely stop, and evicts it. If `holds` is true, a finalizer keeps the stopped pod from being
  * replaced until the caller calls `release`.
  */
-export async function evictMember(
-  run: Run,
-  name: string,
-  { judge = usualJudge(run), answers = [] }: Gate,
-  holds: boolean,
-): Promise<void> {
+export async function evictMember(run: Run, name: string, gate: Gate, holds: boolean): Promise<void> {
+  const { judge = usualJudge(run), answers = [] } = gate;
+  const isRepair = gate.judge !== undefined;
   const { journal } = run;
   let switchovers = 0;
   await waitUntil(run, `${name} may stop`, async () => {
@@ -166,8 +163,8 @@ export async function evictMember(
     // the checks again.
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
     // Wait while another member is in a crash loop. A repair does not wait, because it may fix the cause of the
-    // crashes. A change counts as a repair here if it may override a DataPolicy's refusals (`Gate.answers`).
-    const others = spec.allowDowntime || answers.length > 0 ? [] : facts.members.filter((each) => each.name !== name);
+    // crashes.
+    const others = spec.allowDowntime || isRepair ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
     const member = memberIn(view, name);

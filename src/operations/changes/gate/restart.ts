@@ -1,18 +1,21 @@
 // Takes one member down, and waits until it is healthy again.
+
 import { parseTime } from '../../../base/time.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
 import { conditionOf, containersOf, isReady } from '../../base/facts/pod-facts.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
 import { whySplit } from '../../members/health.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
-import type { Disruption, Run } from '../change.ts';
+import type { Disruption, Run, Step } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
 import { evictMember, type Gate, withdrawOverride } from './evict.ts';
 import { podNamed, release, untilStopped } from './hold.ts';
 import { whyNotBack } from './judge.ts';
-import { crashesOf, soak } from './soak.ts';
+import { type Intent, untilNoSideEffects } from './side-effects.ts';
+import { crashesOf, soak, whyUnsteady } from './soak.ts';
 import { look, memberIn } from './view.ts';
 
 const MAX_CRASHES = 4;
@@ -69,6 +72,19 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
     if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
 }
 
+/** Waits until a member is healthy and not in a crash loop. Use it for members that an earlier run restarted. */
+export const untilSteady = (run: Run, name: string): Promise<void> =>
+  waitUntil(run, `${name} stays up`, async () => {
+    await untilHealthy(run, name);
+    return whyUnsteady(memberIn(await look(run, { query: false }), name), run.context.clock.now());
+  });
+
+export const steadyCheck = ({ name }: Member): Step => ({
+  name: 'check',
+  description: `check that ${name} is healthy after the earlier run`,
+  run: (run) => untilSteady(run, name),
+});
+
 /**
  * Checks that the restarted members stay up, and then that the last of them is still healthy. The others need no new
  * health check, because they passed one just before the last restart.
@@ -114,10 +130,11 @@ export async function awaitReturn(run: Run, { member, wasHealthy }: Disruption):
 export async function restart(
   run: Run,
   member: string,
-  gate: Gate = {},
+  gate: Gate & Intent = {},
   whileDown?: () => Promise<void>,
 ): Promise<void> {
   const { clock } = run.context;
+  if (gate.judge === undefined) await untilNoSideEffects(run, member, gate);
   await evictMember(run, member, gate, whileDown !== undefined);
   const stoppedAt = clock.monotonic();
   if (whileDown !== undefined) {

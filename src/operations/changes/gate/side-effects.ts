@@ -1,4 +1,5 @@
 // Finds the effects of restarting a member, other than the requested change.
+
 import { isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -6,9 +7,10 @@ import { shortened } from '../../base/text.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
 import { dataImage, imageOf, type PolicySnapshot } from '../../policy/snapshot.ts';
 import { type Run, refuse } from '../change.ts';
+import { waitUntil } from '../wait.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
 import { SETTINGS_CHECKS, type SideEffects } from './settings.ts';
-import { databaseOf, type View } from './view.ts';
+import { databaseOf, look, memberIn, type View } from './view.ts';
 
 /** The intended effects of the change on the members. */
 export interface Intent {
@@ -51,6 +53,24 @@ async function bySettings(run: Run, view: View, { name }: Member): Promise<SideE
     );
 }
 
+async function sideEffectsOf(run: Run, view: View, members: readonly Member[], intent: Intent): Promise<SideEffects> {
+  const { set = view.snapshot.facts.set, getsVolumes } = intent;
+  const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
+  const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
+  const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
+  for (const member of serving) {
+    found.push(await bySettings(run, view, member));
+    if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
+  }
+  return {
+    dangers: [...obstacles.filter((each) => each !== undefined), ...found.flatMap(({ dangers }) => dangers)],
+    notes: found.flatMap(({ notes }) => notes),
+  };
+}
+
+const objectionTo = ({ dangers }: SideEffects): string | null =>
+  dangers.length === 0 ? null : `${dangers.join('; ')}. To go ahead anyway, pass --accept-risks`;
+
 /**
  * Checks what else would happen if these members restarted, and returns the findings as risks to show in the plan.
  * @throws OperationError if a side effect is dangerous and the user has not passed --accept-risks
@@ -61,16 +81,17 @@ export async function checkSideEffects(
   members: readonly Member[],
   intent: Intent,
 ): Promise<readonly string[]> {
-  const { set = view.snapshot.facts.set, getsVolumes } = intent;
-  const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
-  const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
-  const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
-  for (const member of serving) {
-    found.push(await bySettings(run, view, member));
-    if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
-  }
-  const dangers = [...obstacles.filter((each) => each !== undefined), ...found.flatMap((each) => each.dangers)];
-  if (dangers.length > 0 && !run.options.acceptRisks)
-    refuse(`${dangers.join('; ')}. To go ahead anyway, pass --accept-risks`);
-  return [...dangers, ...found.flatMap(({ notes }) => notes)];
+  const found = await sideEffectsOf(run, view, members, intent);
+  const objection = objectionTo(found);
+  if (objection !== null && !run.options.acceptRisks) refuse(objection);
+  return [...found.dangers, ...found.notes];
+}
+
+/** Waits until restarting a member has no dangerous side effect. The plan's own check may be hours old by now. */
+export async function untilNoSideEffects(run: Run, name: string, intent: Intent): Promise<void> {
+  if (run.options.acceptRisks) return;
+  await waitUntil(run, `${name} can restart safely`, async () => {
+    const view = await look(run);
+    return objectionTo(await sideEffectsOf(run, view, [memberIn(view, name)], intent));
+  });
 }

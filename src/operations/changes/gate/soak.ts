@@ -26,12 +26,12 @@ export function crashesOf(pod: Pod | null): number {
 
 /** Returns a message if a member is in a crash loop, and so cannot be relied on even if it looks healthy now. */
 export function whyUnsteady({ name, pod }: Member, now: number): string | null {
-  const isLooping = (pod === null ? [] : containersOf(pod)).some(
-    ({ status }) =>
-      (status?.restartCount ?? 0) >= CRASH_LOOP &&
-      now - parseTime(status?.lastState?.terminated?.finishedAt) < AFTER_CRASH_MS,
-  );
-  return isLooping ? `${name} has crashed repeatedly, most recently within the last minute` : null;
+  const isLooping = (pod === null ? [] : containersOf(pod)).some(({ status }) => {
+    // Measure from the restart, because the backoff after a crash can itself last several minutes.
+    const since = status?.state?.running?.startedAt ?? status?.lastState?.terminated?.finishedAt;
+    return (status?.restartCount ?? 0) >= CRASH_LOOP && now - parseTime(since) < AFTER_CRASH_MS;
+  });
+  return isLooping ? `${name} has crashed repeatedly, and has not stayed up for a minute since` : null;
 }
 
 /** How much longer the restarted members must be watched. */

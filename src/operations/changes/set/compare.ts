@@ -14,7 +14,14 @@ import { recordedPartition } from '../../policy/partition.ts';
 
 const IMMUTABLE = ['volumeClaimTemplates', 'selector', 'serviceName', 'podManagementPolicy'];
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';
-const OURS: readonly string[] = [ORIGINAL_UID_ANNOTATION, PARTITION_ANNOTATION, POLICY_ANNOTATION];
+/** Marks an `OnDelete` StatefulSet whose pods `recreate` has not finished updating. */
+export const RECREATING_ANNOTATION = 'perdure.dev/recreating';
+const OURS: readonly string[] = [
+  RECREATING_ANNOTATION,
+  ORIGINAL_UID_ANNOTATION,
+  PARTITION_ANNOTATION,
+  POLICY_ANNOTATION,
+];
 
 export const changedFields = (live: KubeObject, wanted: KubeObject): readonly string[] =>
   IMMUTABLE.filter((field) => !deepEqual(live.spec[field], wanted.spec[field]));

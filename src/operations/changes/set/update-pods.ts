@@ -14,7 +14,7 @@ import { planStops } from '../gate/evict.ts';
 import { restartOrder } from '../gate/judge.ts';
 import { restart } from '../gate/restart.ts';
 import { look, type View } from '../gate/view.ts';
-import { hasOtherService, lacksClaims, restartingChanges } from './compare.ts';
+import { hasOtherService, lacksClaims, RECREATING_ANNOTATION, restartingChanges } from './compare.ts';
 import { labelPatch, templateOfPod } from './pod-template.ts';
 import { setsOf } from './replace.ts';
 
@@ -47,7 +47,10 @@ export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<voi
     options: { name, namespace },
   } = run;
   const before = await context.client.get<KubeObject>(setsOf(run), name);
-  await context.client.patch(setsOf(run), name, 'merge', { spec: { updateStrategy: wanted.spec.updateStrategy } });
+  await context.client.patch(setsOf(run), name, 'merge', {
+    metadata: { annotations: { [RECREATING_ANNOTATION]: null } },
+    spec: { updateStrategy: wanted.spec.updateStrategy },
+  });
   await restoreManagers(context, namespace, detached(before));
 }
 
@@ -74,7 +77,7 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       name: 'restart',
       description: `restart ${member.name} for ${listed(missing.get(member)!, 3)}`,
       run: (within) =>
-        restart(within, member.name).catch((error: unknown) => {
+        restart(within, member.name, { set: typed(wanted) }).catch((error: unknown) => {
           within.context.warn(
             'the update strategy stays OnDelete, so that no other member restarts. Run the command again, with this manifest or the old one',
           );

@@ -15,7 +15,7 @@ import { lossByTemplate } from '../../policy/template-loss.ts';
 import { commandLine, inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { restartOrder } from '../gate/judge.ts';
-import { confirmRestarts, restart, untilHealthy } from '../gate/restart.ts';
+import { confirmRestarts, restart, untilHealthy, untilSteady } from '../gate/restart.ts';
 import { databaseOf, givenImage, hasPolicy, look, memberIn, type View } from '../gate/view.ts';
 import { setsOf } from '../set/replace.ts';
 import { waitUntil } from '../wait.ts';
@@ -77,7 +77,7 @@ const reverted = ({ options }: Run): OperationError =>
 async function upgradeMember(run: Run, name: string, target: Target): Promise<void> {
   const { snapshot } = await look(run, { query: false });
   if (dataImage(snapshot.facts.set, snapshot) !== target.image) throw reverted(run);
-  await restart(run, name);
+  await restart(run, name, { set: snapshot.facts.set });
   await confirmUpgraded(run, name, target);
 }
 
@@ -214,8 +214,10 @@ export async function planRollout(
       // Check that the members stay healthy, because the following steps cannot be undone.
       await confirmRestarts(within, snapshot.spec.soakMs);
       // List the members again, because an autoscaler may have added some.
-      for (const each of (await look(within, { query: false })).snapshot.facts.members)
+      for (const each of (await look(within, { query: false })).snapshot.facts.members) {
+        if (!within.restarts.some(({ member }) => member === each.name)) await untilSteady(within, each.name);
         await confirmUpgraded(within, each.name, target);
+      }
       if (snapshot.profile?.driver?.actions?.afterRollout) await afterRollout(within);
     },
   };

@@ -3,11 +3,15 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { successorOf } from '../../backup/swap/bindings.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
+import { setsIn } from '../../backup/swap/volume-set.ts';
 import { Movers } from '../../backup/volumes/mover.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
-import { restartOrder } from '../gate/judge.ts';
+import { restartOrder, whyNotBack } from '../gate/judge.ts';
+import { steadyCheck } from '../gate/restart.ts';
+import { whyUnsteady } from '../gate/soak.ts';
 import { memberIn, type View } from '../gate/view.ts';
 import { checkNewClaims } from './quota.ts';
 import { type CopyOptions, isExclusive, type Relocation, relocate } from './relocate.ts';
@@ -85,4 +89,23 @@ export async function planMoves(
     ],
     needs: [...permissions(pods, 'create', 'delete'), ...permissions({ ...pods, subresource: 'exec' }, 'create')],
   });
+}
+
+/**
+ * Plans a health check for the members that an earlier run moved, unless they are known to be fine. Their claims are
+ * already at the destination, so a rerun would otherwise report success even if they never started there.
+ */
+export async function planRechecks(
+  run: Run,
+  { snapshot }: View,
+  members: readonly Member[],
+  moving: readonly Relocation[],
+): Promise<Work> {
+  const kept = (await setsIn(run.context, run.options.namespace)).filter(({ isRebuilt }) => !isRebuilt);
+  const isInDoubt = (member: Member): boolean => {
+    const latest = kept.findLast((each) => each.member === member.name);
+    if (latest === undefined || moving.some((each) => each.member === member.name)) return false;
+    return !latest.isOutdated || (whyNotBack(member, snapshot) ?? whyUnsteady(member, snapshot.now)) !== null;
+  };
+  return { steps: members.filter(isInDoubt).map(steadyCheck) };
 }

@@ -7,6 +7,7 @@ import type { Gate } from '../gate/evict.ts';
 import { heldPod } from '../gate/hold.ts';
 import { verdictFrom } from '../gate/judge.ts';
 import { restart, SecondLeader, Unschedulable } from '../gate/restart.ts';
+import { recordUnreadyPod } from './first-start.ts';
 import { swapMember } from './swap.ts';
 
 interface Exchange {
@@ -58,7 +59,7 @@ export async function restartOnVolumes(
 ): Promise<void> {
   const { set, member, incoming, reason, mayHaveMore, gate } = exchange;
   let kept: VolumeSet | undefined;
-  await restart(run, member, gate, async () => {
+  await restart(run, member, { ...gate, getsVolumes: true }, async () => {
     await beforeSwap?.();
     kept = await swapMember(run, set, member, incoming, { reason, mayHaveMore });
   }).catch(async (error: Error) => {
@@ -70,9 +71,18 @@ export async function restartOnVolumes(
       );
     }
     if (error instanceof SecondLeader && kept.isRebuilt) {
-      await restartOnVolumes(run, { set, member, incoming: kept, gate: gateBackTo(kept), reason: error.message });
+      await restartOnVolumes(run, {
+        set,
+        member,
+        incoming: kept,
+        gate: gateBackTo(kept),
+        reason: error.message,
+        mayHaveMore: true,
+      });
       throw new OperationError(`${error.message}, instead of copying the data. It has its old volumes again`);
     }
+    // If this fails, `volumes use` assumes that the member may have served.
+    await recordUnreadyPod(run, kept).catch(() => {});
     run.context.warn(
       `${member} has its new volumes. The old ones are kept as ${setName(kept)}; to go back: ${commandFor('use', kept)}`,
     );

@@ -1,0 +1,27 @@
+// A member can start on its new volumes after the command that swapped them has given up. This file records the
+// evidence that it has not, so that a later command knows whether the old volumes lack any writes.
+import { parseTime } from '../../../base/time.ts';
+import { updateSet, type VolumeSet } from '../../backup/swap/volume-set.ts';
+import { conditionOf } from '../../base/facts/pod-facts.ts';
+import type { Pod } from '../../base/observed.ts';
+import type { Run } from '../change.ts';
+import { podNamed } from '../gate/hold.ts';
+
+/** API timestamps have whole seconds, so two in the same status update can differ by this much. */
+const ROUNDING_MS = 1000;
+
+function wasNeverReady(pod: Pod): boolean {
+  if (pod.spec.nodeName === undefined) return true;
+  const { status, lastTransitionTime } = conditionOf(pod, 'Ready') ?? {};
+  return status === 'False' && parseTime(lastTransitionTime) - parseTime(pod.status.startTime) <= ROUNDING_MS;
+}
+
+/** Records the member's pod with its old volumes, if that pod has not become Ready. */
+export async function recordUnreadyPod(run: Run, kept: VolumeSet): Promise<void> {
+  const pod = await podNamed(run, kept.member!);
+  if (pod !== null && wasNeverReady(pod)) await updateSet(run.context, { ...kept, unreadyPod: pod.metadata.uid });
+}
+
+/** Whether the member is known not to have been Ready since the `kept` volumes were replaced. */
+export const isUnreadySince = (kept: VolumeSet, pod: Pod | null): boolean =>
+  pod !== null && pod.metadata.uid === kept.unreadyPod && wasNeverReady(pod);
