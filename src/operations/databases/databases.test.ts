@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { knownImageOf } from './identify.ts';
 import { imageName } from './image-name.ts';
 import { DATABASES, PROFILES } from './index.ts';
+import { MYSQL } from './mysql/index.ts';
 import { POSTGRESQL } from './postgresql/index.ts';
 
 describe('the registry', () => {
@@ -74,4 +75,14 @@ describe('image references', () => {
   ])('knows the defaults of %s exactly: %s', (image, exact) => {
     expect(knownImageOf(POSTGRESQL, { name: 'db', image }, '')?.exact).toBe(exact);
   });
+});
+
+it.each([
+  ['mysqld --group-replication-group-name=6f1c', true],
+  ['[mysqld]\nloose-group_replication_group_name = "6f1c"', true],
+  ['wsrep_cluster_address=gcomm://db-0', true],
+  ['[mysqld]\n# group_replication_group_name = "6f1c"', false],
+  ['mysqld --plugin-load-add=group_replication.so', false],
+])('decides whether MySQL members with the settings %j vote', (settings, votes) => {
+  expect(MYSQL.role?.({ name: 'db', image: 'mysql:8.4' }, settings, 'db')).toEqual({ votes });
 });

@@ -2,14 +2,19 @@ import type { Database } from '../database.ts';
 import { fileKey, option } from '../patterns.ts';
 import { mysql, mysqlGroupReplication } from './profile.ts';
 
+/** The setting that Group Replication requires, on a line that is not a comment. */
+const GROUP_NAME = /^(?![ \t]*[#;]).*group[-_]replication[-_]group[-_]name/im;
+
 export const MYSQL: Database = {
   name: 'MySQL',
   images: /^(mysql|mysql-server|percona|percona-server|percona-xtradb-cluster)$/,
   server: /^mysqld$/,
   hasLeader: true,
   votes: false,
-  // Only Galera members vote.
-  role: ({ image = '' }, settings) => ({ votes: /galera|xtradb-cluster/.test(image) || /gcomm:\/\//.test(settings) }),
+  // Members vote in Galera and in Group Replication, but not in asynchronous replication.
+  role: ({ image = '' }, settings) => ({
+    votes: /galera|xtradb-cluster/.test(image) || /gcomm:\/\//.test(settings) || GROUP_NAME.test(settings),
+  }),
   storage: {
     data: { option: option('--datadir'), file: fileKey('datadir') },
     usualPaths: ['/var/lib/mysql'],
