@@ -25,10 +25,10 @@ interface LoopOptions {
   readonly history: History;
   readonly intervalMs: number;
   /**
-   * Chooses where to run the client, given the number of failed connections. Returns undefined while the client's
+   * Chooses where to run the client, given the number of earlier connections. Returns undefined while the client's
    * container is not running.
    */
-  readonly attach: (failures: number) => Attachment | undefined;
+  readonly attach: (connections: number) => Attachment | undefined;
   /** Resolves as soon as writing is not suspended. */
   readonly whenActive: () => Promise<void>;
   readonly isActive: () => boolean;
@@ -203,6 +203,7 @@ export class WriteLoop {
       if (reply.error !== undefined) onError(shortened(reply.error, 300));
       if (index === undefined || reported.has(index)) return;
       reported.add(index);
+      if (reply.outcome === 'acknowledged') this.#failures = 0;
       history.begin(writer, batch * BATCH_SIZE + index)(reply);
     };
     const follow = async (process: LineProcess): Promise<void> => {
