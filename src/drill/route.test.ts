@@ -50,6 +50,10 @@ describe('chooseRoute', () => {
     });
   });
 
+  it("keeps the members' own names when the user names the headless Service with a port", () => {
+    expect(routeAmong(['headless'], { wanted: 'headless:6432' })).toEqual({ ...routeAmong(['headless']), port: 6432 });
+  });
+
   it('takes the widest Service for a database without a single leader', () => {
     expect(routeAmong(['primary', 'all'], { leader: undefined }).service).toBe('all');
   });

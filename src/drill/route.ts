@@ -61,7 +61,7 @@ function wantedRoute(wanted: string, input: RouteInput): Route {
   const service = input.services.find(({ metadata }) => metadata.name === name);
   if (service === undefined)
     throw new OperationError(`there is no Service "${name}". The Services are ${listed(namesOf(input.services), 8)}.`);
-  if (port !== undefined) return direct(service, Number(port));
+  if (port !== undefined) return byMember({ ...input, port: Number(port) }, name) ?? direct(service, Number(port));
   const { ports = [] } = service.spec;
   const found = candidateOf(service, input)?.port ?? (ports.find((each) => each.port === input.port) ?? ports[0])?.port;
   return byMember(input, name) ?? direct(service, found ?? input.port);
@@ -73,12 +73,15 @@ function wantedRoute(wanted: string, input: RouteInput): Route {
  * 2. the ClusterIP Service that selects the most members; if there is a leader, it must be among them
  * 3. a headless Service that selects only the leader
  * 4. the members' own DNS names
+ *
+ * Steps 1 and 3 apply only to a database with a single leader.
  */
 export function chooseRoute(input: RouteInput): Route {
   const { services, leader, wanted, port } = input;
   if (wanted !== undefined) return wantedRoute(wanted, input);
   const all = services.flatMap((service) => candidateOf(service, input) ?? []);
   // Some charts have a separate Service for every pod. Skip those Services, because they do not follow a failover.
+  // If only one Service selects a pod by name or index, keep it: it is probably how clients reach the leader.
   const candidates = all.filter(isPinned).length > 1 ? all.filter((each) => !isPinned(each)) : all;
   const writable = candidates.filter(({ pods }) => leader === undefined || pods.includes(leader));
   const proxied = writable.filter(({ service }) => !isHeadless(service));
