@@ -127,3 +127,8 @@ describe('printChain', () => {
     );
   });
 });
+
+it('does not count colour codes towards the width', () => {
+  const prefix = '\x1b[33m!\x1b[39m ';
+  expect(wrapped('one two three', 9, prefix, '  ')).toBe(`${prefix}one two\n  three`);
+});

@@ -1,3 +1,4 @@
+import { stripVTControlCharacters } from 'node:util';
 import { type ClusterFlags, forCluster } from '../base/commands.ts';
 import { type Chain, dataText, type Finding, type Fix } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
@@ -33,7 +34,7 @@ export function wrapped(text: string, width: number, first: string, rest: string
   let line = first;
   let empty = true;
   for (const word of neutralised(text).split(' ')) {
-    if (!empty && line.length + 1 + word.length > width) {
+    if (!empty && stripVTControlCharacters(line).length + 1 + word.length > width) {
       lines.push(line);
       line = rest + word;
     } else {
