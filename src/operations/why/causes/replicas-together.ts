@@ -12,6 +12,11 @@ const RULE = {
   source: 'spec.template.spec.topologySpreadConstraints',
 };
 
+const TWO_DOMAINS_RULE = {
+  text: 'The pods are already spread as evenly as two nodes or two zones allow. To keep a majority when any one of them fails, add a third.',
+  source: RULE.source,
+};
+
 type Share = { readonly count: number; readonly replicas: number };
 
 function shareText({ count, replicas }: Share): string {
@@ -31,6 +36,11 @@ export const replicasTogether = cause({
     if (scheduled.length < 2 || replicas < 2) return null;
     const usable = world.observed.nodes.filter((node) => unusable(node) === null);
     const quorum = majorityOf(replicas);
+    // A spread constraint cannot help if the fullest node or zone has no more than its even share of the pods.
+    const advice = (topologyKey: string, count: number, domains: number) =>
+      domains === 2 && count <= Math.ceil(replicas / domains)
+        ? { rule: TWO_DOMAINS_RULE }
+        : { rule: RULE, ways: [spread(set, topologyKey)] };
     const byNode = largestGroup(scheduled, ({ spec }) => spec.nodeName);
     if (byNode !== null && byNode.items.length >= quorum) {
       const onlyNode = world.sees('nodes') && usable.length < 2;
@@ -42,7 +52,7 @@ export const replicasTogether = cause({
       );
       return onlyNode
         ? { severity: 'note', says }
-        : { severity: 'risk', says, rule: RULE, ways: [spread(set, 'kubernetes.io/hostname')] };
+        : { severity: 'risk', says, ...advice('kubernetes.io/hostname', byNode.items.length, usable.length) };
     }
     const zones = new Set(usable.flatMap(({ metadata }) => metadata.labels?.[ZONE_LABEL] ?? []));
     const byZone = largestGroup(scheduled, ({ spec }) => world.node(spec.nodeName)?.metadata.labels?.[ZONE_LABEL]);
@@ -54,8 +64,7 @@ export const replicasTogether = cause({
         { count: byZone.items.length, replicas, zone: byZone.key },
         (p) => `${shareText(p)} in zone ${p.zone}, so a zone outage takes down ${lossText(p)}`,
       ),
-      rule: RULE,
-      ways: [spread(set, ZONE_LABEL)],
+      ...advice(ZONE_LABEL, byZone.items.length, zones.size),
     };
   },
 });

@@ -149,6 +149,17 @@ export const SET_DATA_CASES: readonly Case[] = [
     state: 'fine',
     reason: 'MajorityInOneZone',
     says: '2 of 3 pods are in zone z0, so a zone outage takes down the majority',
+    never: 'DoNotSchedule',
+  },
+  {
+    name: 'three replicas that are spread evenly over the only two nodes',
+    subject: web,
+    world: { ...changed(healthy(), { pods: [pod(2, { spec: { nodeName: 'n1' } })] }), nodes: [node('n0'), node('n1')] },
+    path: ['replicas-together'],
+    state: 'fine',
+    reason: 'MajorityOnOneNode',
+    says: '2 of 3 pods are on node n1, so a node failure takes down the majority',
+    never: 'DoNotSchedule',
   },
   {
     name: 'after a scale-down and a scale-up members start on their old data',
