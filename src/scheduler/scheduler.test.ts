@@ -388,3 +388,15 @@ describe('scheduler', () => {
     expect(Math.max(...tried)).toBeLessThanOrEqual(4);
   });
 });
+
+it('does not score a node without the topology label as one whose label is empty', async () => {
+  await node('empty', { labels: { rack: '' } });
+  await node('unlabelled', { allocatable: { cpu: '64', memory: '64Gi' } });
+  await pod('db', { nodeName: 'empty' }, { labels: { app: 'db' } });
+  const podAffinityTerm = { topologyKey: 'rack', labelSelector: { matchLabels: { app: 'db' } } };
+  await pod('web', {
+    affinity: { podAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1, podAffinityTerm }] } },
+  });
+  await clock.settle();
+  expect((await client.get<KubeObject>(pods, 'web')).spec.nodeName).toBe('empty');
+});

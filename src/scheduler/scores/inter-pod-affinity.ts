@@ -55,7 +55,10 @@ export const preferredPodAffinity: Score = {
     if (weights.size === 0) return null;
     return spanned(nodes, (node) => {
       let sum = 0;
-      for (const [key, byValue] of weights) sum += byValue.get(node.labels[key] ?? '') ?? 0;
+      for (const [key, byValue] of weights) {
+        const value = node.labels[key];
+        if (value !== undefined) sum += byValue.get(value) ?? 0;
+      }
       return sum;
     });
   },
