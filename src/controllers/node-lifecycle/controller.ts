@@ -243,7 +243,7 @@ class NodeLifecycle implements Controller {
  */
 function reported(node: Node, previous: Node): boolean {
   const status = readyStatus(node);
-  return heartbeat(node) !== heartbeat(previous) || (status !== readyStatus(previous) && status !== 'Unknown');
+  return status === readyStatus(previous) ? heartbeat(node) !== heartbeat(previous) : status !== 'Unknown';
 }
 
 function heartbeat(node: Node): string | undefined | null {

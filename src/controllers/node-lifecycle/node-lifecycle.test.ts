@@ -102,6 +102,17 @@ describe('a node that falls silent', () => {
     expect((await pod('web-0')).status?.conditions?.[0]?.status).toBe('False');
   });
 
+  it('gets no new grace period from the Ready condition that the controller adds', async () => {
+    const { clock, client, pass, node } = await world(['b']);
+    await client.create(NODES, { apiVersion: 'v1', kind: 'Node', metadata: { name: 'a' }, spec: {} });
+    await pass(70_000, ['b']);
+    const silent = await node('a');
+    const conditions = silent.status?.conditions?.filter(({ type }) => type === 'Ready');
+    await client.update(NODES, { ...silent, status: { conditions } }, 'status');
+    await clock.advance(5_000);
+    expect((await node('a')).status?.conditions?.map(({ type }) => type)).toContain('MemoryPressure');
+  });
+
   it('has its pods evicted by timers that fire a little early, too', async () => {
     const { pass, run, pod } = await world(['a', 'b'], new HastyClock());
     await run('web-0', 'a', 300);
