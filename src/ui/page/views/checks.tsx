@@ -49,7 +49,8 @@ export function ChecksView({ data, set }: { readonly data: Checks; readonly set:
     <>
       {unchecked > 0 && (
         <Notice tone="unknown">
-          {counted(unchecked, 'more StatefulSet')} were not checked. Select a namespace, or run perdure check.
+          {counted(unchecked, 'more StatefulSet')} {unchecked === 1 ? 'was' : 'were'} not checked. Select a namespace,
+          or run perdure check.
         </Notice>
       )}
       {unreadable.length > 0 && <Notice tone="unknown">Not checked: {unreadable.join('; ')}.</Notice>}
