@@ -133,6 +133,11 @@ export function createEnvironmentAgent(settings: AgentSettings, env: Environment
     proxied ??= createAgent({ ...settings, proxyUrl });
     (proxied as unknown as AgentHooks).addRequest(Object.assign(request, { agent: proxied }), options);
   };
+  const destroy = direct.destroy.bind(direct);
+  direct.destroy = () => {
+    proxied?.destroy();
+    destroy();
+  };
   return direct;
 }
 
