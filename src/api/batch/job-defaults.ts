@@ -1,9 +1,14 @@
-import { deepEqual } from '../../base/json.ts';
 import type { Draft } from '../../schema/kind.ts';
 import type { Json } from '../shared/json.ts';
 import { defaultTemplate } from '../shared/pod-defaults.ts';
 
 const MAX_INT32 = 2147483647;
+
+/**
+ * The label maps that `inheritLabels` copied from a pod template. Upstream shares one map between such a Job and its
+ * template, so the generated labels appear on both. Labels that the client set stay unchanged, even if they are equal.
+ */
+const inheritedLabels = new WeakSet<object>();
 
 /** Defaults the status of each pod condition pattern to `True`. */
 export function defaultPodFailurePolicy(policy: Json): void {
@@ -36,7 +41,9 @@ export function defaultJob(draft: Draft): void {
  */
 export function inheritLabels(draft: Draft): void {
   const labels = draft.spec.template?.metadata?.labels;
-  if (labels !== undefined) draft.metadata.labels ??= { ...labels };
+  if (labels === undefined || draft.metadata.labels != null) return;
+  draft.metadata.labels = { ...labels };
+  inheritedLabels.add(draft.metadata.labels);
 }
 
 export const CONTROLLER_UID = 'batch.kubernetes.io/controller-uid';
@@ -54,7 +61,7 @@ export function generateSelector(draft: Draft): void {
   // An empty name is harmless here, because validation later rejects a Job without a name.
   const { uid, name = '' } = draft.metadata;
   const before = spec.template.metadata.labels;
-  const inherited = draft.metadata.labels === undefined || deepEqual(draft.metadata.labels, before);
+  const inherited = draft.metadata.labels === undefined || inheritedLabels.has(draft.metadata.labels);
   spec.template.metadata.labels = {
     [LEGACY_JOB_NAME]: name,
     [JOB_NAME]: name,
