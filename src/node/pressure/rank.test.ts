@@ -30,7 +30,7 @@ describe('thresholds', () => {
   });
   it('say what they do not understand', () => {
     expect(() => parseThresholds('imagefs.available<1Gi')).toThrow('unknown eviction signal "imagefs.available"');
-    expect(() => parseThresholds('memory.available<120%')).toThrow('below 100%');
+    expect(() => parseThresholds('memory.available<120%')).toThrow('from 0% to 100%');
     expect(() => parseThresholds('memory.available<much')).toThrow(RangeError);
   });
 });
@@ -52,4 +52,15 @@ describe('the pod to give up', () => {
     );
     expect(evictionMessage(shortage!, candidate('p', Mi, 2 * Mi))).toMatch(/available: 50Mi\. $/);
   });
+});
+
+it.each([
+  'memory.available<%',
+  'constructor<1',
+  'memory.available<1<2',
+  'memory.available<-1Mi',
+])('rejects the threshold %s', (text) => expect(() => parseThresholds(text)).toThrow(RangeError));
+
+it('disables a threshold of 100%', () => {
+  expect(parseThresholds('memory.available<100%')).toEqual([]);
 });

@@ -44,27 +44,32 @@ export const DEFAULT_EVICTION = 'memory.available<100Mi,nodefs.available<256Mi';
 
 /**
  * Parses the format of the kubelet's `--eviction-hard`, e.g. `memory.available<100Mi,nodefs.available<10%`. '' means no
- * thresholds. Throws RangeError.
+ * thresholds, and `100%` disables one threshold. Throws RangeError.
  */
 export function parseThresholds(text: string): Threshold[] {
   return text
     .split(',')
     .filter((part) => part !== '')
-    .map((part) => {
-      const [signal = '', value = ''] = part.split('<');
-      if (!(signal in SIGNALS))
+    .flatMap((part) => {
+      const [signal = '', ...rest] = part.split('<');
+      const value = rest.join('<');
+      if (!Object.hasOwn(SIGNALS, signal))
         throw new RangeError(
           `unknown eviction signal "${signal}"; valid signals are ${Object.keys(SIGNALS).join(', ')}`,
         );
-      return { signal: signal as Signal, limit: limitOf(value) };
+      return value === '100%' ? [] : [{ signal: signal as Signal, limit: limitOf(value) }];
     });
 }
 
 function limitOf(value: string): Threshold['limit'] {
-  if (!value.endsWith('%')) return { amount: quantityValue(parseQuantity(value)) };
+  if (!value.endsWith('%')) {
+    const amount = quantityValue(parseQuantity(value));
+    if (amount < 0) throw new RangeError(`the eviction threshold "${value}" must not be negative`);
+    return { amount };
+  }
   const percent = Number(value.slice(0, -1));
-  if (!(percent >= 0 && percent < 100))
-    throw new RangeError(`an eviction threshold must be a quantity or a percentage below 100%, not "${value}"`);
+  if (value.trim() === '%' || !(percent >= 0 && percent < 100))
+    throw new RangeError(`an eviction threshold must be a quantity or a percentage from 0% to 100%, not "${value}"`);
   return { percent };
 }
 
