@@ -1,4 +1,4 @@
-import { type Clock, sleep } from '../base/clock.ts';
+import type { Clock, Timer } from '../base/clock.ts';
 import { parseGoDuration } from '../base/time.ts';
 import type { KubeObject } from '../schema/object.ts';
 import type { PodVerdict } from './pod/verdict.ts';
@@ -61,6 +61,10 @@ export async function endPods(
   for (const [group, limitMs] of parts) {
     if (group.length === 0) continue;
     for (const worker of group) worker.evict(VERDICT, Math.min(worker.graceMs(), limitMs));
-    await Promise.race([ended(group), sleep(clock, limitMs)]);
+    let timer: Timer | undefined;
+    const expired = new Promise<void>((resolve) => {
+      timer = clock.setTimer(limitMs, resolve);
+    });
+    await Promise.race([ended(group), expired]).finally(() => timer?.cancel());
   }
 }
