@@ -51,3 +51,14 @@ it('tells of sets, claims and volumes in the names of kube-state-metrics', () =>
   expect(lines.some((line) => line.startsWith('kube_statefulset_status_current_revision'))).toBe(false);
   expect(objectState(core({}))).toBe('');
 });
+
+it("reports a load balancer's requested and assigned addresses separately", () => {
+  const service = {
+    metadata: { namespace: 'n', name: 'db' },
+    spec: { loadBalancerIP: '192.0.2.1' },
+    status: { loadBalancer: { ingress: [{ ip: '192.0.2.2' }] } },
+  };
+  const text = objectState(core({ 'core/services/': [service] }));
+  expect(text).toContain('load_balancer_ip="192.0.2.1"');
+  expect(text).toMatch(/^kube_service_status_load_balancer_ingress\{.*ip="192.0.2.2"/m);
+});

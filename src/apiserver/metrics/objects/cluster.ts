@@ -150,12 +150,20 @@ export const CLUSTER: readonly MeasuredKind[] = [
     [
       'info',
       'Addresses of the Service.',
-      ({ spec, status }) =>
+      ({ spec }) =>
         labelled({
           cluster_ip: spec.clusterIP,
           external_name: spec.externalName,
-          load_balancer_ip: status?.loadBalancer?.ingress?.[0]?.ip,
+          load_balancer_ip: spec.loadBalancerIP,
         }),
+    ],
+    [
+      'status_load_balancer_ingress',
+      'Addresses assigned to the load balancer.',
+      ({ status }) =>
+        (status?.loadBalancer?.ingress ?? []).flatMap(({ ip, hostname }: Record<string, string>) =>
+          labelled({ ip, hostname }),
+        ),
     ],
     ['spec_type', 'Type of the object.', ({ spec }) => labelled({ type: spec.type })],
   ),
