@@ -94,8 +94,8 @@ class Message {
     let offset = at;
     for (const [i, label] of labels.entries()) {
       const rest = labels.slice(i).join('.');
-      // Stop at the first suffix of the name that is already recorded. That suffix was written as a compression
-      // pointer, so its labels are not at this offset.
+      // Stop at the first suffix of the name that is already recorded. In a compressed name, that suffix was written as
+      // a pointer, so its labels are not at this offset. An SRV target is written in full, but needs no second entry.
       if (offset > LAST_POINTER || this.#names.has(rest)) return;
       this.#names.set(rest, offset);
       offset += Buffer.byteLength(label) + 1;

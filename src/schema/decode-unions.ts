@@ -36,7 +36,8 @@ export function unionForm(go: string, value: unknown): 'schema' | 'schemas' | 's
 
 /**
  * Returns the decoder for the union with the Go type name `go`. A value that is neither a schema nor the union's
- * alternative is decoded as null. The exception is JSONSchemaPropsOrBool, whose decoder throws.
+ * alternative is decoded as null. There are two exceptions: JSONSchemaPropsOrBool throws for such a value, and
+ * JSONSchemaPropsOrStringArray throws for an array with an item that is not a string.
  */
 export function unionDecoder(
   go: string,

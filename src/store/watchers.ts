@@ -32,6 +32,7 @@ function prefixesOf(key: string): readonly string[] {
 /**
  * Groups watchers by prefix. A prefix covers everything (''), a collection, one namespace of a collection, or one key.
  * All watchers of a prefix receive the same array of events, so they can share anything derived from a batch.
+ * The exception is a watcher whose start revision is inside the batch: it receives a copy with only the later events.
  */
 export class Watchers {
   readonly #byPrefix = new Map<string, Set<Watcher>>();

@@ -60,9 +60,9 @@ async function* inBlocks(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer>
 }
 
 /**
- * Wraps data in a zstd frame without compressing it (RFC 8878). This is for Node.js versions that lack a zstd
- * compressor. The pods may still compress their data with zstd. The small files that Perdure adds must then be valid
- * zstd too, because a backup has only one compression method.
+ * Wraps data in a zstd frame without compressing it (RFC 8878). All files of a backup use the same compression method.
+ * So if the pods compress their data with zstd, the small files that Perdure adds must be valid zstd too, even on a
+ * Node.js version that has no zstd compressor.
  */
 export async function* rawZstdFrame(content: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   // The magic number, no optional fields, and a window of 128 KiB.

@@ -123,7 +123,10 @@ export function isMember(set: KubeObject, pod: KubeObject): boolean {
   return controllerRef(pod)?.uid === set.metadata.uid && fitsSet(set, pod);
 }
 
-/** Whether the pod is a member or an orphan that the set would adopt. */
+/**
+ * Whether the pod is a member, or an orphan that matches the set. This includes a terminating orphan, although the set
+ * would not adopt it.
+ */
 export function mayBeMember(set: KubeObject, pod: KubeObject): boolean {
   const ref = controllerRef(pod);
   return (ref === undefined || ref.uid === set.metadata.uid) && fitsSet(set, pod);

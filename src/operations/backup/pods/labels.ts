@@ -39,12 +39,14 @@ function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
 
 /**
  * Returns candidate label sets for a helper pod, the safest first. Each is a copy of the workload's pod labels, changed
- * so that no selector matches.
+ * so that no selector matches, except those that also match a pod without labels.
  * @param live the namespace's selectors. Null means that they are unknown, so every label's value is changed.
  */
 export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
   const member = workload.spec.template.metadata?.labels ?? {};
-  // Ignore selectors that match all pods, because no choice of labels can avoid them.
+  // Ignore selectors that match a pod without labels. No choice of labels avoids an empty selector. To avoid a negative
+  // one, such as `app NotIn (db)`, the helper would need the workload's label, which could get it adopted. It could
+  // also lose traffic that a NetworkPolicy allows to every pod except the database.
   const selectors = [...ownSelectors(workload), ...(live ?? [])].filter((each) => !each.matches({}));
   const used = selectors.filter((each) => each.matches(member)).flatMap(({ requirements }) => requirements);
   const keys = Object.keys(member).filter((key) => !isOwnerMark(key) && !INJECTS.test(key));

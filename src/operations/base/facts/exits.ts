@@ -35,7 +35,10 @@ export function exitText({ exitCode, reason, message }: ReturnType<typeof exitPa
 /** The kubelet resets a container's backoff after it has run this long. */
 const BACKOFF_RESET_MS = 600_000;
 
-/** The container is in backoff, has just terminated, or has recently restarted more than once. */
+/**
+ * Whether an unready container is in backoff, has terminated, or keeps restarting. The last case needs a recent exit,
+ * and at least two restarts over the pod's whole lifetime.
+ */
 export function isCrashing(status: ContainerStatus, now: number): boolean {
   if (status.ready) return false;
   if (status.state?.terminated !== undefined || status.state?.waiting?.reason === 'CrashLoopBackOff') return true;

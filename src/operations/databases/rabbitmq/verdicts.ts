@@ -24,7 +24,8 @@ export function whyUnhealthy(broker: Broker, cluster: Cluster): Reason | undefin
   for (const group of replicated(broker.node, cluster)) {
     const replica = replicaOn(broker.node, group)!;
     // Two cases do not make this node unhealthy: a new replica that is still catching up and does not vote yet, and a
-    // replica whose Raft group has no leader.
+    // replica whose Raft group has no leader. The second case excludes the state `recover`, in which the replica is
+    // still replaying its own log.
     if (replica.voter === false || isInSync(replica, cluster)) continue;
     if (!group.replicas.some(({ state }) => state === 'leader') && replica.state !== 'recover') continue;
     return replica.state === 'follower'
@@ -79,8 +80,9 @@ export const soleCopiesOn = ({ node }: Broker, cluster: Cluster): SoleCopies =>
   );
 
 /**
- * Why a node cannot leave even after a drain. The node is removed from RabbitMQ's internal Raft groups only after its
- * pod is gone, so those groups need a majority without the node.
+ * Why a RabbitMQ node cannot leave the cluster even after `planDrain` has moved its queue replicas away:
+ * - It hosts a classic queue, which is not replicated and cannot be moved.
+ * - An internal Raft group would lose its majority. The node is removed from those groups only after its pod is gone.
  */
 function whyStuck(node: string, cluster: Cluster): Reason | undefined {
   const internal = groupsOn(node, cluster).filter(({ kind }) => kind === 'internal');

@@ -74,8 +74,9 @@ export class Stops<D extends Pick<Database, 'isMember'> = Database> {
   }
 
   /**
-   * Whether the member became Ready, or was removed by a scale-down, since `ms`. A removal still counts if a later
-   * scale-up reuses the name, because that pod is a different member.
+   * Whether a member that was stopped at `ms` no longer counts as disrupted. Either it has become Ready again, or a
+   * scale-down has removed it, so there is no recovery to wait for. If a later scale-up reuses the name, the new pod
+   * is a different member.
    */
   isBackSince(member: string, ms: number): boolean {
     return Math.max(this.#lastReadyMs.get(member) ?? 0, this.#leftMs.get(member) ?? 0) >= ms;

@@ -32,7 +32,7 @@ export const RESERVED: CheckerDefinition = {
         for (const set of history.all('apps/statefulsets').values()) {
           if (annotationOf(set, OPT_IN_RESERVED) === undefined || isTerminating(set)) continue;
           // Skip a set that has an unavailable pod. An OrderedReady set deletes no surplus pods in that state, so a pod
-          // may legitimately remain at a reserved ordinal.
+          // may legitimately remain at a reserved ordinal. A Parallel set does delete them, but is skipped too.
           if ((set.status?.availableReplicas ?? 0) < replicasOf(set)) continue;
           evaluated();
           for (const pod of history.all('core/pods').values()) {
