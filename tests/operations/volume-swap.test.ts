@@ -455,3 +455,53 @@ describe('kept volumes', () => {
     expect([await list(PODS), await kept()]).toMatchObject([before, [{ state: 'Incomplete' }]]);
   });
 });
+
+describe('restored volumes that served after the restore was killed', () => {
+  beforeEach(async () => {
+    await install();
+    const killedBeforeForgetting = (options, context) =>
+      new Promise((resolve, reject) => {
+        let isDead = false;
+        const dying = intercepted((call, verb, args) => {
+          isDead ||= verb === 'delete' && /^perdure-volumes-.*-new$/.test(args[1]);
+          return isDead ? new Promise(() => resolve(true)) : call();
+        });
+        restore(options, dying(context)).catch(reject);
+      });
+    await run(killedBeforeForgetting, inPlace());
+    await applyAsHelm(workload());
+    await ready();
+    (await rows()).push('since');
+  });
+
+  async function expectBothVersions() {
+    expect(await inService()).toEqual(LATER);
+    expect(await kept()).toMatchObject([{ state: 'Kept' }]);
+    await run(useVolumes, { name: (await kept())[0].name });
+    await applyAsHelm(workload());
+    expect((await inService()).rows).toEqual(['saved', 'since']);
+  }
+
+  it('are kept if the workload was deleted', async () => {
+    await cluster.client.delete(here(STATEFUL_SETS), 'db');
+    await goBack();
+    await expectBothVersions();
+  });
+
+  it('are kept if the resumed restore fails', async () => {
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 0 } });
+    const rejecting = intercepted((call, verb, args) =>
+      verb === 'patch' && args[2] === 'apply' && isWrite(verb, args) ? Promise.reject(new Error('planted')) : call(),
+    );
+    await expect(run(restore, inPlace(), rejecting)).rejects.toThrow('was rejected: planted');
+    await expectBothVersions();
+  });
+
+  it('are kept, and stay out of service, if a restore follows an interrupted return', async () => {
+    await cluster.client.delete(here(STATEFUL_SETS), 'db');
+    const { name } = (await kept()).find((each) => each.name.endsWith('-old'));
+    expect(await killedAfter(4, useVolumes, { name })).toBe(true);
+    await expect(run(restore, inPlace(), failingAt('load'))).rejects.toThrow('planted');
+    await expectBothVersions();
+  });
+});

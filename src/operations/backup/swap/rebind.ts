@@ -15,7 +15,7 @@ const REBIND_MS = 90_000;
 export const claimsIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
   (await client.list<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace })).items;
 
-const volumeNamed = async ({ client }: Context, name: string | undefined): Promise<KubeObject | null> =>
+export const volumeNamed = async ({ client }: Context, name: string | undefined): Promise<KubeObject | null> =>
   name ? client.get<KubeObject>(PERSISTENT_VOLUMES, name).catch(nullIfMissing) : null;
 
 const areBound = (claim: KubeObject | null | undefined, volume: KubeObject | null): boolean =>

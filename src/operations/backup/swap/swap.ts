@@ -15,7 +15,7 @@ import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
 import { checkSwappable } from './preflight.ts';
-import { claimsIn, rebind, restorePolicies, retain, volumeOf, whyLost } from './rebind.ts';
+import { claimsIn, rebind, restorePolicies, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
 import { deleteWorkload, holdersOf, stopWorkload, typed } from './stop.ts';
 import {
   type Binding,
@@ -186,6 +186,18 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
 }
 
 /**
+ * Whether pods may have written to the outgoing volumes. That is possible once a volume has its in-service claim name,
+ * even if no workload exists now: another client may have recreated the workload, and deleted it again.
+ */
+async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
+  const { namespace, workload } = swap.incoming;
+  if ((await liveVersionOf(context, namespace, workload)) !== null) return true;
+  for (const { claim, volume } of (await refreshed(context, swap)).bindings)
+    if ((await volumeNamed(context, volume?.name))?.spec.claimRef?.name === nameOf(claim)) return true;
+  return false;
+}
+
+/**
  * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
  * hold the workload's lock.
  * @param reason is recorded with the outgoing volume set
@@ -203,9 +215,9 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
-    // Another client may have recreated the workload, and its pods may have written to the outgoing volumes. Clear
-    // `isUnused` in that case, so that `releaseSet` below does not delete those volumes.
-    if (outgoing.isUnused && (await liveVersionOf(context, namespace, workload)) !== null)
+    // Clear `isUnused`, so that `releaseSet` below keeps the volumes. Save that first, because the swap rebinds them,
+    // and a later run could no longer tell that they were in service.
+    if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
     outgoing = await swapVolumes(context, { outgoing, incoming });
     const started = incoming.workloadUid === undefined ? [] : [workload];
