@@ -505,3 +505,44 @@ describe('restored volumes that served after the restore was killed', () => {
     await expectBothVersions();
   });
 });
+
+describe('a second return to kept volumes, after the workload was scaled up again', () => {
+  let name: string;
+  async function failOnce() {
+    await install(workload(DELETING));
+    name = (await run(restore, inPlace())).keptVolumes;
+    await ready();
+    const scalingUp = intercepted((call, verb, args) => {
+      if (verb === 'patch' && args[3].spec?.replicas === 0) args[3].spec.replicas = 2;
+      return call();
+    });
+    await expect(run(useVolumes, { name }, scalingUp)).rejects.toThrow('was scaled up again');
+  }
+
+  it('saves the present spec and Secret, also if it is killed', { timeout: 600_000 }, async () => {
+    for (let count = 1; count <= 7; count++) {
+      await failOnce();
+      await cluster.client.patch(here(SECRETS), 'db', 'merge', { data: { value: btoa('next') } });
+      await cluster.client.patch(here(STATEFUL_SETS), 'db', 'json', [
+        { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'db:2' },
+      ]);
+      await killedAfter(count, useVolumes, { name });
+      const back = await run(useVolumes, { name });
+      expect(await inService(), `write ${count}`).toEqual(LATER);
+      await run(useVolumes, { name: back.kept });
+      expect(await inService(), `write ${count}`).toEqual({ ...SAVED, password: 'next' });
+      expect((await get(STATEFUL_SETS)).spec).toMatchObject({
+        ...DELETING,
+        template: { spec: { containers: [{ image: 'db:2' }] } },
+      });
+      await expectTidy();
+    }
+  });
+
+  it('checks again that the claims can be swapped', async () => {
+    await failOnce();
+    await cluster.client.patch(here(CLAIMS), 'data-db-0', 'merge', { metadata: { finalizers: ['example.com/hold'] } });
+    await expect(run(useVolumes, { name })).rejects.toThrow('has the finalizer example.com/hold');
+    expect(await inService()).toEqual(SAVED);
+  });
+});

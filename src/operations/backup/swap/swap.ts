@@ -23,6 +23,7 @@ import {
   createSet,
   forgetSet,
   objectsOf,
+  recordOf,
   type Swap,
   setName,
   setsIn,
@@ -39,6 +40,11 @@ export const newSetId = ({ random }: Context, age: 'old' | 'new'): string => `${
 async function displacedBy(context: Context, incoming: VolumeSet): Promise<readonly Binding[]> {
   const claims = (await claimsIn(context, incoming.namespace)).filter((each) => displaces(incoming, nameOf(each)));
   return Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each))));
+}
+
+async function liveCopiesOf(context: Context, namespace: string, objects: readonly KubeObject[]) {
+  const live = await Promise.all(objects.map((each) => liveVersionOf(context, namespace, each)));
+  return live.flatMap((each) => (each === null ? [] : detached(each)));
 }
 
 /**
@@ -61,14 +67,46 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
-  const overwritten = await Promise.all(objects.map((each) => liveVersionOf(context, namespace, each)));
   const outgoing = {
     ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
     ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
-    objects: overwritten.flatMap((each) => (each === null ? [] : detached(each))),
+    objects: await liveCopiesOf(context, namespace, objects),
   };
   await createSet(context, outgoing);
   return outgoing;
+}
+
+/**
+ * Records the outgoing workload and its `objects` again, if an earlier attempt ended before it deleted that workload.
+ * The user may have changed them since.
+ */
+async function recordAgain(
+  context: Context,
+  { outgoing, incoming }: Swap,
+  objects: readonly KubeObject[],
+): Promise<VolumeSet> {
+  const { namespace, workload: recorded } = outgoing;
+  const current = await liveVersionOf(context, namespace, recorded);
+  if (current === null || current.metadata.uid !== outgoing.workloadUid) return outgoing;
+  const claims = (await displacedBy(context, incoming)).map(({ claim }) => nameOf(claim));
+  await checkSwappable(context, namespace, current, claims);
+  // Keep the recorded values of what `stopWorkload` changes.
+  const { replicas, persistentVolumeClaimRetentionPolicy } = recorded.spec;
+  const workload = detached({
+    ...current,
+    metadata: { ...current.metadata, managedFields: recorded.metadata.managedFields ?? [] },
+    spec: { ...current.spec, replicas: current.spec.replicas || replicas, persistentVolumeClaimRetentionPolicy },
+  });
+  const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
+  const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
+  const set = { ...outgoing, workload, objects: [...latest.values()] };
+  // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
+  const secrets = set.objects.filter(({ kind }) => kind === 'Secret');
+  if (secrets.length > 0) {
+    const data = { secrets: Buffer.from(JSON.stringify(secrets)).toString('base64') };
+    await putObject(context, namespace, { ...recordOf(set), kind: 'Secret', data });
+  }
+  return updateSet(context, set);
 }
 
 export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
@@ -215,6 +253,7 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
+    if (unfinished !== undefined) outgoing = await recordAgain(context, { outgoing, incoming }, objects);
     // Clear `isUnused`, so that `releaseSet` below keeps the volumes. Save that first, because the swap rebinds them,
     // and a later run could no longer tell that they were in service.
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
