@@ -762,7 +762,9 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       await write();
       await run(major);
       await expectWhole();
-      expect(await run(listKeptVolumes), `write ${count}`).toMatchObject([{ state: 'Kept' }]);
+      // The killed run's converted volumes are kept too, if they already had their in-service names.
+      const old = (await run(listKeptVolumes)).filter(({ name }) => name.endsWith('-old'));
+      expect(old, `write ${count}`).toMatchObject([{ state: 'Kept' }]);
       await expectTidy();
       await expectApplies(NEW);
     }
