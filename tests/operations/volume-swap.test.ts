@@ -8,6 +8,7 @@ import {
   restore,
   useVolumes,
 } from '../../src/operations/index.ts';
+import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -544,5 +545,74 @@ describe('a second return to kept volumes, after the workload was scaled up agai
     await cluster.client.patch(here(CLAIMS), 'data-db-0', 'merge', { metadata: { finalizers: ['example.com/hold'] } });
     await expect(run(useVolumes, { name })).rejects.toThrow('has the finalizer example.com/hold');
     expect(await inService()).toEqual(SAVED);
+  });
+});
+
+describe('a database with data that its claims may lack', () => {
+  let { spec } = SIMULATED_PROFILE;
+  const changeProfile = (change) => (spec = { ...spec, ...change });
+  const withProfile = intercepted((call, verb, [{ resource }]) =>
+    verb === 'list' && resource === 'dataprofiles'
+      ? Promise.resolve({ items: [{ ...SIMULATED_PROFILE, spec }] })
+      : call(),
+  );
+  /** Makes the members report the row `persistent:VALUE` as the fact `persistent`. */
+  async function reportPersistence(value: string) {
+    const facts = { persistent: { match: 'persistent:(true|false)' } };
+    changeProfile({ observe: [...spec.observe, { exec: { command: ['simulated', 'read'] }, facts }] });
+    (await rows()).push(`persistent:${value}`);
+  }
+  async function moveToEmptyDir() {
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'json', [
+      { op: 'add', path: '/spec/template/spec/volumes', value: [{ name: 'tmp', emptyDir: {} }] },
+      { op: 'add', path: '/spec/template/spec/containers/0/volumeMounts/0', value: { name: 'tmp', mountPath: '/tmp' } },
+    ]);
+    await cluster.advance(120_000);
+  }
+  let name: string;
+  beforeEach(async () => {
+    spec = SIMULATED_PROFILE.spec;
+    await install();
+    name = (await run(restore, inPlace())).keptVolumes;
+    await ready();
+  });
+
+  it.for([
+    ['does not persist its data', () => reportPersistence('false')],
+    ['did not report whether', () => reportPersistence('unknown')],
+    ['keeps data in /tmp', moveToEmptyDir],
+    ['did not report where', () => changeProfile({ backup: { ...spec.backup, survey: ['simulated', 'broken'] } })],
+  ] as const)('is stopped only with --discard if it %s', async ([reason, arrange]) => {
+    await arrange();
+    const before = [await list(PODS), await kept()];
+    await expect(run(useVolumes, { name }, withProfile)).rejects.toThrow(
+      new RegExp(`${reason}.*perdure backup sts/db.*--discard`),
+    );
+    expect([await list(PODS), await kept()]).toEqual(before);
+    await run(useVolumes, { name, discard: true }, withProfile);
+    expect(await inService()).toEqual(LATER);
+  });
+
+  it('is stopped if its leader persists its data', async () => {
+    await reportPersistence('true');
+    await run(useVolumes, { name }, withProfile);
+    expect(await inService()).toEqual(LATER);
+  });
+
+  it('does not block the way back while it is down', async () => {
+    await reportPersistence('false');
+    for (const pod of await names(PODS))
+      await cluster.client.patch(here(PODS), pod, 'merge', {
+        metadata: { annotations: { 'simulate.perdure.dev/crash-loop.db': 'true' } },
+      });
+    await cluster.waitFor(here(STATEFUL_SETS), 'db', ({ status }) => !status.readyReplicas);
+    await run(useVolumes, { name }, withProfile);
+    expect(await inService()).toEqual(LATER);
+  });
+
+  it('only causes a warning during an unfinished swap', async () => {
+    await reportPersistence('false');
+    await killedAfter(4, useVolumes, { name, discard: true });
+    expect((await run(useVolumes, { name }, withProfile)).warnings.join()).toContain('does not persist its data');
   });
 });

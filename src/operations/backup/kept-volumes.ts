@@ -17,6 +17,7 @@ import { claimsIn, whyLost } from './swap/rebind.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
 import { releaseSet, useSet } from './swap/swap.ts';
+import { whyStopMayLoseData } from './swap/volatile-data.ts';
 import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
 import { referenceTo } from './workload.ts';
 
@@ -126,8 +127,12 @@ export interface UsedVolumes {
 /**
  * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
  * volumes. This function does not wait for the pods.
+ * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
  */
-export function useWorkloadVolumes(options: VolumesOptions, given: OperationContext): Promise<UsedVolumes> {
+export function useWorkloadVolumes(
+  options: VolumesOptions & { readonly discard?: boolean | undefined },
+  given: OperationContext,
+): Promise<UsedVolumes> {
   return locked(contextOf(given), options, async (context, { set, sets }) => {
     const workload = referenceTo(typed(set.workload));
     if (set.isUnused)
@@ -137,6 +142,15 @@ export function useWorkloadVolumes(options: VolumesOptions, given: OperationCont
       // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
       if (!isSwapping(set, sets)) throw new OperationError(`nothing was changed: ${danger}`);
       context.warn(danger);
+    }
+    const volatile = options.discard ? undefined : await whyStopMayLoseData(context, set);
+    if (volatile !== undefined) {
+      const loss = `${volatile}, so stopping ${workload} may lose writes`;
+      if (!isSwapping(set, sets))
+        throw new OperationError(
+          `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass --discard`,
+        );
+      context.warn(loss);
     }
     await unmount(context, set);
     context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
