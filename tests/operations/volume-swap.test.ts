@@ -8,6 +8,7 @@ import {
   restore,
   useVolumes,
 } from '../../src/operations/index.ts';
+import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -453,5 +454,165 @@ describe('kept volumes', () => {
     const before = await list(PODS);
     await expect(run(useVolumes, { name })).rejects.toThrow('is incomplete');
     expect([await list(PODS), await kept()]).toMatchObject([before, [{ state: 'Incomplete' }]]);
+  });
+});
+
+describe('restored volumes that served after the restore was killed', () => {
+  beforeEach(async () => {
+    await install();
+    const killedBeforeForgetting = (options, context) =>
+      new Promise((resolve, reject) => {
+        let isDead = false;
+        const dying = intercepted((call, verb, args) => {
+          isDead ||= verb === 'delete' && /^perdure-volumes-.*-new$/.test(args[1]);
+          return isDead ? new Promise(() => resolve(true)) : call();
+        });
+        restore(options, dying(context)).catch(reject);
+      });
+    await run(killedBeforeForgetting, inPlace());
+    await applyAsHelm(workload());
+    await ready();
+    (await rows()).push('since');
+  });
+
+  async function expectBothVersions() {
+    expect(await inService()).toEqual(LATER);
+    expect(await kept()).toMatchObject([{ state: 'Kept' }]);
+    await run(useVolumes, { name: (await kept())[0].name });
+    await applyAsHelm(workload());
+    expect((await inService()).rows).toEqual(['saved', 'since']);
+  }
+
+  it('are kept if the workload was deleted', async () => {
+    await cluster.client.delete(here(STATEFUL_SETS), 'db');
+    await goBack();
+    await expectBothVersions();
+  });
+
+  it('are kept if the resumed restore fails', async () => {
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 0 } });
+    const rejecting = intercepted((call, verb, args) =>
+      verb === 'patch' && args[2] === 'apply' && isWrite(verb, args) ? Promise.reject(new Error('planted')) : call(),
+    );
+    await expect(run(restore, inPlace(), rejecting)).rejects.toThrow('was rejected: planted');
+    await expectBothVersions();
+  });
+
+  it('are kept, and stay out of service, if a restore follows an interrupted return', async () => {
+    await cluster.client.delete(here(STATEFUL_SETS), 'db');
+    const { name } = (await kept()).find((each) => each.name.endsWith('-old'));
+    expect(await killedAfter(4, useVolumes, { name })).toBe(true);
+    await expect(run(restore, inPlace(), failingAt('load'))).rejects.toThrow('planted');
+    await expectBothVersions();
+  });
+});
+
+describe('a second return to kept volumes, after the workload was scaled up again', () => {
+  let name: string;
+  async function failOnce() {
+    await install(workload(DELETING));
+    name = (await run(restore, inPlace())).keptVolumes;
+    await ready();
+    const scalingUp = intercepted((call, verb, args) => {
+      if (verb === 'patch' && args[3].spec?.replicas === 0) args[3].spec.replicas = 2;
+      return call();
+    });
+    await expect(run(useVolumes, { name }, scalingUp)).rejects.toThrow('was scaled up again');
+  }
+
+  it('saves the present spec and Secret, also if it is killed', { timeout: 600_000 }, async () => {
+    for (let count = 1; count <= 7; count++) {
+      await failOnce();
+      await cluster.client.patch(here(SECRETS), 'db', 'merge', { data: { value: btoa('next') } });
+      await cluster.client.patch(here(STATEFUL_SETS), 'db', 'json', [
+        { op: 'replace', path: '/spec/template/spec/containers/0/image', value: 'db:2' },
+      ]);
+      await killedAfter(count, useVolumes, { name });
+      const back = await run(useVolumes, { name });
+      expect(await inService(), `write ${count}`).toEqual(LATER);
+      await run(useVolumes, { name: back.kept });
+      expect(await inService(), `write ${count}`).toEqual({ ...SAVED, password: 'next' });
+      expect((await get(STATEFUL_SETS)).spec).toMatchObject({
+        ...DELETING,
+        template: { spec: { containers: [{ image: 'db:2' }] } },
+      });
+      await expectTidy();
+    }
+  });
+
+  it('checks again that the claims can be swapped', async () => {
+    await failOnce();
+    await cluster.client.patch(here(CLAIMS), 'data-db-0', 'merge', { metadata: { finalizers: ['example.com/hold'] } });
+    await expect(run(useVolumes, { name })).rejects.toThrow('has the finalizer example.com/hold');
+    expect(await inService()).toEqual(SAVED);
+  });
+});
+
+describe('a database with data that its claims may lack', () => {
+  let { spec } = SIMULATED_PROFILE;
+  const changeProfile = (change) => (spec = { ...spec, ...change });
+  const withProfile = intercepted((call, verb, [{ resource }]) =>
+    verb === 'list' && resource === 'dataprofiles'
+      ? Promise.resolve({ items: [{ ...SIMULATED_PROFILE, spec }] })
+      : call(),
+  );
+  /** Makes the members report the row `persistent:VALUE` as the fact `persistent`. */
+  async function reportPersistence(value: string) {
+    const facts = { persistent: { match: 'persistent:(true|false)' } };
+    changeProfile({ observe: [...spec.observe, { exec: { command: ['simulated', 'read'] }, facts }] });
+    (await rows()).push(`persistent:${value}`);
+  }
+  async function moveToEmptyDir() {
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'json', [
+      { op: 'add', path: '/spec/template/spec/volumes', value: [{ name: 'tmp', emptyDir: {} }] },
+      { op: 'add', path: '/spec/template/spec/containers/0/volumeMounts/0', value: { name: 'tmp', mountPath: '/tmp' } },
+    ]);
+    await cluster.advance(120_000);
+  }
+  let name: string;
+  beforeEach(async () => {
+    spec = SIMULATED_PROFILE.spec;
+    await install();
+    name = (await run(restore, inPlace())).keptVolumes;
+    await ready();
+  });
+
+  it.for([
+    ['does not persist its data', () => reportPersistence('false')],
+    ['did not report whether', () => reportPersistence('unknown')],
+    ['keeps data in /tmp', moveToEmptyDir],
+    ['did not report where', () => changeProfile({ backup: { ...spec.backup, survey: ['simulated', 'broken'] } })],
+  ] as const)('is stopped only with --discard if it %s', async ([reason, arrange]) => {
+    await arrange();
+    const before = [await list(PODS), await kept()];
+    await expect(run(useVolumes, { name }, withProfile)).rejects.toThrow(
+      new RegExp(`${reason}.*perdure backup sts/db.*--discard`),
+    );
+    expect([await list(PODS), await kept()]).toEqual(before);
+    await run(useVolumes, { name, discard: true }, withProfile);
+    expect(await inService()).toEqual(LATER);
+  });
+
+  it('is stopped if its leader persists its data', async () => {
+    await reportPersistence('true');
+    await run(useVolumes, { name }, withProfile);
+    expect(await inService()).toEqual(LATER);
+  });
+
+  it('does not block the way back while it is down', async () => {
+    await reportPersistence('false');
+    for (const pod of await names(PODS))
+      await cluster.client.patch(here(PODS), pod, 'merge', {
+        metadata: { annotations: { 'simulate.perdure.dev/crash-loop.db': 'true' } },
+      });
+    await cluster.waitFor(here(STATEFUL_SETS), 'db', ({ status }) => !status.readyReplicas);
+    await run(useVolumes, { name }, withProfile);
+    expect(await inService()).toEqual(LATER);
+  });
+
+  it('only causes a warning during an unfinished swap', async () => {
+    await reportPersistence('false');
+    await killedAfter(4, useVolumes, { name, discard: true });
+    expect((await run(useVolumes, { name }, withProfile)).warnings.join()).toContain('does not persist its data');
   });
 });
