@@ -27,7 +27,7 @@ export function registerVolumes(program: Command): void {
   subcommand('kept', 'list the volumes that are kept').option('-A, --all-namespaces', 'in all namespaces').action(list);
   subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn')
     .argument('<name>', NAME)
-    .option('--discard', 'even if the member may have accepted writes since')
+    .option('--discard', 'even if recent writes may be lost')
     .action(use);
   subcommand('release', 'delete kept volumes')
     .argument('<name>', NAME)

@@ -4,6 +4,7 @@ export { type ApplicationOptions, backupApplication } from './backup/application
 export { type BackupOptions, type BackupResult, backup } from './backup/backup.ts';
 export { backupLog } from './backup/backup-log.ts';
 export type { Backup, Consistency, Contents, Inventory, Omission, SavedVolume } from './backup/format.ts';
+export type { UseVolumesOptions } from './backup/kept-volumes.ts';
 export {
   type KeptVolumes,
   listKeptVolumes,
@@ -33,7 +34,7 @@ export { type ResizeOptions, resize } from './changes/resize.ts';
 export { type RotateOptions, rotate } from './changes/rotate.ts';
 export { type SwitchoverOptions, switchover } from './changes/switchover.ts';
 export { type UpgradeOptions, type UpgradeResult, upgrade } from './changes/upgrade.ts';
-export { type UseVolumesOptions, useVolumes } from './changes/use-volumes.ts';
+export { useVolumes } from './changes/use-volumes.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
 export { type ExplainOptions, explain } from './explain.ts';
 export type * from './monitor/index.ts';

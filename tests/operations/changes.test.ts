@@ -1,6 +1,7 @@
 // The day-two commands on the real control plane, with simulated nodes, time and data.
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { outputOf } from '../../bench/scenarios/operator/databases.ts';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
@@ -20,6 +21,7 @@ import {
   upgrade,
   useVolumes,
 } from '../../src/operations/index.ts';
+import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { crashLooping, intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -772,6 +774,76 @@ describe('after a run that failed', () => {
     await expect(run(upgrade, { ...NEW_IMAGE, ...HURRIED }, crashLooping('db-0'))).rejects.toThrow(
       'crashed repeatedly',
     );
+  });
+
+  const POSTGRES = { image: 'postgres:17.2', mounts: { data: '/var/lib/postgresql/data' } };
+  /** Members respond as a healthy PostgreSQL does. `edit` gets the output and the pod, and returns the response. */
+  const asPostgres = (edit) => (context) =>
+    intercepted(async (call, verb, [{ pod, command }, streams]) => {
+      if (verb !== 'exec') return call();
+      const output = command.join().includes('coalesce(name, error)') ? END_OF_OUTPUT : outputOf(pod, command.join());
+      streams.output.write(await edit(output, await context.client.get(here(PODS), pod), context.client));
+    })(context);
+
+  it('a loss of data is remembered until the member is back on its old volume', async () => {
+    await install({ ...POSTGRES, replicas: 1 });
+    const emptied = asPostgres(async (output, _pod, client) =>
+      output.replace(
+        '"identity":"db"',
+        `"identity":"${(await client.get(here(CLAIMS), 'data-db-0')).spec.volumeName}"`,
+      ),
+    );
+    const manifest = workload({ ...POSTGRES, ...SLOW, podManagementPolicy: 'Parallel' });
+    for (const operation of [move, move, recreate])
+      await expect(run(operation, { ...FAST, ...HURRIED, manifest }, emptied)).rejects.toThrow('accept its loss');
+    const [{ name }] = await run(listKeptVolumes);
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
+    await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--discard');
+    await run(useVolumes, { name, discard: true }, emptied);
+    expect(await names(CONFIG_MAPS)).not.toContain('perdure-history-db');
+  });
+
+  it('old volumes are needed again if the new ones are deleted', async () => {
+    await install({ replicas: 1 });
+    const [name] = (await run(move, FAST)).keptVolumes;
+    await cluster.client.delete(here(CLAIMS), 'data-db-0');
+    await cluster.client.delete(here(PODS), 'db-0');
+    await cluster.advance(30_000);
+    await ready();
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the new volumes');
+    await run(useVolumes, { name, discard: true });
+    expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
+  });
+
+  it('an upgrade does not give the leader an image that ran the wrong version', async () => {
+    await install(POSTGRES);
+    const mislabelled = asPostgres((output, { spec }) =>
+      spec.containers[0].image === POSTGRES.image ? output : output.replace('17.2', '16.4'),
+    );
+    for (const _ of [1, 2])
+      await expect(run(upgrade, { image: 'postgres:17.3', store: false }, mislabelled)).rejects.toThrow(
+        'db-1 runs version 16.4',
+      );
+    expect((await get(PODS, 'db-0')).spec.containers[0].image).toBe(POSTGRES.image);
+  });
+
+  it('a recreation that broke a member can be undone, and why advises that', async () => {
+    await install(POSTGRES);
+    const annotations = { 'simulate.perdure.dev/crash-loop': 'true' };
+    const broken = asPostgres((output, { metadata }) =>
+      metadata.annotations?.['simulate.perdure.dev/crash-loop']
+        ? Promise.reject(new Error('container not found'))
+        : output,
+    );
+    const manifest = workload({ ...POSTGRES, annotations, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest }, broken)).rejects.toThrow('db-1 keeps crashing');
+    await cluster.advance(10_000);
+    const advice = JSON.stringify(await cluster.explain('sts/db', namespace));
+    expect(advice).toContain('former image or manifest');
+    expect(advice).not.toMatch(/ParallelStartCrashLoop|delete pod db-0/);
+    expect((await run(recreate, { manifest: workload(POSTGRES) }, broken)).restarts).toMatchObject([
+      { member: 'db-1' },
+    ]);
   });
 
   it('a rebuild resumes only the same claims, and not days later', async () => {

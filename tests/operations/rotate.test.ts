@@ -289,6 +289,15 @@ describe('rotate', () => {
     expect((await cluster.client.get(here(DEPLOYMENTS), 'web')).metadata.generation).toBe(2);
   });
 
+  it('does not claim to keep an old password that a restart has dropped', async () => {
+    await install({ image: 'redis' });
+    await run({ password: NEW, keepOld: true });
+    expect((await run({ keepOld: true })).steps).toEqual([]);
+    await cluster.client.delete(here(PODS), 'db-1');
+    await cluster.advance(30_000);
+    await expect(run({ keepOld: true })).rejects.toThrow(/db-1 .*To finish the rotation/);
+  });
+
   it("rewrites the account's URLs in the Secret, and names their users and other copies", async () => {
     const stringData = {
       password: OLD,

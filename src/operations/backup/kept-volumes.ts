@@ -2,14 +2,19 @@
 // file lists those kept volumes, puts them back into service, and deletes them.
 
 import { PODS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
+import { lastingUid } from '../base/set-identity.ts';
 import { listed } from '../base/text.ts';
+import { readPolicyOf } from '../policy/reader.ts';
+import { uidsOf } from './claims.ts';
 import { abandonedJournal } from './journal.ts';
 import { nullIfMissing, unlessForbidden } from './manifests.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
+import { readHistory, recordsLoss } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
@@ -40,6 +45,11 @@ export interface VolumesOptions {
   readonly namespace: string;
   /** The name that `listKeptVolumes` returns. */
   readonly name: string;
+}
+
+export interface UseVolumesOptions extends VolumesOptions {
+  /** Goes back to the kept volumes even if that may lose recent writes. */
+  readonly discard?: boolean | undefined;
 }
 
 export interface ReleaseVolumesOptions extends VolumesOptions {
@@ -129,10 +139,7 @@ export interface UsedVolumes {
  * volumes. This function does not wait for the pods.
  * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
  */
-export function useWorkloadVolumes(
-  options: VolumesOptions & { readonly discard?: boolean | undefined },
-  given: OperationContext,
-): Promise<UsedVolumes> {
+export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
   return locked(contextOf(given), options, async (context, { set, sets }) => {
     const workload = referenceTo(typed(set.workload));
     if (set.isUnused)
@@ -162,19 +169,46 @@ export function useWorkloadVolumes(
   });
 }
 
+/** Whether the workload's DataPolicy, or else a failed change, has recorded a loss of data. */
+async function hasLostData(context: Context, workload: KubeObject): Promise<boolean> {
+  const { namespace = '', name = '' } = workload.metadata;
+  const policy = await readPolicyOf(context.client, namespace, name).catch(unlessForbidden);
+  const history = policy?.status?.history ?? (await readHistory(context, { namespace, name }));
+  return recordsLoss(history?.filter(({ setUid }) => setUid === lastingUid(workload)));
+}
+
+/**
+ * Whether a member has lost one of the claims that replaced these volumes. A claim that the StatefulSet has recreated
+ * has the same name, but does not list the old claim among its former UIDs.
+ */
+export async function isReplacementGone(
+  context: Context,
+  { namespace, member, bindings }: VolumeSet,
+): Promise<boolean> {
+  if (member === undefined) return false;
+  const claims = await claimsIn(context, namespace);
+  return bindings.some(({ claim: old }) => {
+    const live = claims.find((each) => nameOf(each) === nameOf(old));
+    return live === undefined || !uidsOf(live).some((uid) => uidsOf(old).includes(uid));
+  });
+}
+
 /**
  * Explains why the kept volumes may still be needed, for example because the workload is not Ready on its new volumes.
  * Returns undefined if there is no such reason.
  */
 async function whyUnproven(
   context: Context,
-  { namespace, workload, member, isOutdated }: VolumeSet,
+  set: VolumeSet,
   abandoned: RestoreState | undefined,
 ): Promise<string | undefined> {
+  const { namespace, workload, member, isOutdated } = set;
   if ((abandoned?.reached ?? abandoned?.replaced) !== undefined) return 'is in the middle of a restore';
   if (member !== undefined && !isOutdated) return `has not been seen with ${member} healthy on its new volumes`;
   const current = await liveVersionOf(context, namespace, workload);
   if (current === null || (current.status?.readyReplicas ?? 0) < (current.spec.replicas || 1)) return 'is not Ready';
+  if (await hasLostData(context, current)) return 'has lost data';
+  if (await isReplacementGone(context, set)) return `no longer has the new volumes of ${member}`;
   const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
   return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)
     ? 'or one of its claims is being deleted'

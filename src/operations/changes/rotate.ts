@@ -31,6 +31,7 @@ import {
   recordName,
   secretsOf,
 } from './passwords/record.ts';
+import { ACCEPTS } from './passwords/reports.ts';
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
 import { inSet, inspect, viewsOf } from './passwords/servers.ts';
 import { isSameKey, keyText, readSources } from './passwords/sources.ts';
@@ -115,13 +116,20 @@ async function resume(
   return hasBegun;
 }
 
+/** @throws OperationError unless every member still accepts both passwords */
+async function checkBothWork(run: Run, rotation: Rotation): Promise<void> {
+  const other = (await inspect(run, rotation)).find(({ accepts }) => accepts !== 'both');
+  if (other !== undefined)
+    refuse(`${other.name} ${ACCEPTS[other.accepts]}. To finish the rotation: ${finishing(run, rotation)}`);
+}
+
 /** Wraps a step so that, if the step fails, a warning tells the user which Secret holds the old and new passwords. */
 const withAdvice = (step: Step, rotation: Rotation): Step => ({
   ...step,
   run: (run) =>
     step.run(run).catch((error: unknown) => {
       run.context.warn(
-        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. To finish it: ${finishing(run, rotation)}`,
+        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. If no member has taken the new one, deleting that Secret cancels it. To finish it: ${finishing(run, rotation)}`,
       );
       throw error;
     }),
@@ -154,6 +162,8 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   if (!hasBegun) await checkNoOtherDatabase(run, rotation, consumers, view.snapshot.profiles ?? []);
 
   const published = fresh.old === rotation.new ? rotation.published : undefined;
+  if (keepOld && published) await checkBothWork(run, rotation);
+  const validity = engine.overlap === 'until-restart' ? 'valid on each member until it restarts' : 'valid';
   const stored = `Secret ${recordName(rotation.secret)}`;
   const step = (name: string, description: string, action: (run: Run, rotation: Rotation) => Promise<void>): Work => ({
     steps: [{ name, description, run: (within) => action(within, rotation) }],
@@ -191,7 +201,9 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const work = inSequence(
     published ? NO_WORK : change,
     planClients(run, rotation, consumers, restartClients),
-    keepOld ? { steps: [], risks: [`the old password stays valid. To finish: ${finishing(run, rotation)}`] } : finish,
+    keepOld
+      ? { steps: [], risks: [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`] }
+      : finish,
   );
   return inSequence(record ? NO_WORK : step('save-passwords', `save both passwords in ${stored}`, createRecord), {
     ...work,

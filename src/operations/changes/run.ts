@@ -6,7 +6,9 @@ import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../backup/journal.ts';
+import { unlessForbidden } from '../backup/manifests.ts';
 import { deniedAmong, permissions } from '../backup/permissions.ts';
+import { readHistory } from '../backup/saved-history.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../base/context.ts';
 import { shortened } from '../base/text.ts';
 import {
@@ -22,6 +24,7 @@ import {
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
+import { dropMemory, keepMemory, warnOfLoss } from './memory.ts';
 import { settle } from './settle.ts';
 
 export interface Change {
@@ -93,6 +96,7 @@ async function recover(
   try {
     context.report({ kind: 'step', step, description });
     await settle(run);
+    await keepMemory(run);
     await run.journal.release(false);
   } finally {
     await run.journal.release(true);
@@ -134,11 +138,13 @@ async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void>
 
 async function cleanUp(run: Run, { message }: Error): Promise<void> {
   const { context, journal } = run;
-  await settle(run).then(
-    () => journal.release(false),
-    (error: Error) =>
-      context.warn(`the last step is half done (${error.message}). To finish it: ${journal.state.command}`),
-  );
+  await settle(run)
+    .then(() => keepMemory(run))
+    .then(
+      () => journal.release(false),
+      (error: Error) =>
+        context.warn(`the last step is half done (${error.message}). To finish it: ${journal.state.command}`),
+    );
   await recordEvent(run, 'ChangeFailed', `${journal.state.command}: ${message}`);
 }
 
@@ -158,11 +164,15 @@ export async function runChange(
   }
   const earlier = abandoned === null ? undefined : await recover(context, options, abandoned, change);
   await checkNoRival(context, keyOf(options));
+  // A user who may not read ConfigMaps is refused below, with the missing permission.
+  const history = await readHistory(context, options).catch(unlessForbidden);
+  const memory = earlier?.memory ?? (history ? { history } : undefined);
   const run = runOf(context, options, {
     ...{ command, token: nameSuffix(context.random, 12), startedAt: rfc3339Micro(context.clock.now()), created: [] },
-    ...{ memory: earlier?.memory, keptVolumes: earlier?.command === command ? (earlier.keptVolumes ?? []) : [] },
+    ...{ memory, keptVolumes: earlier?.command === command ? (earlier.keptVolumes ?? []) : [] },
   });
   const first = await look(run);
+  warnOfLoss(run);
   const view = change.needsHealth ? await rereadIfUnhealthy(run, first) : first;
   if (view.set.metadata.deletionTimestamp) refuse(`sts/${name} is being deleted`);
   const work = inSequence(await change.plan(run, view, earlier?.command === command ? earlier : undefined));
@@ -179,6 +189,7 @@ export async function runChange(
       throw new OperationError('cancelled; nothing was changed');
     if (!dryRun) await carryOut(run, work, view);
   }
+  if (history && !dryRun) await dropMemory(run);
   return {
     ...empty,
     ...plan,

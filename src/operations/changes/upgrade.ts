@@ -187,7 +187,13 @@ async function plan(
       : !rules.isOneWay?.(from.version));
   const back = isReversible ? from : undefined;
   const isPartial = snapshot.profile?.clusterBackup?.partial !== undefined;
-  if (begun !== undefined) return { ...rolling, back };
+  if (begun !== undefined) {
+    const first =
+      begun.backup === undefined ? 'took none either' : `saved ${begun.backup}; check that you still have it`;
+    if (options.store !== false) run.context.warn(`a resumed upgrade takes no backup. The first run ${first}`);
+    const risks = [wayBackRisk(isReversible, begun.backup !== undefined && !isPartial, rules)];
+    return { ...inSequence(rolling, { steps: [], risks }), back };
+  }
   const isPrepared = isNewSeries && FINALIZERS[snapshot.profile!.name]?.isPrerequisite;
   const work = inSequence(
     planSafeguards(view, options, { series, upgraded: (set) => withImage(set, present, image) }),

@@ -1,5 +1,11 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import { type UsedVolumes, useWorkloadVolumes, type VolumesOptions } from '../backup/kept-volumes.ts';
+import {
+  isReplacementGone,
+  type UsedVolumes,
+  type UseVolumesOptions,
+  useWorkloadVolumes,
+} from '../backup/kept-volumes.ts';
+import { recordsLoss } from '../backup/saved-history.ts';
 import { parkedBindings } from '../backup/swap/bindings.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/swap.ts';
@@ -18,11 +24,6 @@ import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
 
-export interface UseVolumesOptions extends VolumesOptions {
-  /** Returns a member to its old volumes even if it may have accepted writes since. */
-  readonly discard?: boolean | undefined;
-}
-
 /** Whether the member is a follower of the database's only leader, and that leader is healthy. */
 function followsHealthyLeader({ name }: Member, snapshot: PolicySnapshot): boolean {
   const [leader, second] = allMembers(snapshot).filter((each) => leadersOf(snapshot).includes(each.name));
@@ -30,16 +31,24 @@ function followsHealthyLeader({ name }: Member, snapshot: PolicySnapshot): boole
   return reportOf(name, snapshot)?.role === 'follower' && whyUnhealthy(leader, snapshot) === null;
 }
 
+interface Return {
+  readonly discard: boolean;
+  /** The member has lost its newer data, so the old volumes may be the best copy. */
+  readonly isLost: boolean;
+}
+
 /** @throws OperationError if the database could lose writes when the member returns to the `kept` volumes */
-function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, discard: boolean): void {
+function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, { discard, isLost }: Return): void {
   const { name, pod } = member;
   // Clients can write to a Ready member that is not a follower, even if it is unhealthy.
   const serves = whyUnavailable(member, snapshot) === null && reportOf(name, snapshot)?.role !== 'follower';
-  if (kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null)
+  const hasServed = kept.isOutdated || (serves && !kept.isRebuilt) || whyUnhealthy(member, snapshot) === null;
+  if (hasServed && !isLost)
     refuse(
       `${name} has served from its present volumes, so ${setName(kept)} lacks later writes. Use perdure move to go back with the current data, or mount ${listed(parkedNames(kept))} to read the old files`,
     );
-  if (!discard && !isUnreadySince(kept, pod) && !followsHealthyLeader(member, snapshot))
+  const isHarmless = !hasServed && (isUnreadySince(kept, pod) || followsHealthyLeader(member, snapshot));
+  if (!discard && !isHarmless)
     refuse(
       `${name} may have accepted writes since ${rfc3339(parseTime(kept.createdAt))}, which ${setName(kept)} would lack. To go back anyway, pass --discard; its present volumes are kept`,
     );
@@ -53,14 +62,15 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
   // already put its volumes back in use.
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
-  checkWrites(member, snapshot, kept, discard);
+  const isLost = recordsLoss(snapshot.data?.history) || (await isReplacementGone(run.context, kept));
+  checkWrites(member, snapshot, kept, { discard, isLost });
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);
   const reason = `replaced by ${setName(kept)}`;
   const back = gateBackTo(kept);
   // Check again before the eviction, because the member may start while the command waits.
   const judge: Judge = (latest, state) => {
-    checkWrites(latest, state, kept, discard);
+    checkWrites(latest, state, kept, { discard, isLost });
     return back.judge!(latest, state);
   };
   const mayHaveMore = discard || !isUnreadySince(kept, member.pod);

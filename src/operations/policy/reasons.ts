@@ -213,4 +213,8 @@ export const oneAtATime = (why: Reason): Reason =>
   inContext(why, {}, `only one member may be disrupted at a time, and ${why.message}`);
 
 export const unlessDowntimeAllowed = (why: Reason): Reason =>
-  inContext(why, {}, `${why.message}. Set rollout.allowDowntime to continue anyway`);
+  inContext(
+    why,
+    {},
+    `${why.message}. Set rollout.allowDowntime to continue anyway; without a DataPolicy, pass --allow-downtime`,
+  );

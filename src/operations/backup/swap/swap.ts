@@ -23,8 +23,8 @@ import {
   createSet,
   forgetSet,
   objectsOf,
-  recordOf,
   type Swap,
+  secretOf,
   setName,
   setsIn,
   unfinishedSwap,
@@ -101,11 +101,8 @@ async function recordAgain(
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
   const set = { ...outgoing, workload, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
-  const secrets = set.objects.filter(({ kind }) => kind === 'Secret');
-  if (secrets.length > 0) {
-    const data = { secrets: Buffer.from(JSON.stringify(secrets)).toString('base64') };
-    await putObject(context, namespace, { ...recordOf(set), kind: 'Secret', data });
-  }
+  const secret = secretOf(set);
+  if (secret !== undefined) await putObject(context, namespace, secret);
   return updateSet(context, set);
 }
 

@@ -100,15 +100,22 @@ export function recordOf(set: VolumeSet): KubeObject {
   };
 }
 
+/** Builds the Secret that holds the content of a volume set's Secrets. Undefined if the set has none. */
+export function secretOf(set: VolumeSet): KubeObject | undefined {
+  const secrets = set.objects.filter(isSecret);
+  if (secrets.length === 0) return undefined;
+  return {
+    ...recordOf(set),
+    kind: 'Secret',
+    data: { secrets: Buffer.from(JSON.stringify(secrets)).toString('base64') },
+  };
+}
+
 export async function createSet({ client }: Context, set: VolumeSet): Promise<void> {
   const { namespace } = set;
-  const record = recordOf(set);
-  const secrets = set.objects.filter(isSecret);
-  if (secrets.length > 0) {
-    const data = { secrets: Buffer.from(JSON.stringify(secrets)).toString('base64') };
-    await client.create({ ...SECRETS, namespace }, { ...record, kind: 'Secret', data });
-  }
-  await client.create({ ...CONFIG_MAPS, namespace }, record);
+  const secret = secretOf(set);
+  if (secret !== undefined) await client.create({ ...SECRETS, namespace }, secret);
+  await client.create({ ...CONFIG_MAPS, namespace }, recordOf(set));
 }
 
 export async function updateSet({ client }: Context, set: VolumeSet): Promise<VolumeSet> {

@@ -24,8 +24,10 @@ export function crashed({ pod }: Member): boolean {
  * Returns the followers that keep crashing. Every member except the first is assumed to be a follower. Returns an empty
  * list for an OrderedReady set, or if fewer than half of the followers crash.
  */
-export function crashingFollowers({ ordered, members, replicas }: SetFacts): readonly Member[] {
+export function crashingFollowers({ ordered, members, replicas, outdated }: SetFacts): readonly Member[] {
   if (ordered) return [];
-  const followers = members.slice(1).filter(crashed);
+  // If the first member runs an older revision, an updated follower more likely crashes because of its new template.
+  const isFirstOld = outdated.some((each) => each === members[0] && !crashed(each));
+  const followers = members.slice(1).filter((each) => crashed(each) && (!isFirstOld || outdated.includes(each)));
   return followers.length < (replicas - 1) / 2 ? [] : followers;
 }

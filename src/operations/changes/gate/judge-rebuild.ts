@@ -22,7 +22,7 @@ const rebuilding = reasons({
     'an empty replica does not rejoin by itself with all data: it gets only what the binary logs still have. Seed it from a dump or a clone',
   RebuildOfLeader: (_: Record<string, never>) => 'it is the leader. Switch over first',
   RebuildOfSecondLeader: (_: Record<string, never>) =>
-    'it is one of several leaders. Save the writes that only it has, make it a replica again, and then pass --discard',
+    'it is one of several leaders. Save the writes that only it has, make it a replica again (in PostgreSQL, create standby.signal and restart it), and then pass --discard',
   RebuildFromEmpty: (p: { leader: string }) => `the leader ${p.leader} is empty, so this member may have the only copy`,
   RebuildDiscards: (p: { cause: string }) => `it may have data that the leader lacks: ${p.cause}. ${FORCE}`,
   RebuildUnproven: (p: { leader: string }) =>

@@ -4,8 +4,9 @@ import { isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { shortened } from '../../base/text.ts';
+import { responds } from '../../members/verdicts.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
-import { dataImage, imageOf, type PolicySnapshot } from '../../policy/snapshot.ts';
+import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
@@ -27,7 +28,9 @@ function byState(member: Member, snapshot: PolicySnapshot, intent: Intent): Side
   const { set, updateRevision } = snapshot.facts;
   const isOutdated = intent.set === undefined && revisionLabel(pod!) !== updateRevision;
   const [has, gets] = [imageOf(member, snapshot), dataImage(set, snapshot)];
-  const effect = sideEffectOf(pod!, snapshot, intent.set ?? set);
+  // A server that is down has no state to lose. The restart gate decides whether a silent server really is down.
+  const report = reportOf(name, snapshot);
+  const effect = report && responds(report) ? sideEffectOf(pod!, snapshot, intent.set ?? set) : null;
   return {
     dangers: [
       ...(isOutdated && has !== gets

@@ -54,6 +54,13 @@ const updateSet = (run: Run, rollout: Rollout | null, specOf: (live: KubeObject)
     return null;
   });
 
+/** Returns a message if the member reports a version outside the target's release series. */
+function whyOtherVersion(name: string, snapshot: PolicySnapshot, { image, series }: Target): string | null {
+  const { version = null } = reportOf(name, snapshot) ?? {};
+  if (version === null || series === undefined || compare(version, series) === 0) return null;
+  return `${name} runs version ${version} with ${image}, not ${series}`;
+}
+
 /** @throws OperationError unless the member is healthy on the new version */
 export async function confirmUpgraded(run: Run, name: string, { image, series }: Target): Promise<void> {
   await untilHealthy(run, name);
@@ -63,8 +70,8 @@ export async function confirmUpgraded(run: Run, name: string, { image, series }:
     if (givenImage(memberIn(view, name), view.snapshot) !== image) throw reverted(run);
     if (series === undefined) return null;
     if (version === null) return `${name} does not respond`;
-    if (compare(version, series) !== 0)
-      throw new OperationError(`${name} runs version ${version} with ${image}, not ${series}`);
+    const why = whyOtherVersion(name, view.snapshot, { image, series });
+    if (why !== null) throw new OperationError(why);
     return null;
   });
 }
@@ -180,6 +187,11 @@ export async function planRollout(
     snapshot,
   );
   checkTemplate(run, view, target);
+  // An earlier run may have failed on one of these members. Do not give its image to the others.
+  for (const member of members.filter((each) => !stale.includes(each))) {
+    const why = whyOtherVersion(member.name, snapshot, target);
+    if (why !== null) refuse(why);
+  }
   const goBack = commandLine(`upgrade sts/${name}`, run.options, { image: rollout.from.image });
   const halting = (step: Step): Step => ({
     ...step,

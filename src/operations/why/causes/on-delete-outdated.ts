@@ -1,10 +1,15 @@
 import { cause } from '../../base/cause.ts';
 import { deletePod } from '../../base/commands.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
 import { revisionRef, revisionText } from '../../base/facts/rollout.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listedAre } from '../../base/text.ts';
+
+const RULE = 'With OnDelete, a pod gets the new template only when you delete it.';
+const IF_FAILING =
+  'An updated pod is not Ready, so delete no others yet. If perdure upgrade or perdure recreate failed, run it with the former image or manifest to go back.';
 
 /** With OnDelete, pods stay at an old revision until they are deleted. */
 export const onDeleteOutdated = cause({
@@ -15,6 +20,7 @@ export const onDeleteOutdated = cause({
     const { onDelete, outdated, updateRevision, namespace } = facts;
     const [first] = outdated;
     if (!onDelete || first === undefined || updateRevision === '') return null;
+    const isFailing = facts.members.some((each) => each.pod !== null && !outdated.includes(each) && !isReady(each.pod));
     return {
       severity: 'note',
       says: reason(
@@ -22,16 +28,15 @@ export const onDeleteOutdated = cause({
         { pods: outdated.map(({ name }) => name).reverse(), revision: revisionRef(facts, updateRevision, world) },
         (p) => `${listedAre(p.pods)} not at ${revisionText(p.revision)} and will not be updated automatically`,
       ),
-      rule: {
-        text: 'With OnDelete, a pod gets the new template only when you delete it.',
-        source: 'spec.updateStrategy.type',
-      },
-      ways: [
-        fix(
-          'delete the pods one at a time, highest ordinal first, and wait for each to be Ready',
-          deletePod(namespace, first.name),
-        ),
-      ],
+      rule: { text: isFailing ? `${RULE} ${IF_FAILING}` : RULE, source: 'spec.updateStrategy.type' },
+      ways: isFailing
+        ? []
+        : [
+            fix(
+              'delete the pods one at a time, highest ordinal first, and wait for each to be Ready',
+              deletePod(namespace, first.name),
+            ),
+          ],
     };
   },
 });

@@ -1,0 +1,48 @@
+// Without a DataPolicy, only a change's journal records which data the leader had. A failed change saves that history
+// in a ConfigMap, so that the next command still notices a leader that came back without its data.
+
+import { parsedObject } from '../../base/json.ts';
+import { CONFIG_MAPS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type Context, OperationError } from '../base/context.ts';
+import type { PolicyStatus } from '../base/data-policy.ts';
+import { nullIfMissing } from './manifests.ts';
+
+type History = NonNullable<PolicyStatus['history']>;
+
+interface SetName {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+const recordName = ({ name }: SetName): string => `perdure-history-${name}`;
+const recordsOf = ({ namespace }: SetName) => ({ ...CONFIG_MAPS, namespace });
+
+export const recordsLoss = (history: History = []): boolean => history.some(({ lost }) => lost !== undefined);
+
+export const lossAdvice = (set: SetName): string =>
+  `copy the members' files before any of them restarts, because they may still hold the lost data. Without a DataPolicy, accept the loss with: kubectl delete configmap ${recordName(set)} -n ${set.namespace}`;
+
+/** @throws OperationError if the record is damaged */
+export async function readHistory({ client }: Context, set: SetName): Promise<History | undefined> {
+  const record = await client.get<KubeObject>(recordsOf(set), recordName(set)).catch(nullIfMissing);
+  if (record === null) return undefined;
+  const { history } = parsedObject<PolicyStatus>((record.data as { status?: string } | undefined)?.status ?? '') ?? {};
+  if (!Array.isArray(history)) throw new OperationError(`ConfigMap ${set.namespace}/${recordName(set)} is damaged`);
+  return history;
+}
+
+export async function saveHistory({ client }: Context, set: SetName, history: History): Promise<void> {
+  const name = recordName(set);
+  const record = {
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name },
+    data: { status: JSON.stringify({ history }) },
+  };
+  await client.patch(recordsOf(set), name, 'apply', record, undefined, { fieldManager: 'perdure', force: true });
+}
+
+export async function forgetHistory({ client }: Context, set: SetName): Promise<void> {
+  await client.delete(recordsOf(set), recordName(set)).catch(nullIfMissing);
+}
