@@ -52,6 +52,8 @@ export interface ActiveRun {
   readonly created?: boolean;
   /** True if a restore test follows this run. */
   readonly thenTest?: boolean;
+  /** True if the target or store was edited during this run. Its result is then ignored. */
+  readonly outdated?: boolean;
 }
 
 export interface TaskStatus {
@@ -62,7 +64,7 @@ export interface TaskStatus {
   /** The run that is in progress. It is stored in the status before its Job is created. */
   readonly active?: ActiveRun | undefined;
   readonly lastJob?: string;
-  readonly lastSuccessTime?: string;
+  readonly lastSuccessTime?: string | undefined;
   /** Set while the task's latest run has failed. */
   readonly error?: string | undefined;
   readonly succeeded?: number;
@@ -92,8 +94,15 @@ export interface ScheduleStatus {
    * The requests that have already triggered a backup, so that they do not trigger another:
    * - `annotation` is the last value of `RUN_NOW_ANNOTATION`.
    * - `rollout` is the revision of the last rollout that waited for a backup.
+   * - `scope` is the target and store that the results describe, and `scopeChangedAt` is when they last changed. They
+   *   are kept here because no release's CRD prunes the fields of this object.
    */
-  readonly handled?: { readonly annotation?: string; readonly rollout?: string };
+  readonly handled?: {
+    readonly annotation?: string;
+    readonly rollout?: string;
+    readonly scope?: string;
+    readonly scopeChangedAt?: string;
+  };
   readonly conditions?: PolicyStatus['conditions'];
 }
 

@@ -15,20 +15,25 @@ export interface Verdict {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
+/** Returns since when the schedule has had its present target and store. */
+const startOf = ({ metadata }: BackupSchedule, { handled }: ScheduleStatus): string | undefined =>
+  handled?.scopeChangedAt ?? metadata.creationTimestamp;
+
 /**
  * Returns when a task becomes late: at the second scheduled time after its last success. For example, a nightly backup
  * that last succeeded on Monday night becomes late on Wednesday night.
  */
-function lateAt({ spec, metadata }: BackupSchedule, task: Task, lastSuccess: string | undefined): number {
-  const next = timeAfter(spec, task, parseTime(lastSuccess ?? metadata.creationTimestamp));
+function lateAt({ spec }: BackupSchedule, task: Task, since: string | undefined): number {
+  const next = timeAfter(spec, task, parseTime(since));
   return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;
 }
 
-function dueTimeOf(schedule: BackupSchedule, { lastBackup, holdsUntil }: ScheduleStatus): number {
+function dueTimeOf(schedule: BackupSchedule, status: ScheduleStatus): number {
+  const { lastBackup, holdsUntil } = status;
+  const start = startOf(schedule, status);
   const { rpo } = schedule.spec.objectives ?? {};
-  const byRpo =
-    rpo === undefined ? NEVER : parseTime(holdsUntil ?? schedule.metadata.creationTimestamp) + durationMs(rpo);
-  return Math.min(byRpo, lateAt(schedule, 'backup', lastBackup?.holdsUntil));
+  const byRpo = rpo === undefined ? NEVER : parseTime(holdsUntil ?? start) + durationMs(rpo);
+  return Math.min(byRpo, lateAt(schedule, 'backup', lastBackup?.holdsUntil ?? start));
 }
 
 function current(schedule: BackupSchedule, status: ScheduleStatus, dependencies: Dependencies, now: number): Verdict {
@@ -71,12 +76,13 @@ function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus): V
     : { type, status: 'True', reason: 'RunsSucceeded', message: 'the latest run of each task succeeded' };
 }
 
-function verified(schedule: BackupSchedule, { tasks, lastTest, verifiedAt }: ScheduleStatus, now: number): Verdict {
+function verified(schedule: BackupSchedule, status: ScheduleStatus, now: number): Verdict {
+  const { tasks, lastTest, verifiedAt } = status;
   const no = (reason: string, message: string): Verdict => ({ type: 'Verified', status: 'False', reason, message });
   if (schedule.spec.test === undefined) return no('NoRestoreTest', 'no restore test is scheduled: set spec.test');
   if (tasks?.test?.error !== undefined) return no('TestFailed', `the latest restore test failed: ${tasks.test.error}`);
   if (lastTest?.verified === false) return no('ContentsUnknown', 'the latest restore test did not prove the contents');
-  const dueAt = lateAt(schedule, 'test', verifiedAt);
+  const dueAt = lateAt(schedule, 'test', verifiedAt ?? startOf(schedule, status));
   const message =
     verifiedAt === undefined ? 'no restore test has passed yet' : `a restore test last passed at ${verifiedAt}`;
   if (now >= dueAt) return no('TestLate', message);

@@ -27,6 +27,7 @@ import type { Dependencies } from './dependencies.ts';
 import { jobFor, SCHEDULE_LABEL } from './job.ts';
 import { jobStateOf } from './job-state.ts';
 import { writeScheduleMetrics } from './metrics.ts';
+import { hasScopeChanged } from './scope.ts';
 import { readSubject } from './subject.ts';
 
 export interface BackupSchedulesOptions {
@@ -139,6 +140,8 @@ export class BackupSchedules {
     if (run === undefined) return undefined;
     const state = await jobStateOf(client, namespace, run.job);
     if (state.is !== 'missing' || run.created) return state;
+    // Wait until the status records the edit. If the edit were undone first, this Job would count for the old scope.
+    if (hasScopeChanged(schedule)) return state;
     const image = schedule.spec.image ?? jobImage;
     if (image === undefined)
       return {

@@ -127,3 +127,69 @@ it('reports a change that holds retention, and passes on its acceptance', () => 
   end(MINUTE, 'backup', 'succeeded', { retentionWarning: 'it shrank' });
   expect(schedule.status.lastBackup.retentionWarning).toBe('it shrank');
 });
+
+/** A schedule that is a month old, with a new backup that has passed its test. */
+function verifiedSchedule() {
+  const all = scheduleWith({ test: { schedule: '0 0 * * 0' }, objectives: { rpo: '1h', rto: '1m' } });
+  const { schedule, decide, end } = all;
+  Object.assign(schedule.metadata, { generation: 1, creationTimestamp: rfc3339(START - 720 * HOUR) });
+  decide(0, {}, 'revision-2');
+  end(MINUTE, 'backup', 'succeeded');
+  end(2 * MINUTE, 'test', 'succeeded', { verified: true, rtoSeconds: 1 });
+  const edit = (change) => {
+    Object.assign(schedule.spec, change);
+    schedule.metadata.generation++;
+  };
+  const met = () => schedule.status.conditions.filter(({ status }) => status === 'True').map(({ type }) => type);
+  return { ...all, edit, met };
+}
+const ALL_MET = ['Current', 'Succeeding', 'Verified', 'RtoMet', 'Ready'];
+
+it.each([
+  { store: 's3://c' },
+  { storeClaim: 'c' },
+  { target: { statefulSet: 'c' } },
+  { target: { selector: 'a=b' } },
+])('starts over after the edit %j', (change) => {
+  const { decide, end, edit, met } = verifiedSchedule();
+  edit(change);
+  const { status } = decide(3 * MINUTE);
+  expect(met()).toEqual(['Reconciling']);
+  expect(decide(4 * MINUTE).status).toEqual(status);
+  end(5 * MINUTE, 'backup', 'succeeded');
+  end(6 * MINUTE, 'test', 'succeeded', { verified: true, rtoSeconds: 1 });
+  expect(met()).toEqual(ALL_MET);
+});
+
+it('keeps its results after an edit that names the same target and store', () => {
+  const { decide, edit, met } = verifiedSchedule();
+  edit({ target: { statefulSet: 'db' }, store: 's3://b/', timeout: '1h' });
+  decide(3 * MINUTE);
+  expect(met()).toEqual(ALL_MET);
+});
+
+it.each([
+  ['backup', 'succeeded'],
+  ['backup', 'failed'],
+  ['test', 'succeeded'],
+])('ignores a %s that was active during the edit and %s', (name, is) => {
+  const { decide, end, edit, met, task } = verifiedSchedule();
+  decide(72 * HOUR);
+  const { job } = task(name).active;
+  edit({ store: 's3://c' });
+  decide(72 * HOUR, { [name]: { is: 'running' } });
+  end(72 * HOUR + MINUTE, name, is, { verified: true });
+  expect(met()).toEqual(['Reconciling']);
+  expect(task().active.job).not.toBe(job);
+});
+
+it("keeps an earlier release's results, unless the spec was edited since", () => {
+  const { schedule, decide, edit, met } = verifiedSchedule();
+  delete schedule.status.handled;
+  decide(3 * MINUTE);
+  expect(met()).toEqual(ALL_MET);
+  delete schedule.status.handled;
+  edit({ store: 's3://c' });
+  decide(4 * MINUTE);
+  expect(met()).toEqual(['Reconciling']);
+});

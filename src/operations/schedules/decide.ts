@@ -13,6 +13,7 @@ import { counted } from '../base/text.ts';
 import { conditionsOf, type Verdict, verdictsOf } from './conditions.ts';
 import type { Dependencies } from './dependencies.ts';
 import { jobName } from './job.ts';
+import { hasScopeChanged, scopeOf } from './scope.ts';
 import { specError, timeAfter, timesDue } from './times.ts';
 
 /** What became of the Job of an active run. */
@@ -116,7 +117,9 @@ function settle(draft: Draft, task: Task, job: JobState | undefined): void {
   if (active === undefined || job === undefined || (job.is === 'missing' && !active.created)) return;
   const hasEnded = job.is !== 'running';
   draft.change(task, hasEnded ? { active: undefined, lastJob: active.job } : { active: { ...active, created: true } });
-  if (job.is === 'succeeded') recordSuccess(draft, task, active, job);
+  // An outdated run is still counted, because the next Job's name depends on the counts.
+  if (hasEnded && active.outdated) draft.count(task, job.is === 'succeeded' ? 'succeeded' : 'failed');
+  else if (job.is === 'succeeded') recordSuccess(draft, task, active, job);
   else if (hasEnded) recordFailure(draft, task, active, job);
 }
 
@@ -130,6 +133,19 @@ function recordFailure(draft: Draft, task: Task, active: ActiveRun, job: JobStat
   draft.events.push({ type: 'Warning', reason: `${EVENT_NAMES[task]}Failed`, message: error });
   if (needsBackup && draft.task('backup').active === undefined)
     draft.change('backup', { requested: draft.task('backup').requested ?? 'Run' });
+}
+
+/** Drops the results of the previous target or store, and requests a backup and a test of the new one. */
+function startOver(draft: Draft, now: number): void {
+  const { lastBackup: _backup, holdsUntil: _until, lastTest: _test, verifiedAt: _verified, ...kept } = draft.status;
+  draft.status = { ...kept, handled: { ...kept.handled, scopeChangedAt: rfc3339(now) } };
+  for (const task of TASKS) {
+    const old = kept.tasks?.[task];
+    if (old === undefined) continue;
+    const active = old.active && { ...old.active, outdated: true };
+    draft.change(task, { active, lastSuccessTime: undefined, error: undefined, requested: undefined });
+  }
+  draft.change('backup', { requested: 'RunAndTest' });
 }
 
 function takeRequests(draft: Draft, { schedule, heldRollout: rollout }: ScheduleSnapshot): void {
@@ -188,6 +204,8 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
   const { schedule, jobs, now } = snapshot;
   const { spec, metadata, status: before = {} } = schedule;
   const draft = new Draft({ ...before, observedGeneration: metadata.generation ?? 0 });
+  if (hasScopeChanged(schedule)) startOver(draft, now);
+  draft.set({ handled: { ...draft.status.handled, scope: scopeOf(schedule) } });
   for (const task of TASKS) settle(draft, task, jobs[task]);
   const message = specError(spec);
   if (message === null) {

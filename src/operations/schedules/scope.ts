@@ -1,0 +1,16 @@
+// A schedule's scope is its target and its store. A result counts only for the scope that it was obtained with.
+import { type BackupSchedule, subjectOf } from '../base/backup-schedule.ts';
+
+export function scopeOf(schedule: BackupSchedule): string {
+  const { target, store, storeClaim = '' } = schedule.spec;
+  const { kind, name } = subjectOf(schedule);
+  return JSON.stringify([kind, target?.selector ?? name, store.replace(/\/+$/, ''), storeClaim]);
+}
+
+/** Whether the status may describe another target or store than the spec does. */
+export function hasScopeChanged(schedule: BackupSchedule): boolean {
+  const { handled, tasks, observedGeneration } = schedule.status ?? {};
+  if (handled?.scope !== undefined) return handled.scope !== scopeOf(schedule);
+  // Earlier releases recorded no scope, so any edit that they have not seen may have changed it.
+  return tasks !== undefined && observedGeneration !== schedule.metadata.generation;
+}
