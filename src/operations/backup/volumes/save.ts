@@ -4,13 +4,14 @@ import { failedTo } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import type { SavedVolume } from '../format.ts';
-import { podsIn, usersOf } from '../pods/claims.ts';
+import { podsIn } from '../pods/claims.ts';
 import type { BackupStore } from '../stores/store.ts';
 import type { WriteFile } from '../write.ts';
 import { beginSnapshots, readSnapshotsBack, saveArchive, saveSnapshot } from './commands.ts';
 import { consistencyOf, methodFor } from './method.ts';
 import type { Mover } from './mover.ts';
 import type { MoverSpec } from './mover-pod.ts';
+import { observingPods } from './new-pods.ts';
 import { type Claim, inspect, type VolumePlan } from './plan.ts';
 import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
@@ -50,11 +51,11 @@ const restartsOf = ({ metadata, status }: Pod): string =>
   `${metadata.uid} ${(status.containerStatuses ?? []).map(({ restartCount }) => restartCount)}`;
 
 /**
- * Checks that nothing disturbed the copy. An unused claim must still be unused. A pod that ran a pre hook must not have
- * restarted, because a restart undoes the hook.
+ * Checks that nothing disturbed the copy. An unused claim must have stayed unused. A pod that ran a pre hook must not
+ * have restarted, because a restart undoes the hook.
  */
-function checkUndisturbed(pods: readonly Pod[], claims: readonly Claim[], hooked: Pod | undefined): void {
-  const started = claims.find((each) => each.users.length === 0 && usersOf(each.name, pods).length > 0);
+function checkUndisturbed(pods: readonly Pod[], joined: readonly Claim[], hooked: Pod | undefined): void {
+  const started = joined.find(({ users }) => users.length === 0);
   if (started !== undefined) throw new Error(`a pod started to use claim ${started.name} during its copy. Try again`);
   if (hooked !== undefined && !pods.some((pod) => restartsOf(pod) === restartsOf(hooked)))
     throw new Error(`${hooked.metadata.name} restarted between its hooks. Try again`);
@@ -71,7 +72,8 @@ async function saveGroup(
 ): Promise<readonly SavedVolume[]> {
   const { context, movers } = session;
   const { namespace = '' } = plan.set.metadata;
-  const { claims, pod, hooks } = inspect(plan, group, await podsIn(context, namespace));
+  const before = await podsIn(context, namespace);
+  const { claims, pod, hooks } = inspect(plan, group, before);
   const clones = new Map<Claim, string>();
   for (const claim of claims)
     if (methodFor(claim) === 'snapshot') clones.set(claim, `${claim.name}-${nameSuffix(context.random, 5)}-backup`);
@@ -99,14 +101,22 @@ async function saveGroup(
   // Start the mover before the hooks, so that the application is not frozen while an image is pulled.
   let first = direct.length === 0 ? undefined : await start(direct, { node: nodeOf(direct) });
   const { name = '', uid = '' } = pod?.metadata ?? {};
+  // The claims that another pod mounted during the copy. The hooks did not quiesce that pod.
+  let joined: readonly Claim[] = [];
   const isQuiesced = await betweenHooks(session, { namespace, name, uid }, hooks, async () => {
-    for (const [claim, clone] of clones) {
-      context.report({ kind: 'step', step: 'snapshot', description: `take a snapshot of claim ${claim.name}` });
-      await cutSnapshot(session, claim.claim, claim.snapshotClass!, clone);
-    }
-    if (first !== undefined) await copyAll(first, direct);
-    checkUndisturbed(await podsIn(context, namespace), claims, hooks.pre && pod);
+    const { pods, newUsersOf } = await observingPods(context, namespace, before, async () => {
+      for (const [claim, clone] of clones) {
+        context.report({ kind: 'step', step: 'snapshot', description: `take a snapshot of claim ${claim.name}` });
+        await cutSnapshot(session, claim.claim, claim.snapshotClass!, clone);
+      }
+      if (first !== undefined) await copyAll(first, direct);
+    });
+    joined = claims.filter((claim) => newUsersOf(claim.name).length > 0);
+    checkUndisturbed(pods, joined, hooks.pre && pod);
   });
+  if (isQuiesced)
+    for (const claim of joined)
+      context.warn(`the copy of claim ${claim.name} is not application-consistent, because another pod mounted it`);
   if (clones.size > 0) {
     for (const [{ claim }, clone] of clones)
       await claimFromSnapshot(session, claim, clone).catch((error: unknown) => {
@@ -129,7 +139,8 @@ async function saveGroup(
   await session.cleanUp();
   return claims.map((claim) => {
     const { volume, ordinal, mounts } = claim;
-    const how = { copiedFrom: methodFor(claim), consistency: consistencyOf(claim, isQuiesced ? name : undefined) };
+    const quiesced = isQuiesced && !joined.includes(claim) ? name : undefined;
+    const how = { copiedFrom: methodFor(claim), consistency: consistencyOf(claim, quiesced) };
     return {
       claim: savedName(claim),
       volume,
