@@ -34,7 +34,11 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
 
   it('gets volumes straight from a mover, and only what has changed', async () => {
     const first = await site.run('backup', 'sts/files', store, '-n', 'shop');
-    saved = await site.run('backup', 'sts/files', store, '-n', 'shop', '--keep', '1');
+    const { stdout, stderr } = await site.spawn('backup', 'sts/files', store, '-n', 'shop', '--keep', '1', '-o', 'json')
+      .done;
+    expect(stderr).toContain('read the new data back');
+    expect(stderr).not.toContain('reused data');
+    saved = JSON.parse(stdout);
     expect(saved).toMatchObject({ deleted: [first.path], status: { readBack: true } });
     expect(saved.status.volumes[0].restic.addedBytes).toBeLessThan(first.status.volumes[0].restic.addedBytes / 20);
     expect(shell('restic check --read-data; restic snapshots')).not.toContain(basename(first.path));
@@ -94,7 +98,7 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
     },
   );
 
-  it('names a pack that a mover finds damaged or missing, and restores nothing', async () => {
+  it('names a pack that a mover finds damaged or missing, and neither restores nor reuses it', async () => {
     const own = `${repository}-damaged`;
     const { path } = await site.run('backup', 'sts/files', `restic:${own}`, '-n', 'shop');
     const curl =
@@ -113,11 +117,23 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
       file,
       readFileSync(file).map((byte, at) => (at === 20 ? byte ^ 1 : byte)),
     );
-    for (const change of ['-T pack', '-X DELETE']) {
+    for (const change of ['-X DELETE', '-T pack']) {
       shell(`${curl} ${change} ${url}`);
       await expect(site.run('restore', path, '-n', 'broken')).rejects.toThrow(id.slice(0, 8));
       expect(await site.in('broken').ok(['get', 'sts', '-o', 'name'])).toBe('');
     }
+
+    // A safety copy must not rely on the damaged pack, although a finished backup of the claim has it.
+    await site.deploy('other', FILES);
+    const empty = await site.run('backup', 'sts/files', `restic:${own}`, '-n', 'other');
+    await expect(site.run('restore', empty.path, '-n', 'shop', '--in-place', '--overwrite')).rejects.toThrow(
+      /no claim was changed.*restic check/s,
+    );
+    expect(await site.witness(kube)).toEqual(original);
+
+    // A run that fails its read-back leaves its packs, and no snapshot. The retry must not rely on them either.
+    shell(`restic forget --tag backup=${basename(path)} --unsafe-allow-remove-all`, { RESTIC_REPOSITORY: own });
+    await expect(site.run('backup', 'sts/files', `restic:${own}`, '-n', 'shop')).rejects.toThrow('restic check');
   });
 
   it('says that it is full when a mover cannot write, and keeps its backups', async () => {

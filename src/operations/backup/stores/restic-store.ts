@@ -20,6 +20,7 @@ interface Entry {
   readonly id: string;
   readonly name: string;
   readonly file: string;
+  readonly host: string | undefined;
   /**
    * A snapshot cannot be edited, so Perdure updates a file by writing a new snapshot with a higher revision. Readers
    * use the highest revision. This needs neither a reliable clock nor permission to delete the old snapshot.
@@ -30,14 +31,15 @@ interface Entry {
 
 interface Listed {
   readonly id: string;
+  readonly hostname?: string;
   readonly tags?: readonly string[];
   readonly summary?: { readonly total_bytes_processed?: number };
 }
 
-function entryOf({ id, tags = [], summary }: Listed): Entry {
+function entryOf({ id, hostname: host, tags = [], summary }: Listed): Entry {
   const value = (key: string): string => tags.find((tag) => tag.startsWith(`${key}=`))?.slice(key.length + 1) ?? '';
   const [name, file, revision] = [value('backup'), value('file'), Number(value('revision'))];
-  return { id, name, file, revision, bytes: summary?.total_bytes_processed };
+  return { id, name, file, host, revision, bytes: summary?.total_bytes_processed };
 }
 
 const newestIn = (entries: readonly Entry[], name: string, file: string): Entry | undefined =>
@@ -163,7 +165,7 @@ export class ResticStore implements BackupStore, Repository {
       })
       .finally(() => source.return?.());
     const { snapshot_id: id } = JSON.parse(printed.trim().split('\n').at(-1)!);
-    this.#entries = [...this.#entries, { id, name, file, revision, bytes }];
+    this.#entries = [...this.#entries, { id, name, file, host, revision, bytes }];
   }
 
   async #forget(entries: readonly Entry[]): Promise<void> {
@@ -244,6 +246,14 @@ export class ResticStore implements BackupStore, Repository {
   async has(snapshot: string): Promise<boolean> {
     const isIt = ({ id }: Entry): boolean => id.startsWith(snapshot);
     return this.#entries.some(isIt) || (await this.#load(0)).some(isIt);
+  }
+
+  lastFinishedSnapshots(host: string): readonly string[] {
+    const finished = new Set(this.#entries.filter(({ file }) => file === DESCRIPTION).map(({ name }) => name));
+    const copies = this.#entries.filter(({ name, file }) => finished.has(name) && file.startsWith('snapshot.'));
+    // restic lists the oldest snapshot first.
+    const last = copies.findLast((each) => each.host === host);
+    return copies.filter(({ name }) => name === last?.name).map(({ id }) => id);
   }
 
   async verify(snapshot: string): Promise<void> {

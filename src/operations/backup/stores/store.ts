@@ -53,6 +53,11 @@ export interface Repository {
   /** Returns the restic tags that identify a snapshot as this file of this backup. */
   tagsOf(name: string, file: string): readonly string[];
   has(snapshot: string): Promise<boolean>;
+  /**
+   * The snapshots that movers wrote for the last finished backup that has one with this restic host name. They passed
+   * their read-back. Uses the listing that was read before the current backup began.
+   */
+  lastFinishedSnapshots(host: string): readonly string[];
   /** Reads and checks all data of a snapshot. */
   verify(snapshot: string): Promise<void>;
   /** Restores one path of a snapshot below a local directory. */

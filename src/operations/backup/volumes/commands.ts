@@ -63,7 +63,35 @@ export async function sendArchive(
 export const beginSnapshots = (mover: Mover): Promise<unknown> => restic(mover, 'begin');
 
 /** Verifies the data that was added to the repository since `beginSnapshots`, by reading it all back. */
-export const readSnapshotsBack = (mover: Mover): Promise<unknown> => restic(mover, 'read-back');
+export const readNewPacks = (mover: Mover): Promise<unknown> => restic(mover, 'read-back');
+
+/** Reads and checks all data of these snapshots. */
+export const readWholeSnapshots = (mover: Mover, snapshots: readonly string[]): Promise<unknown> =>
+  restic(mover, 'read-whole', ...snapshots);
+
+/** Counts the blobs that are in `snapshots` but not in `base`. Returns null if they cannot be counted. */
+export async function countBlobsBeyond(
+  mover: Mover,
+  base: readonly string[],
+  snapshots: readonly string[],
+): Promise<number | null> {
+  const both = [...base, ...snapshots];
+  const printed = await restic(mover, 'count', base.join(' '), both.join(' ')).catch((error: unknown) => {
+    if (!(error instanceof CommandFailed)) throw error;
+    return '';
+  });
+  const [all, old] = printed.split('\n').map((line) => parsedObject<Record<string, number>>(line));
+  // restic skips a snapshot that it cannot load, and still exits with 0.
+  if (all?.snapshots_count !== both.length || (old?.snapshots_count ?? 0) !== base.length) return null;
+  return all.total_blob_count === undefined ? null : all.total_blob_count - (old?.total_blob_count ?? 0);
+}
+
+/** A new snapshot, and how many blobs restic uploaded for it. */
+export interface Upload {
+  readonly snapshot: string;
+  readonly host: string;
+  readonly blobs: number;
+}
 
 interface SnapshotOrder {
   /**
@@ -79,7 +107,10 @@ interface SnapshotOrder {
   readonly excludedNames?: readonly string[];
 }
 
-export async function saveSnapshot(mover: Mover, order: SnapshotOrder): Promise<ResticSnapshot & { entries: number }> {
+export async function saveSnapshot(
+  mover: Mover,
+  order: SnapshotOrder,
+): Promise<ResticSnapshot & { entries: number; upload: Upload }> {
   const { host, tags, paths, excludedPaths, excludedNames = [] } = order;
   const patterns = [...excludedPaths.map((path) => resticPattern(`${VOLUMES}/${path}`)), ...excludedNames];
   const excludes = patterns.flatMap((pattern) => ['--exclude', pattern]);
@@ -105,6 +136,7 @@ export async function saveSnapshot(mover: Mover, order: SnapshotOrder): Promise<
     addedBytes: summary.data_added_packed ?? summary.data_added ?? 0,
     fileBytes: summary.total_bytes_processed ?? 0,
     entries: count('files') + count('dirs'),
+    upload: { snapshot, host, blobs: (summary.data_blobs ?? 0) + (summary.tree_blobs ?? 0) },
   };
 }
 

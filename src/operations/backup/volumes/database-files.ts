@@ -6,7 +6,8 @@ import type { FileBackup } from '../../databases/backup-profile.ts';
 import type { BackupStatus, StoredFile } from '../format.ts';
 import { isWithin, type Survey } from '../proof/survey.ts';
 import type { Member } from '../transfer/member.ts';
-import { beginSnapshots, readSnapshotsBack, saveSnapshot } from './commands.ts';
+import { beginSnapshots, saveSnapshot } from './commands.ts';
+import { readSnapshotsBack } from './read-back.ts';
 import type { Into } from './save.ts';
 import type { Session } from './session.ts';
 
@@ -59,10 +60,11 @@ interface FileOrder {
 }
 
 export async function saveDatabaseFiles(
-  { context, movers }: Session,
+  session: Session,
   { files, layout, pod, member, onFixed }: FileOrder,
   { store, name, write }: Into,
 ): Promise<{ readonly data: StoredFile; readonly databaseFiles: NonNullable<BackupStatus['databaseFiles']> }> {
+  const { context, movers } = session;
   const { mounts, paths, excludedPaths } = layout;
   context.report({ kind: 'step', step: 'start-mover', description: `start a mover beside ${member.name}` });
   const mover = await movers.start({ mounts, node: pod.spec.nodeName, readOnly: true });
@@ -70,7 +72,11 @@ export async function saveDatabaseFiles(
   try {
     context.report({ kind: 'step', step: 'copy', description: `copy the files of ${member.name}` });
     await Promise.all([beginSnapshots(mover), backupMode.expect('started')]);
-    const { entries: _, ...snapshot } = await saveSnapshot(mover, {
+    const {
+      entries: _,
+      upload,
+      ...snapshot
+    } = await saveSnapshot(mover, {
       ...{
         host: `${pod.metadata.namespace}.${member.name}`,
         tags: store.repository!.tagsOf(name, 'snapshot.database'),
@@ -80,7 +86,10 @@ export async function saveDatabaseFiles(
     backupMode.proceed();
     const state = await backupMode.expect('stopped');
     onFixed();
-    const both = [write('data', { member, command: files.rest, values: { state } }), readSnapshotsBack(mover)] as const;
+    const both = [
+      write('data', { member, command: files.rest, values: { state } }),
+      readSnapshotsBack(session, store.repository!, mover, [upload]),
+    ] as const;
     // Let both tasks finish before throwing. On an error, the caller discards the backup at once, which would race with
     // a task that is still running.
     await Promise.allSettled(both);

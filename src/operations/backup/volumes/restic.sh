@@ -58,6 +58,19 @@ case $action in
     sed -n 'p;n' /mover/packs-new | check_packs &
     sed -n 'n;p' /mover/packs-new | check_packs
     wait $! ;;
+  count)
+    # Each of the two arguments is a list of snapshots. Without any, restic would count the whole repository.
+    # shellcheck disable=SC2086
+    count() { if [ -n "$1" ]; then restic stats --json --no-lock --mode raw-data $1; else echo '{}'; fi; }
+    count "$1" >/mover/counted &
+    count "$2"
+    wait $!
+    cat /mover/counted ;;
+  read-whole)
+    options=--no-cache
+    ! supports dump --retry-lock || options="$options --retry-lock=30m"
+    # shellcheck disable=SC2086
+    for snapshot; do restic dump $options "$snapshot" / >/dev/null; done ;;
   load)
     snapshot=$1 options=$2
     shift 2

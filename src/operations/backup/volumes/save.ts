@@ -7,12 +7,13 @@ import type { SavedVolume } from '../format.ts';
 import { podsIn } from '../pods/claims.ts';
 import type { BackupStore } from '../stores/store.ts';
 import type { WriteFile } from '../write.ts';
-import { beginSnapshots, readSnapshotsBack, saveArchive, saveSnapshot } from './commands.ts';
+import { beginSnapshots, saveArchive, saveSnapshot, type Upload } from './commands.ts';
 import { consistencyOf, methodFor } from './method.ts';
 import type { Mover } from './mover.ts';
 import type { MoverSpec } from './mover-pod.ts';
 import { observingPods } from './new-pods.ts';
 import { type Claim, inspect, type VolumePlan } from './plan.ts';
+import { readSnapshotsBack } from './read-back.ts';
 import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
 import { claimFromSnapshot, cloneTopology, cutSnapshot, SnapshotRejected } from './snapshots.ts';
@@ -26,7 +27,13 @@ export interface Into {
 
 type Copy = Pick<SavedVolume, 'entries' | 'fileBytes' | 'archive' | 'restic'>;
 
-async function copy({ context, movers }: Session, into: Into, mover: Mover, claim: Claim): Promise<Copy> {
+async function copy(
+  { context, movers }: Session,
+  into: Into,
+  mover: Mover,
+  claim: Claim,
+  uploads: Upload[],
+): Promise<Copy> {
   const { name, volume } = claim;
   const { metadata, status } = claim.claim;
   context.report({ kind: 'step', step: 'copy-volume', description: `copy claim ${name}` });
@@ -38,7 +45,8 @@ async function copy({ context, movers }: Session, into: Into, mover: Mover, clai
       paths: [volume],
       excludedPaths: [`${volume}/lost+found`],
     };
-    const { entries, ...restic } = await saveSnapshot(mover, order);
+    const { entries, upload, ...restic } = await saveSnapshot(mover, order);
+    uploads.push(upload);
     return { entries, restic };
   }
   const capacity = quantityValue(status?.capacity?.storage ?? '0');
@@ -87,11 +95,12 @@ async function saveGroup(
   };
   const savedName = ({ name }: Claim): string => plan.keptClaims?.get(name) ?? name;
   const copies = new Map<Claim, Copy>();
+  const uploads: Upload[] = [];
   const copyAll = async (mover: Mover, own: readonly Claim[]): Promise<void> => {
     for (const claim of own)
       copies.set(
         claim,
-        await copy(session, into, mover, { ...claim, name: savedName(claim) }).catch(
+        await copy(session, into, mover, { ...claim, name: savedName(claim) }, uploads).catch(
           failedTo(context, `claim ${claim.name}`),
         ),
       );
@@ -134,7 +143,7 @@ async function saveGroup(
   }
   if (movers.access !== null) {
     context.report({ kind: 'step', step: 'read-back', description: 'read the new data back from the repository' });
-    await readSnapshotsBack(first!);
+    await readSnapshotsBack(session, into.store.repository!, first!, uploads);
   }
   await session.cleanUp();
   return claims.map((claim) => {

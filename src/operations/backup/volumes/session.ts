@@ -23,6 +23,10 @@ interface SessionState extends JournalState {
 export interface Session extends Recorded {
   readonly journal: Journal<SessionState>;
   readonly movers: Movers;
+  /** The restic snapshots that this session has read back. */
+  readonly provenSnapshots: string[];
+  /** If false, data that is shared with earlier backups is read back too. */
+  readonly trustsEarlierBackups: boolean;
   /** Deletes the temporary objects that exist now. */
   cleanUp(): Promise<void>;
 }
@@ -59,7 +63,7 @@ export async function inSession<T>(
   given: Context,
   set: StatefulSet,
   store: BackupStore,
-  options: MoverOptions,
+  options: MoverOptions & { readonly isSafetyCopy?: boolean },
   work: (session: Session) => Promise<T>,
 ): Promise<T> {
   const { namespace = '', name: workload = '' } = set.metadata;
@@ -80,7 +84,14 @@ export async function inSession<T>(
   try {
     if (abandoned !== null) await finishAbandoned(context, namespace, abandoned.state);
     await journal.save({ ...state, postHook: undefined });
-    return await work({ context, journal, movers, cleanUp });
+    return await work({
+      context,
+      journal,
+      movers,
+      cleanUp,
+      provenSnapshots: [],
+      trustsEarlierBackups: !options.isSafetyCopy,
+    });
   } finally {
     await cleanUp();
     await journal.release(journal.state.postHook !== undefined);

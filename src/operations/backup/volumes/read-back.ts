@@ -1,0 +1,35 @@
+import { failedTo } from '../../base/context.ts';
+import type { Repository } from '../stores/store.ts';
+import { countBlobsBeyond, readNewPacks, readWholeSnapshots, type Upload } from './commands.ts';
+import type { Mover } from './mover.ts';
+import type { Session } from './session.ts';
+
+/**
+ * Proves that the repository holds the data of new snapshots.
+ *
+ * Reading the new packs is not enough. restic does not upload a blob that the repository already has, and that blob may
+ * come from a run that failed, was killed or is still going. So count the blobs that the new snapshots have and the
+ * proven ones lack. Unless this run uploaded exactly that many, read the whole snapshots too.
+ */
+export async function readSnapshotsBack(
+  { context, provenSnapshots, trustsEarlierBackups }: Session,
+  repository: Repository,
+  mover: Mover,
+  uploads: readonly Upload[],
+): Promise<void> {
+  const snapshots = uploads.map(({ snapshot }) => snapshot);
+  const earlier = trustsEarlierBackups ? uploads.flatMap(({ host }) => repository.lastFinishedSnapshots(host)) : [];
+  const proven = [...new Set([...earlier, ...provenSnapshots])];
+  await readNewPacks(mover);
+  const uploaded = uploads.reduce((sum, { blobs }) => sum + blobs, 0);
+  if ((await countBlobsBeyond(mover, proven, snapshots)) !== uploaded) {
+    context.report({ kind: 'step', step: 'read-back', description: 'read the reused data back too' });
+    await readWholeSnapshots(mover, snapshots).catch(
+      failedTo(
+        context,
+        'the copy reuses data that cannot be read. Run restic check --read-data, and repair what it reports',
+      ),
+    );
+  }
+  provenSnapshots.push(...snapshots);
+}
