@@ -45,7 +45,7 @@ rules:
   # Only to copy claims: the movers, the lock, and the snapshots with their temporary claims.
   - apiGroups: [""]
     resources: [pods, persistentvolumeclaims]
-    verbs: [create, delete]
+    verbs: [create, delete, watch]
   - apiGroups: [""]
     resources: [configmaps]
     verbs: [create, update, patch, delete]
