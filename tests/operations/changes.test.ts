@@ -785,14 +785,22 @@ describe('after a run that failed', () => {
       streams.output.write(await edit(output, await context.client.get(here(PODS), pod), context.client));
     })(context);
 
+  /** Each volume of db-0 holds another database, as if it had been initialized anew. */
+  const emptied = asPostgres(async (output, _pod, client) => {
+    const { volumeName } = (await client.get(here(CLAIMS), 'data-db-0')).spec;
+    return output.replace('"identity":"db"', `"identity":"${volumeName}"`);
+  });
+
+  it("a leader's loss of data protects the other members and their old volumes", async () => {
+    await install(POSTGRES);
+    await expect(run(move, { ...FAST, ...HURRIED }, emptied)).rejects.toThrow('accept its loss');
+    const { name } = (await run(listKeptVolumes)).find(({ reason }) => reason.startsWith('db-1'));
+    await expect(run(useVolumes, { name, discard: true }, emptied)).rejects.toThrow('has served');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('has lost data');
+  });
+
   it('a loss of data is remembered until the member is back on its old volume', async () => {
     await install({ ...POSTGRES, replicas: 1 });
-    const emptied = asPostgres(async (output, _pod, client) =>
-      output.replace(
-        '"identity":"db"',
-        `"identity":"${(await client.get(here(CLAIMS), 'data-db-0')).spec.volumeName}"`,
-      ),
-    );
     const manifest = workload({ ...POSTGRES, ...SLOW, podManagementPolicy: 'Parallel' });
     for (const operation of [move, move, recreate])
       await expect(run(operation, { ...FAST, ...HURRIED, manifest }, emptied)).rejects.toThrow('accept its loss');
@@ -804,14 +812,14 @@ describe('after a run that failed', () => {
   });
 
   it('old volumes are needed again if the new ones are deleted', async () => {
-    await install({ replicas: 1 });
-    const [name] = (await run(move, FAST)).keptVolumes;
+    await install({ ...POSTGRES, replicas: 1 });
+    const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;
     await cluster.client.delete(here(CLAIMS), 'data-db-0');
     await cluster.client.delete(here(PODS), 'db-0');
     await cluster.advance(30_000);
     await ready();
     await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the new volumes');
-    await run(useVolumes, { name, discard: true });
+    await run(useVolumes, { name, discard: true }, emptied);
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
 

@@ -4,15 +4,24 @@ import type { Run } from './change.ts';
 import { whyNotBack } from './gate/judge.ts';
 import { look } from './gate/view.ts';
 
-export function warnOfLoss({ context, options, journal }: Run): void {
-  if (recordsLoss(journal.state.memory?.history)) context.warn(lossAdvice(options));
+/** Saves the history of an unfinished change. Call it before the journal is deleted. */
+export async function keepMemory({ context, options, journal }: Run): Promise<void> {
+  const { history = [] } = journal.state.memory ?? {};
+  if (history.length > 0 && !options.dryRun) await saveHistory(context, options, history);
+  if (recordsLoss(history)) context.warn(lossAdvice(options));
 }
 
-/** Saves the history of an unfinished change. Call it before the journal is deleted. */
-export async function keepMemory(run: Run): Promise<void> {
-  const { history = [] } = run.journal.state.memory ?? {};
-  if (history.length > 0) await saveHistory(run.context, run.options, history);
-  warnOfLoss(run);
+/** Saves the history if it shows a loss of data, which new writes could hide from a later run. */
+export async function keepLoss(run: Run): Promise<void> {
+  if (recordsLoss(run.journal.state.memory?.history)) await keepMemory(run);
+}
+
+/** Forgets the data that a member had as leader. Call it when the user has chosen to give the member older data. */
+export async function forgetDataOf({ context, options, journal }: Run, name: string): Promise<void> {
+  const { memory } = journal.state;
+  const history = (memory?.history ?? []).filter(({ member }) => member !== name);
+  await journal.save({ memory: { ...memory, history } });
+  if (history.length === 0) await forgetHistory(context, options);
 }
 
 /** Deletes a saved history once all members are healthy and have the data that it describes. */

@@ -1,4 +1,3 @@
-import { parseTime } from '../../base/time.ts';
 import { bindingOf, successorOf } from '../backup/swap/bindings.ts';
 import { newSetId } from '../backup/swap/swap.ts';
 import { commandFor, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
@@ -23,7 +22,7 @@ import { judgeRebuild } from './gate/judge-rebuild.ts';
 import { untilHealthy } from './gate/restart.ts';
 import { hasPolicy, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
-import { isUnreadySince } from './volumes/first-start.ts';
+import { isRecent, isUnreadySince } from './volumes/first-start.ts';
 import { checkNewClaims } from './volumes/quota.ts';
 import { restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap, claimInService, KEEPS_VOLUMES, templatesOf } from './volumes/swap.ts';
@@ -54,9 +53,6 @@ const ANSWERED = [
   ],
 ];
 
-/** How long after a rebuild the same command resumes waiting for it. */
-const RESUME_MS = 24 * 3600_000;
-
 /**
  * Whether the member may still be syncing after the rebuild that replaced the `kept` volumes. Nothing records the end of
  * a sync that outlasted its command, so an old rebuild counts only if the member has never been Ready since.
@@ -65,7 +61,7 @@ function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: Rebuil
   if (!kept.isRebuilt || kept.member !== name || kept.isOutdated) return false;
   const replaced = kept.bindings.map(({ claim }) => claim.metadata.name);
   if (!claims.every((template) => replaced.includes(`${template}-${name}`))) return false;
-  return now - parseTime(kept.createdAt) < RESUME_MS || isUnreadySince(kept, pod);
+  return isRecent(kept, now) || isUnreadySince(kept, pod);
 }
 
 async function plan(run: Run, view: View, options: RebuildOptions, earlier: ChangeState | undefined): Promise<Work> {

@@ -74,9 +74,9 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
   return inSequence(
     await planGrowth(run, view, growing, size),
     await planMoves(run, view, moving, options, `a ${options.move ? 'new' : 'smaller'} volume of ${size}`),
+    await planTemplates(run, view, templates, { size }),
     // An expansion needs no healthy members, because it may be the fix for a full disk.
     growing.length > 0 ? NO_WORK : await planRechecks(run, view, members, moving),
-    await planTemplates(run, view, templates, { size }),
   );
 }
 

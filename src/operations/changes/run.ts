@@ -24,7 +24,7 @@ import {
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
-import { dropMemory, keepMemory, warnOfLoss } from './memory.ts';
+import { dropMemory, keepLoss, keepMemory } from './memory.ts';
 import { settle } from './settle.ts';
 
 export interface Change {
@@ -138,8 +138,9 @@ async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void>
 
 async function cleanUp(run: Run, { message }: Error): Promise<void> {
   const { context, journal } = run;
+  const hasDisrupted = journal.state.disruption !== undefined || run.restarts.length > 0;
   await settle(run)
-    .then(() => keepMemory(run))
+    .then(() => (hasDisrupted ? keepMemory(run) : keepLoss(run)))
     .then(
       () => journal.release(false),
       (error: Error) =>
@@ -172,7 +173,7 @@ export async function runChange(
     ...{ memory, keptVolumes: earlier?.command === command ? (earlier.keptVolumes ?? []) : [] },
   });
   const first = await look(run);
-  warnOfLoss(run);
+  if (history) await keepLoss(run);
   const view = change.needsHealth ? await rereadIfUnhealthy(run, first) : first;
   if (view.set.metadata.deletionTimestamp) refuse(`sts/${name} is being deleted`);
   const work = inSequence(await change.plan(run, view, earlier?.command === command ? earlier : undefined));

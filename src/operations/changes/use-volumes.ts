@@ -5,7 +5,6 @@ import {
   type UseVolumesOptions,
   useWorkloadVolumes,
 } from '../backup/kept-volumes.ts';
-import { recordsLoss } from '../backup/saved-history.ts';
 import { parkedBindings } from '../backup/swap/bindings.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/swap.ts';
@@ -19,10 +18,14 @@ import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work }
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';
 import type { View } from './gate/view.ts';
+import { forgetDataOf } from './memory.ts';
 import { runChange } from './run.ts';
 import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
 import { checkSwap } from './volumes/swap.ts';
+
+/** The reason codes with which a DataPolicy holds a database whose leader has lost data. */
+const LOSSES = ['LeaderIdentityChanged', 'LeaderRewound', 'LeaderLostData'];
 
 /** Whether the member is a follower of the database's only leader, and that leader is healthy. */
 function followsHealthyLeader({ name }: Member, snapshot: PolicySnapshot): boolean {
@@ -62,7 +65,8 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
   // already put its volumes back in use.
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
-  const isLost = recordsLoss(snapshot.data?.history) || (await isReplacementGone(run.context, kept));
+  const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
+  const isLost = hasLostData || (await isReplacementGone(run.context, kept));
   checkWrites(member, snapshot, kept, { discard, isLost });
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);
@@ -74,19 +78,13 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
     return back.judge!(latest, state);
   };
   const mayHaveMore = discard || !isUnreadySince(kept, member.pod);
+  const gate = { ...back, judge, answers: [...(back.answers ?? []), ...(discard && isLost ? LOSSES : [])] };
+  const exchange = { set, member: member.name, incoming: kept, reason, mayHaveMore, gate };
   const step: Step = {
     ...{ name: 'swap', description: `restart ${member.name} on ${setName(kept)}` },
-    run: (within) =>
-      restartOnVolumes(within, {
-        set,
-        member: member.name,
-        incoming: kept,
-        reason,
-        mayHaveMore,
-        gate: { ...back, judge },
-      }),
+    run: (within) => restartOnVolumes(within, exchange, discard ? () => forgetDataOf(within, member.name) : undefined),
   };
-  return inSequence(await planStops(run, view, [member], back), { steps: [step] });
+  return inSequence(await planStops(run, view, [member], gate), { steps: [step] });
 }
 
 /**

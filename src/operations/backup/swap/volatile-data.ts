@@ -24,8 +24,9 @@ async function whyNotOnClaims(
 ): Promise<string | undefined> {
   const name = nameOf(pod);
   // Redis Cluster does not report `persistent`, so only an append-only file shows that it writes to disk.
-  const assumed = profile.clusterBackup?.isInMemory && !facts?.appends ? null : true;
-  const { persistent = assumed, directory } = facts ?? {};
+  if (profile.clusterBackup?.isInMemory && facts?.persistent === undefined && !facts?.appends)
+    return `${name} reports no append-only file`;
+  const { persistent = true, directory } = facts ?? {};
   if (persistent === false) return `${name} does not persist its data`;
   if (persistent === null) return `${name} did not report whether it persists its data`;
 
@@ -45,8 +46,7 @@ async function whyNotOnClaims(
   return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;
 }
 
-/** Returns a reason if stopping the workload, to put `kept` into service, could lose data. */
-export async function whyStopMayLoseData(context: Context, kept: VolumeSet): Promise<string | undefined> {
+async function findVolatileData(context: Context, kept: VolumeSet): Promise<string | undefined> {
   const current = await liveVersionOf(context, kept.namespace, kept.workload);
   // A workload that never left the kept volumes is not stopped.
   if (current === null || current.metadata.uid === kept.workloadUid) return undefined;
@@ -71,3 +71,10 @@ export async function whyStopMayLoseData(context: Context, kept: VolumeSet): Pro
   }
   return undefined;
 }
+
+/** Returns a reason if stopping the workload, to put `kept` into service, could lose data. */
+export const whyStopMayLoseData = (context: Context, kept: VolumeSet): Promise<string | undefined> =>
+  findVolatileData(context, kept).catch(({ message }: Error) => {
+    context.signal.throwIfAborted();
+    return `it is not known where the database keeps its data (${message})`;
+  });

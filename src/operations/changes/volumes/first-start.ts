@@ -25,3 +25,6 @@ export async function recordUnreadyPod(run: Run, kept: VolumeSet): Promise<void>
 /** Whether the member is known not to have been Ready since the `kept` volumes were replaced. */
 export const isUnreadySince = (kept: VolumeSet, pod: Pod | null): boolean =>
   pod !== null && pod.metadata.uid === kept.unreadyPod && wasNeverReady(pod);
+
+/** Whether the `kept` volumes were replaced within the last day, so that a repeated command counts as a retry. */
+export const isRecent = (kept: VolumeSet, now: number): boolean => now - parseTime(kept.createdAt) < 24 * 3600_000;

@@ -120,7 +120,9 @@ export async function planGrowth(
   };
   return {
     steps: [{ name: 'expand', description: `expand ${listed(claims.map(nameOf))} to ${size}`, run: grow }],
-    risks: ['if the storage driver cannot expand a mounted volume, the members restart one at a time'],
+    risks: [
+      'if the storage driver cannot expand a mounted volume, the members restart one at a time. A restart with side effects needs --accept-risks',
+    ],
     needs: permissions(target, 'patch'),
   };
 }

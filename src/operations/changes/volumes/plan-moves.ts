@@ -13,6 +13,7 @@ import { restartOrder, whyNotBack } from '../gate/judge.ts';
 import { steadyCheck } from '../gate/restart.ts';
 import { whyUnsteady } from '../gate/soak.ts';
 import { memberIn, type View } from '../gate/view.ts';
+import { isRecent } from './first-start.ts';
 import { checkNewClaims } from './quota.ts';
 import { type CopyOptions, isExclusive, type Relocation, relocate } from './relocate.ts';
 import { checkFits } from './room.ts';
@@ -105,7 +106,8 @@ export async function planRechecks(
   const isInDoubt = (member: Member): boolean => {
     const latest = kept.findLast((each) => each.member === member.name);
     if (latest === undefined || moving.some((each) => each.member === member.name)) return false;
-    return !latest.isOutdated || (whyNotBack(member, snapshot) ?? whyUnsteady(member, snapshot.now)) !== null;
+    const trouble = whyNotBack(member, snapshot) ?? whyUnsteady(member, snapshot.now);
+    return !latest.isOutdated || (trouble !== null && isRecent(latest, snapshot.now));
   };
   return { steps: members.filter(isInDoubt).map(steadyCheck) };
 }
