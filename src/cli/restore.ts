@@ -33,6 +33,7 @@ export function registerRestore(program: Command): void {
       '--overwrite',
       'with --in-place: save the existing volumes to the store and overwrite them, if there is no room for new ones',
     )
+    .option('--discard', 'with --in-place: even if a paused or writable replica loses data')
     .option('--no-safety-copy', 'with --in-place: do not also save the kept volumes to the store')
     .option(
       '--at <time>',

@@ -811,6 +811,17 @@ describe('after a run that failed', () => {
     expect(await names(CONFIG_MAPS)).not.toContain('perdure-history-db');
   });
 
+  it('the only member can go back if it later crashes on its new volume', async () => {
+    await install({ replicas: 1 });
+    const [name] = (await run(move, FAST)).keptVolumes;
+    const annotations = { 'simulate.perdure.dev/crash-loop.db': 'true' };
+    await cluster.client.patch(here(PODS), 'db-0', 'merge', { metadata: { annotations } });
+    await cluster.advance(120_000);
+    await expectRefused(useVolumes, { name }, '--discard');
+    await run(useVolumes, { name, discard: true });
+    expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
+  });
+
   it('old volumes are needed again if the new ones are deleted', async () => {
     await install({ ...POSTGRES, replicas: 1 });
     const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;

@@ -616,3 +616,24 @@ describe('a database with data that its claims may lack', () => {
     expect((await run(useVolumes, { name }, withProfile)).warnings.join()).toContain('does not persist its data');
   });
 });
+
+it('protects all kept volumes when it replaces a database that has lost data', async () => {
+  await install();
+  await run(restore, inPlace());
+  await ready();
+  const status = JSON.stringify({ history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, lost: {} }] });
+  await cluster.client.create(here(CONFIG_MAPS), { metadata: { name: 'perdure-history-db' }, data: { status } });
+  await run(restore, inPlace());
+  await ready();
+  const sets = await kept();
+  expect(sets).toHaveLength(2);
+  for (const { name } of sets) await expect(run(releaseVolumes, { name })).rejects.toThrow('may have data');
+});
+
+it('does not switch to a backup that was taken during an unfinished restore', async () => {
+  await install();
+  await expect(run(restore, inPlace(), failingAt('finish'))).rejects.toThrow('planted');
+  await cluster.advance(5000);
+  await save();
+  await expect(run(restore, inPlace())).rejects.toThrow('during an unfinished restore');
+});

@@ -2,11 +2,8 @@
 // file lists those kept volumes, puts them back into service, and deletes them.
 
 import { PODS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
-import { lastingUid } from '../base/set-identity.ts';
 import { listed } from '../base/text.ts';
-import { readPolicyOf } from '../policy/reader.ts';
 import { uidsOf } from './claims.ts';
 import { abandonedJournal } from './journal.ts';
 import { nullIfMissing, unlessForbidden } from './manifests.ts';
@@ -14,7 +11,7 @@ import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
-import { readHistory, recordsLoss } from './saved-history.ts';
+import { hasLostData } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
@@ -169,14 +166,6 @@ export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationC
   });
 }
 
-/** Whether the workload's DataPolicy, or else a failed change, has recorded a loss of data. */
-async function hasLostData(context: Context, workload: KubeObject): Promise<boolean> {
-  const { namespace = '', name = '' } = workload.metadata;
-  const policy = await readPolicyOf(context.client, namespace, name).catch(unlessForbidden);
-  const history = policy?.status?.history ?? (await readHistory(context, { namespace, name }));
-  return recordsLoss(history?.filter(({ setUid }) => setUid === lastingUid(workload)));
-}
-
 /**
  * Whether a member has lost one of the claims that replaced these volumes. A claim that the StatefulSet has recreated
  * has the same name, but does not list the old claim among its former UIDs.
@@ -229,7 +218,7 @@ export function releaseVolumes(
       );
     if (set.mayHaveMore && !options.force)
       throw new OperationError(
-        `${options.name} may have data from ${set.member} that ${workload} lacks. To delete it anyway, pass --force`,
+        `${options.name} may have data that ${workload} lacks. To delete it anyway, pass --force`,
       );
     const doubt = await whyUnproven(context, set, abandoned);
     if (doubt && !options.force)

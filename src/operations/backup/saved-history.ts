@@ -6,7 +6,9 @@ import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { PolicyStatus } from '../base/data-policy.ts';
-import { nullIfMissing } from './manifests.ts';
+import { lastingUid } from '../base/set-identity.ts';
+import { readPolicyOf } from '../policy/reader.ts';
+import { nullIfMissing, unlessForbidden } from './manifests.ts';
 
 type History = NonNullable<PolicyStatus['history']>;
 
@@ -45,4 +47,12 @@ export async function saveHistory({ client }: Context, set: SetName, history: Hi
 
 export async function forgetHistory({ client }: Context, set: SetName): Promise<void> {
   await client.delete(recordsOf(set), recordName(set)).catch(nullIfMissing);
+}
+
+/** Whether the workload's DataPolicy, or else a failed change, has recorded a loss of data. */
+export async function hasLostData(context: Context, workload: KubeObject): Promise<boolean> {
+  const { namespace = '', name = '' } = workload.metadata;
+  const policy = await readPolicyOf(context.client, namespace, name).catch(unlessForbidden);
+  const history = policy?.status?.history ?? (await readHistory(context, { namespace, name }));
+  return recordsLoss(history?.filter(({ setUid }) => setUid === lastingUid(workload)));
 }

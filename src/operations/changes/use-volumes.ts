@@ -10,6 +10,7 @@ import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/swap.ts';
 import { commandFor, setName, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
+import { crashed } from '../base/facts/followers.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
 import { allMembers } from '../policy/sets.ts';
@@ -36,7 +37,7 @@ function followsHealthyLeader({ name }: Member, snapshot: PolicySnapshot): boole
 
 interface Return {
   readonly discard: boolean;
-  /** The member has lost its newer data, so the old volumes may be the best copy. */
+  /** The member's newer data is lost or unusable, so the old volumes may be the best copy. */
   readonly isLost: boolean;
 }
 
@@ -66,7 +67,8 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
-  const isLost = hasLostData || (await isReplacementGone(run.context, kept));
+  const isAloneAndDown = allMembers(snapshot).length === 1 && crashed(member);
+  const isLost = hasLostData || isAloneAndDown || (await isReplacementGone(run.context, kept));
   checkWrites(member, snapshot, kept, { discard, isLost });
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);

@@ -168,6 +168,10 @@ export async function checkServer(run: DatabaseRun): Promise<void> {
   throwIfFailed(run);
   if (isPartner(run.stored.backup)) return;
   await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
+  if (!target.test && found.checks.at(-1)?.result === 'failed')
+    run.context.warn(
+      'clients that delete data can make a good backup fail its contents check. Stop them, or check the backup with --test and then pass --no-verify',
+    );
   if (verify) await runVerifiers(run, 'server', member);
   const { commands } = target;
   if (target.test && found.bytesRead === undefined && !isClusterBackup(commands))

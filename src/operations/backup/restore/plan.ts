@@ -1,5 +1,5 @@
 import { nameSuffix } from '../../../base/random.ts';
-import { rfc3339Micro } from '../../../base/time.ts';
+import { parseTime, rfc3339Micro } from '../../../base/time.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
@@ -23,6 +23,7 @@ import { accessFor } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
+import { checkReplicaData } from './replica-data.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
@@ -47,6 +48,8 @@ export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOption
   readonly verify?: boolean | undefined;
   /** With `inPlace`: saves the existing volumes to the store and overwrites them, instead of filling new ones. */
   readonly overwrite?: boolean | undefined;
+  /** With `inPlace`: accepts the loss of data that only a running replica has. */
+  readonly discard?: boolean | undefined;
   /**
    * An in-place restore keeps the old volumes, and also backs them up to the store. Set this to false to skip that
    * backup. If the old volumes cannot be kept and have to be overwritten, they are backed up regardless.
@@ -145,11 +148,24 @@ type Start = Pick<Plan, 'state' | 'abandoned' | 'undoSwap'> & Pick<Run, 'staging
  */
 async function startOf(
   context: Context,
-  { options, stored: { backup } }: Request,
+  { options, stored: { backup }, isNamed, at, undoes }: Request,
   target: Target,
   fresh: RestoreState,
 ): Promise<Start> {
   const journal = await abandonedJournal<RestoreState>(context, journalKey(target));
+  const earlier = journal?.state;
+  const isNewer = parseTime(backup.status.holdsUntil) > parseTime(earlier?.startedAt);
+  if (
+    target.inPlace &&
+    earlier?.reached === 'started' &&
+    isNewer &&
+    !isNamed &&
+    at === undefined &&
+    earlier.id !== fresh.id
+  )
+    throw new OperationError(
+      `nothing was changed: the newest backup, ${fresh.path}, was taken during an unfinished restore of ${earlier.path}. Name the backup that you want`,
+    );
   const swap = await abandonedSwap(context, target, journal, fresh);
   if (swap?.undo) return { state: fresh, swaps: !options.overwrite, undoSwap: swap.undo };
   const abandoned =
@@ -173,6 +189,7 @@ async function startOf(
     ? checkInPlace(context, target, backup, swaps, isLeftOver)
     : checkPlace(context, target, isLeftOver));
   await checkSecrets(context, target);
+  if (target.inPlace && !options.discard && undoes === undefined) await checkReplicaData(context, target);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {
     ...fresh,

@@ -1,5 +1,6 @@
 // Exchanges the volumes of a workload for another set. No volume is deleted or written to, and an interrupted swap can be run again in
 // either direction, because both sets are recorded before it begins.
+
 import { deepEqual } from '../../../base/json.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
@@ -11,6 +12,7 @@ import { leaderRecords } from '../leader-records.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
+import { hasLostData } from '../saved-history.ts';
 import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
@@ -67,7 +69,13 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
+  // The workload's history ends with the swap. If it records a loss, mark the volumes that may hold the lost data.
+  const mayHaveMore = current !== null && (await hasLostData(context, current));
+  for (const kept of mayHaveMore ? await setsIn(context, namespace) : [])
+    if (nameOf(kept.workload) === nameOf(workload) && kept.id !== incoming.id)
+      await updateSet(context, { ...kept, mayHaveMore });
   const outgoing = {
+    ...(mayHaveMore && { mayHaveMore }),
     ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
     ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
     objects: await liveCopiesOf(context, namespace, objects),

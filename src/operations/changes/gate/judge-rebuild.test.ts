@@ -17,6 +17,8 @@ it.each([
   ['a follower without a link', { reports: { 2: CUT } }, 'yes', 'yes'],
   ['one of two followers without a link', { reports: { 1: CUT, 2: CUT } }, 'RebuildUnproven', 'yes'],
   ['a follower that is ahead', { reports: { 2: { ...CUT, received: 90, ahead: 40 } } }, 'RebuildDiscards', 'yes'],
+  ['a paused follower', { reports: { 2: { link: { applying: false } } } }, 'RebuildDiscards', 'yes'],
+  ['a delayed follower', { reports: { 2: { link: { delayed: true } } } }, 'RebuildDiscards', 'yes'],
   ['a follower of an older term', { reports: { 2: { ...CUT, term: 1 } } }, 'RebuildDiscards', 'yes'],
   [
     'a follower with writes of its own',

@@ -68,6 +68,9 @@ function whyUnproven(
     term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
   const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
   if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
+  const link = report.link?.known ? report.link.value : undefined;
+  if (link?.delayed || (link?.receiving && !link.applying))
+    return rebuilding.RebuildDiscards({ cause: 'its replay is paused or delayed, which preserves deleted rows' });
   if (isFollowing(report) || whyUnhealthy(member, snapshot) === null) return null;
   // This member is not replicating, and may hold writes that the leader has lost. Log positions cannot rule that out,
   // because new writes would soon put the leader ahead again. So require other evidence that the leader lost nothing: a
