@@ -31,9 +31,9 @@ function compile(selector: LabelSelector): Matcher {
       case 'NotIn':
         return (labels: Labels) => labels[key] === undefined || !set.has(labels[key]);
       case 'Exists':
-        return (labels: Labels) => labels[key] !== undefined;
+        return (labels: Labels) => Object.hasOwn(labels, key);
       case 'DoesNotExist':
-        return (labels: Labels) => labels[key] === undefined;
+        return (labels: Labels) => !Object.hasOwn(labels, key);
       default:
         return () => false;
     }

@@ -45,7 +45,7 @@ export type SizeLimit = 'none' | 'project-quota' | 'file-system';
 
 /**
  * The storage behind volumes. Every call is idempotent, so it can be retried after a crash or a lost response. Calls
- * may be slow. A call that fails throws VolumeFault.
+ * may be slow. An expected failure throws VolumeFault.
  */
 export interface VolumeBackend {
   create(volume: NewVolume): Promise<{ readonly path: string; readonly limit?: SizeLimit }>;

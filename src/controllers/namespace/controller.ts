@@ -96,7 +96,7 @@ function ignoreGone(error: unknown): void {
   if (!isStatus(error, 'NotFound')) throw error;
 }
 
-/** Deletes pods first, and other resources only once no pod is left. */
+/** Deletes pods first, and other resources once no pod is left. As upstream, it goes on if deleting pods fails. */
 async function deleteContent(client: Client, catalog: ResourceCatalog, namespace: string): Promise<Remaining> {
   const entries = catalog
     .list()

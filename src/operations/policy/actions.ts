@@ -40,8 +40,8 @@ export function afterStep(action: ActionStatus, result: Step | Error): ActionSta
 }
 
 /**
- * Builds the decision to wait for an unfinished action. If the action is stuck, the decision suggests an override
- * command. `subject` is the name to override: that of the member, or of the action.
+ * Builds the decision to wait for an unfinished action. If the action is stuck, the decision shows the command that
+ * skips it. `subject` is that command's argument: the name of the member or of the action.
  */
 function awaiting(action: ActionStatus, subject: string, snapshot: PolicySnapshot, base: DecisionBase): Decision {
   const isStuck = action.blocked === true || action.error !== undefined;
@@ -62,10 +62,10 @@ function running(action: ActionStatus, subject: string, snapshot: PolicySnapshot
 /**
  * Returns a decision to wait for the unfinished action in `base.action`, or null if there is no need to wait.
  *
- * `next` has the pod to be disrupted next, and the action that precedes its disruption. If the unfinished action is on
- * that same member, there is no wait in two cases:
- * - The unfinished action is `next.action` itself.
- * - The member is due for an update, and is either down or named in the user's override.
+ * `next` describes the caller's next step: a pod, and the action to run on it. An unfinished action on that pod causes
+ * no wait if:
+ * - it is the same action, which the caller then continues, or
+ * - the pod is due for an update, and is down or has an override from the user.
  */
 export function awaitAction(
   next: { readonly pod: Pod | null; readonly action: 'beforeStop' | 'drain' } | undefined,
@@ -88,8 +88,8 @@ export function awaitAction(
 }
 
 /**
- * The `beforeStop` that must be done before this pod is deleted. Undefined if the profile has no such action, or the
- * action is done.
+ * The `beforeStop` that must be done before this pod is deleted. Undefined if the profile has no such action, the
+ * action is done, or the member is down.
  */
 export function preparationOf(
   pod: Pod,
@@ -137,8 +137,8 @@ export function drain(name: string, snapshot: PolicySnapshot, base: DecisionBase
 
 /**
  * Returns why a scale-down must not delete this member's pod yet. The database must agree that the member may leave,
- * and the policy's `drain` action must be done. A paused policy skips the second check, and leaves draining to the
- * user.
+ * and the policy's `drain` action must be done. With a paused policy or the `OnDelete` strategy, draining is left to
+ * the user, and is not checked.
  */
 export function drainGate(name: string, snapshot: PolicySnapshot): Reason | null {
   const { spec, facts, status } = snapshot;

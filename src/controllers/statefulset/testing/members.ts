@@ -4,7 +4,8 @@ import { newPod } from '../identity.ts';
 import type { Observed } from '../plan.ts';
 import type { StatefulSet } from '../types.ts';
 
-/** Test fixtures for a StatefulSet `web` with three replicas. */
+// Test fixtures for a StatefulSet `web` with three replicas.
+
 export const NOW = Date.UTC(2026, 0, 1, 12);
 export const template = { metadata: { labels: { app: 'web' } }, spec: { containers: [{ name: 'main' }] } };
 

@@ -65,6 +65,7 @@ export function readConfiguration(text: string, name: string): Configuration {
   const { Entrypoint, Cmd, Env, User, WorkingDir, StopSignal, Volumes } = config ?? {};
   const layers: unknown = rootfs?.diff_ids ?? [];
   const whole =
+    typeof os === 'string' &&
     Array.isArray(layers) &&
     layers.every((one) => typeof one === 'string' && DIGEST.test(one)) &&
     [Entrypoint, Cmd, Env].every(isList) &&

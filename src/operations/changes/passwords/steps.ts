@@ -79,8 +79,8 @@ export function patchSecret(run: Run, rotation: Rotation, object: KubeObject, dr
 }
 
 export async function publish(run: Run, rotation: Rotation): Promise<void> {
-  // Discard `published` if an earlier run set it. It lists the pods that existed when that run updated the Secret, and
-  // that may therefore use the old password. If someone has reverted the Secret since, the list is incomplete.
+  // An earlier run may have listed the pods with the old password in `published`. Discard that list: if someone has
+  // reverted the Secret since, newer pods have the old password too.
   if (rotation.published !== undefined) await updateRecord(run, { ...rotation, published: undefined });
   await waitUntil(run, 'the Secret is updated', async () => {
     await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));

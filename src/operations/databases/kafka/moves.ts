@@ -149,8 +149,8 @@ export const reversed = ({ partition, from, to }: Move): Move => ({
 });
 
 /**
- * Plans the moves that return the recorded replicas to their original broker. A partition that has been reassigned
- * again since the drain is left alone.
+ * Plans the moves that return the recorded replicas to their original broker. A replica that has moved again since the
+ * drain is left alone.
  */
 export const planReturn = (to: number, partitions: readonly Partition[], ledger: Ledger): readonly Move[] =>
   partitions.flatMap((partition) => {

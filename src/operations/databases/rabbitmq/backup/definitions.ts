@@ -106,7 +106,7 @@ export function restorable(all: Definitions): Definitions {
 
 /**
  * Removes the default queue type before a comparison, because an import adds it to virtual hosts and to queue
- * arguments. Each queue's actual type is still compared.
+ * arguments. Each queue's actual type is still compared. Virtual hosts are compared only by name and limits.
  */
 function comparable(kind: Kind, object: JsonRecord): JsonRecord {
   if (kind === 'vhosts') return { name: object.name, limits: object.limits ?? [] };
