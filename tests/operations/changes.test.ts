@@ -785,7 +785,7 @@ describe('after a run that failed', () => {
       streams.output.write(await edit(output, await context.client.get(here(PODS), pod), context.client));
     })(context);
 
-  /** Each volume of db-0 holds another database, as if it had been initialized anew. */
+  /** Each volume of db-0 holds another database, as if it had been reinitialized. */
   const emptied = asPostgres(async (output, _pod, client) => {
     const { volumeName } = (await client.get(here(CLAIMS), 'data-db-0')).spec;
     return output.replace('"identity":"db"', `"identity":"${volumeName}"`);

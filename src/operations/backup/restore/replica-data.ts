@@ -17,8 +17,12 @@ export function whyRestartLoses(report: MemberFacts): string | undefined {
   return soleCopies?.known && soleCopies.value.volatile ? whyUnique(report)?.message : undefined;
 }
 
+/** Whether a report lacks a fact that `whyRestartLoses` needs. */
+export const isUnexamined = ({ role, link, soleCopies }: MemberFacts): boolean =>
+  role === null || (role === 'follower' && (link?.known === false || soleCopies?.known === false));
+
 /**
- * Checks the replicas that respond. The others are skipped, because a broken database must remain restorable.
+ * Checks the replicas that respond. The others cause only a warning, because a broken database must remain restorable.
  * @throws OperationError
  */
 export async function checkReplicaData(context: Context, target: Target): Promise<void> {
@@ -26,10 +30,10 @@ export async function checkReplicaData(context: Context, target: Target): Promis
   if (set === null || (set.spec.replicas ?? 1) < 2) return;
   const { profile } = await workloadOf(context, set).catch(() => target);
   if (profile === undefined || profile.verdicts) return;
-  const data = await clusterAccess(context, set, profile)
-    .facts()
-    .catch(() => null);
-  const [why] = data?.members.flatMap((each) => whyRestartLoses(each) ?? []) ?? [];
+  const { members } = await clusterAccess(context, set, profile).facts();
+  for (const { name } of members.filter(isUnexamined))
+    context.warn(`it is not known whether ${name} has data that a restart would discard`);
+  const [why] = members.flatMap((each) => whyRestartLoses(each) ?? []);
   if (why !== undefined)
     throw new OperationError(
       `nothing was changed: ${why}. Undoing the restore would not bring that back. Save what you need, and then pass --discard`,
