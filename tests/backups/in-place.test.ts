@@ -96,6 +96,22 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     expect(await shop.digest()).toBe(old);
   });
 
+  it('warns if the data that it returns to has an earlier password than the Secret', async (test) => {
+    const shop = await install('password', test);
+    await shop.kube.ok(['create', 'secret', 'generic', 'login', '--from-literal=POSTGRES_PASSWORD=test']);
+    await shop.kube.ok(['set', 'env', 'sts/db', '--from=secret/login']);
+    await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    await shop.digest();
+    await shop.save();
+    const { warnings, keptVolumes } = await shop.restore(['--no-safety-copy']);
+    expect(warnings.join()).not.toContain('password');
+    await shop.kube.ok(['patch', 'secret/login', '-p', '{"stringData":{"POSTGRES_PASSWORD":"newer"}}']);
+    expect((await shop.restore(['--no-safety-copy'])).warnings.join()).toContain(
+      'db-0 rejects the password of postgres in key POSTGRES_PASSWORD of Secret login',
+    );
+    expect((await shop.run(['volumes', 'use', keptVolumes])).warnings.join()).toContain('Secret login has changed');
+  });
+
   it('does not stop the database if the new volume fills up', async (test) => {
     test.skip(cluster.dataDir === undefined || !has('mkfs.ext4'), 'it needs volumes with a size limit');
     const limited = {

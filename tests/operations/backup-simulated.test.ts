@@ -289,6 +289,42 @@ describe('a backup that is not whole', () => {
   });
 });
 
+describe('a restore whose clients delete rows', () => {
+  const rows = () => cluster.pod('db-0').rows();
+  const at = (name: string, act) => (context) => ({ ...context, onProgress: ({ step }) => step === name && act() });
+  const deleting = (count: number) => at('check', async () => (await rows()).splice(0, count));
+  const IN_PLACE = { inPlace: true, safetyCopy: false };
+  const UNVERIFIED = { verified: false, warnings: expect.arrayContaining([expect.stringContaining('rows has 49')]) };
+  beforeEach(async () => {
+    await source();
+    await save();
+  });
+
+  it('is undone until the backup has passed a test, and is then unverified', async () => {
+    await expect(load(IN_PLACE, deleting(1))).rejects.toThrow('rows has 49');
+    await ready('default');
+    await load({ test: true });
+    expect(await load(IN_PLACE, deleting(1))).toMatchObject(UNVERIFIED);
+    expect(await rows()).toEqual(ROWS.slice(1));
+  });
+
+  it('fails if the database is empty, even after a test', async () => {
+    await load({ test: true });
+    await expect(load(IN_PLACE, deleting(50))).rejects.toThrow('rows has 0');
+  });
+
+  it('can be resumed if its first run passed the check', async () => {
+    await expect(
+      load(
+        IN_PLACE,
+        at('finish', () => expect.fail('planted')),
+      ),
+    ).rejects.toThrow('planted');
+    (await rows()).pop();
+    expect(await load(IN_PLACE)).toMatchObject(UNVERIFIED);
+  });
+});
+
 describe('a restore that cannot succeed ends within a minute', () => {
   const fails = async (message: RegExp): Promise<void> => {
     const began = cluster.now();
@@ -616,6 +652,15 @@ describe('a restore in place', () => {
     edit('db:1', 'db:?');
     await expect(load({ inPlace: true })).rejects.toThrow('edited or damaged');
     expect(await cluster.client.get(sets('default'), 'db')).toEqual(before);
+  });
+
+  it('foresees in a dry run that the running database cannot be saved', async () => {
+    const plan = (change) => cluster.operate((context) => planRestore(request({ inPlace: true }), change(context)));
+    const exec = () => Promise.reject(new Error('no response'));
+    const silent = (context) => ({ ...context, client: { ...context.client, exec } });
+    await expect(load({ inPlace: true }, silent)).rejects.toThrow('the running database could not be saved');
+    await expect(plan(silent)).rejects.toThrow('the running database could not be saved');
+    expect((await plan((context) => context)).warnings.join()).toContain('does not try that backup');
   });
 
   it.for(['clear', 'load', 'check'])('returns to the previous data if step %s fails', async (failing) => {

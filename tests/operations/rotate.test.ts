@@ -1,6 +1,6 @@
 // perdure rotate on the real control plane, with simulated nodes and servers. tests/databases/rotate.test.ts runs its scripts.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { parseReport } from '../../src/operations/changes/passwords/reports.ts';
+import { parseReport } from '../../src/operations/accounts/reports.ts';
 import { askEach } from '../../src/operations/databases/driver.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import { rotate } from '../../src/operations/index.ts';

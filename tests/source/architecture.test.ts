@@ -128,6 +128,7 @@ describe('architecture', () => {
       'crds',
       'databases',
       'members',
+      'accounts',
       'policy',
       'why',
       'check',

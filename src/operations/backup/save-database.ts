@@ -24,12 +24,14 @@ interface Surveyed extends Source {
   readonly survey: Survey | null;
 }
 
-async function surveySource(context: Context, source: Source): Promise<Surveyed> {
+async function surveySource(context: Context, source: Source, backup: string): Promise<Surveyed> {
   const { set, profile, commands, leader, member } = source;
   const container = containerFor(set, profile, leader.pod.spec.containers)!;
   const image = containerFor(set, profile)?.image;
   if (!container.image?.endsWith(image ?? ''))
-    context.warn(`${member.name} runs ${container.image}, but a restore will start ${image} from the pod template`);
+    context.warn(
+      `${member.name} runs ${container.image}, but a restore of ${backup} would start ${image} from the pod template`,
+    );
   const survey = commands.survey === undefined ? null : await surveyOf(member, commands.survey, container);
   const refusal = survey && unrestorable(set, survey);
   if (refusal) throw new OperationError(refusal);
@@ -136,7 +138,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
   // those transactions, it would take an idle database for a busy one.
   const finishSpan = await beginSpan(context, given);
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
-  const source = await surveySource(context, given);
+  const source = await surveySource(context, given, order.name);
   const { container, survey } = source;
   const finishContents = await recordContents(context, source, survey, options);
   const destination = await destinationFor(source, order);

@@ -1,5 +1,9 @@
 import { nameSuffix, type Random } from '../../base/random.ts';
 import { PODS } from '../../client/resources.ts';
+import { ENGINES } from '../accounts/engines.ts';
+import { accountsOf } from '../accounts/find.ts';
+import { ACCEPTS } from '../accounts/reports.ts';
+import { isSameKey, keyText, readSources } from '../accounts/sources.ts';
 import { deniedAmong, permissions } from '../backup/permissions.ts';
 import type { OperationContext } from '../base/context.ts';
 import { listed } from '../base/text.ts';
@@ -17,9 +21,8 @@ import {
 } from './change.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import type { View } from './gate/view.ts';
-import { accountsOf, chooseAccount } from './passwords/accounts.ts';
+import { chooseAccount } from './passwords/accounts.ts';
 import { checkNoOtherDatabase, consumersOf, planClients } from './passwords/clients.ts';
-import { ENGINES } from './passwords/engines.ts';
 import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
 import { preflight, refuseIf } from './passwords/preflight.ts';
 import {
@@ -31,10 +34,8 @@ import {
   recordName,
   secretsOf,
 } from './passwords/record.ts';
-import { ACCEPTS } from './passwords/reports.ts';
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
 import { inSet, inspect, viewsOf } from './passwords/servers.ts';
-import { isSameKey, keyText, readSources } from './passwords/sources.ts';
 import { addPassword, publish, replacePassword, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
 import { rewrittenUrls } from './passwords/urls.ts';
 import { runChange } from './run.ts';
@@ -73,7 +74,8 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
     );
   const all = [facts, ...partners.map((each) => each.facts)];
   const sources = await readSources(
-    run,
+    run.context,
+    run.options.namespace,
     all.map(({ set }) => set),
   );
   const account = chooseAccount(

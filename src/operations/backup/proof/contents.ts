@@ -148,6 +148,17 @@ export function compareContents(
 }
 
 /**
+ * Reconsiders a comparison of data that has passed it before, and that clients can now change. Missing rows no longer
+ * show that the backup is bad, so the result is `unknown`. An empty database still fails, because it may not have loaded
+ * the data at all.
+ */
+export function allowingDeletions(outcome: Outcome, isEmpty: boolean): Outcome {
+  if (outcome.result !== 'failed' || isEmpty) return outcome;
+  const detail = `${outcome.detail}. This backup has passed the check before, so clients may have deleted the data`;
+  return { result: 'unknown', incomplete: true, detail };
+}
+
+/**
  * Compares the output of the profile's `read` command, for profiles that cannot count. The source was read twice,
  * before and after the copy. The restored database's output is checked against both readings.
  */

@@ -4,7 +4,7 @@ import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
-import { compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
+import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
@@ -127,15 +127,25 @@ function position({ target, stored, journal, found }: DatabaseRun): Outcome {
     : passed(`its log reaches the backup's ${least} ${unit}`);
 }
 
+/** Whether a restore test, or an earlier run of this restore, found all the backup's contents. */
+function hasMatchedBefore({ stored: { backup, isEdited }, journal }: DatabaseRun): boolean {
+  const { verifiedBy = [], testFailedAt } = backup.status;
+  return journal.state.hasMatched ?? (verifiedBy.includes('contents') && testFailedAt === undefined && !isEdited);
+}
+
 async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const { stored, target, journal } = run;
   const { commands } = target;
   const recorded = stored.backup.status.contents;
   const hasChecksums = recorded?.objects?.some(({ checksum }) => checksum !== undefined) === true;
+  const judged = (outcome: Outcome, isEmpty: boolean): Outcome =>
+    !target.test && hasMatchedBefore(run) ? allowingDeletions(outcome, isEmpty) : outcome;
+  const compared = (promised: readonly Counted[], restored: readonly Counted[]): Outcome =>
+    judged(compareContents(recorded ?? {}, promised, restored, !target.test), !restored.some(({ count }) => count));
   if (isClusterBackup(commands)) {
     if (recorded?.objects === undefined) return skipped(recorded?.unknown ?? 'the backup records no contents');
     const restored = countedIn(await commands.driver.count(await restoreAccess(run), hasChecksums));
-    return compareContents(recorded, [], restored, !target.test);
+    return compared([], restored);
   }
   const { count, read } = commands;
   if (journal.state.logPieces > 0)
@@ -146,18 +156,31 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   if (count !== undefined && (recorded?.objects !== undefined || promised.length > 0)) {
     const checksums = hasChecksums ? 'true' : '';
     const restored = countedIn(rowsOf(await member.text(count, { state: '', checksums })));
-    return compareContents(recorded ?? {}, promised, restored, !target.test);
+    return compared(promised, restored);
   }
   if (recorded?.read === undefined) return skipped(recorded?.unknown ?? 'a backup of format 1 records no contents');
   const reading = await member.run(read);
   run.found.bytesRead = reading.bytes;
-  return compareReadings(recorded.read, reading);
+  return judged(compareReadings(recorded.read, reading), reading.bytes === 0);
 }
 
 async function answer({ target }: DatabaseRun, member: Member, { query, database = '' }: Query): Promise<Outcome> {
   const result = (await member.text(target.commands.query!, { query, database })).trim();
   const text = `${shortened(query, 100)} returned ${result === '' ? 'nothing' : shortened(result, 100)}`;
   return /^(|f|false|0)$/.test(result) ? failed(text) : passed(text);
+}
+
+async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
+  const { context, target, journal, found, verify } = run;
+  await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
+  if (target.test) return;
+  const { result, incomplete, detail } = found.checks.at(-1)!;
+  if (result === 'passed') await journal.save({ hasMatched: true });
+  if (incomplete) context.warn(`the restored contents are not verified: ${detail}`);
+  if (result === 'failed')
+    context.warn(
+      'clients that delete data can make a good backup fail its contents check. Check the backup with --test. If that passes, stop the clients or restore with --no-verify',
+    );
 }
 
 export async function checkServer(run: DatabaseRun): Promise<void> {
@@ -167,11 +190,7 @@ export async function checkServer(run: DatabaseRun): Promise<void> {
   await check(run, 'position', 'placement', async () => position(run));
   throwIfFailed(run);
   if (isPartner(run.stored.backup)) return;
-  await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
-  if (!target.test && found.checks.at(-1)?.result === 'failed')
-    run.context.warn(
-      'clients that delete data can make a good backup fail its contents check. Stop them, or check the backup with --test and then pass --no-verify',
-    );
+  await checkContents(run, member);
   if (verify) await runVerifiers(run, 'server', member);
   const { commands } = target;
   if (target.test && found.bytesRead === undefined && !isClusterBackup(commands))

@@ -11,6 +11,7 @@ import { inOrder, stagesOf } from './order.ts';
 import { partsOf } from './parts.ts';
 import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
 import { applicationResult, omissionsOf, type RestoreResult } from './result.ts';
+import { checkCanSave } from './safety-copy.ts';
 import type { PlannedStep } from './steps.ts';
 
 export interface RestorePlan {
@@ -53,6 +54,10 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
   const request = await requestOf(context, options);
   const { stored, namespace, test } = request;
   const plans = await plansOf(context, request);
+  for (const { run, state, abandoned, undoSwap } of plans) {
+    const isFresh = abandoned?.decision !== 'resume' && undoSwap === undefined && state.replaced === undefined;
+    if (run.target.inPlace && isFresh) await checkCanSave(run);
+  }
   const steps = plans.map(({ abandoned, undoSwap, loading, starting }) => [
     ...(abandoned?.decision === 'roll-back' || undoSwap ? [UNDO] : []),
     ...loading,

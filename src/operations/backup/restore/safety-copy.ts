@@ -115,12 +115,18 @@ export async function canCopyFilesInstead(context: Context, { set, profile }: Wo
   return pods.length > 0;
 }
 
+const notSaved = (set: StatefulSet, cause: Error): OperationError =>
+  new OperationError(
+    `nothing was changed, because the running database could not be saved: ${cause.message}. To restore and keep only its files, stop it first: kubectl scale ${referenceTo(set)} -n ${set.metadata.namespace} --replicas=0`,
+    { cause },
+  );
+
 /** Takes a database-native backup if the database is running. @throws OperationError if the backup fails */
 export async function saveRunningDatabase(
   run: Run,
   set: StatefulSet,
 ): Promise<Pick<Replaced, 'databaseCopy' | 'filesSuffice'> & Omit<VolatileData, 'address'>> {
-  const { context, target } = run;
+  const { context } = run;
   const workload = await workloadOf(context, set);
   if (ownBackupOf(workload.profile) === undefined || !(await isUp(context, set))) return {};
   if (workload.profile?.clusterBackup?.partial) return {};
@@ -146,10 +152,7 @@ export async function saveRunningDatabase(
       );
       return {};
     }
-    throw new OperationError(
-      `nothing was changed, because the running database could not be saved: ${(error as Error).message}. To restore and keep only its files, stop it first: kubectl scale ${referenceTo(set)} -n ${target.namespace} --replicas=0`,
-      { cause: error },
-    );
+    throw notSaved(set, error as Error);
   }
 }
 
@@ -165,7 +168,10 @@ function mountsClaimsAt({ set, profile }: Workload, paths: readonly string[]): b
  * Whether the database keeps its data on claims. If the database cannot be queried for its data paths, the paths in the
  * backup are compared with the container's mounts instead.
  */
-async function keepsDataOnClaims({ context, target }: Run, workload: Workload): Promise<boolean> {
+async function keepsDataOnClaims(
+  { context, target }: Pick<Run, 'context' | 'target'>,
+  workload: Workload,
+): Promise<boolean> {
   const { set, profile } = workload;
   if (profile?.backup?.save === redisBackup.save || profile?.clusterBackup?.isInMemory) return false;
   const surveyed = async (): Promise<boolean> => {
@@ -191,6 +197,26 @@ export async function saveVolatileData(run: Run): Promise<VolatileData | undefin
   if (address === undefined) return undefined;
   context.warn(`the database as it ran before the stop is in ${address}`);
   return filesSuffice === 'never' ? { address, pod, staleReplicas } : { staleReplicas };
+}
+
+/**
+ * For a dry run: if the restore would back up the running database, checks that there is a leader to back up.
+ * @throws OperationError
+ */
+export async function checkCanSave(run: Omit<Run, 'journal'>): Promise<void> {
+  const { context, target, swaps } = run;
+  const set = await currentOf(context, target);
+  if (set === null || !(await isUp(context, set))) return;
+  const workload = await workloadOf(context, set);
+  const { profile } = workload;
+  if (ownBackupOf(profile) === undefined || profile?.clusterBackup?.partial) return;
+  if (swaps && (await keepsDataOnClaims(run, workload))) return;
+  if (!profile?.clusterBackup)
+    await openSource({ ...context, report() {} }, workload).catch((error: Error) => {
+      context.signal.throwIfAborted();
+      if (!(error instanceof OtherTopology)) throw notSaved(set, error);
+    });
+  context.warn('the running database is backed up before it stops. A dry run does not try that backup');
 }
 
 /**

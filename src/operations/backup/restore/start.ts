@@ -12,8 +12,10 @@ import { create } from '../created.ts';
 import { isPartner } from '../joint.ts';
 import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { warnOfRejectedPasswords } from '../passwords.ts';
 import { claimIn } from '../pods/claims.ts';
 import { until, untilPod } from '../pods/wait.ts';
+import { typed } from '../swap/stop.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
@@ -161,10 +163,12 @@ export async function startOthers(run: Run): Promise<void> {
       await client.create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
   const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
   const { replicas = 1 } = set.spec;
+  const live = await client.get<KubeObject>(sets, name);
+  // Before the scale-up, while the restored members are the only ones.
+  if (replicas > 0) await warnOfRejectedPasswords(context, { set: typed(live), profile: target.profile });
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
   // is still 1.
-  if (replicas > 1 && (await client.get<KubeObject>(sets, name)).spec.replicas === 1)
-    await client.patch(sets, name, 'merge', { spec: { replicas } });
+  if (replicas > 1 && live.spec.replicas === 1) await client.patch(sets, name, 'merge', { spec: { replicas } });
   await applyPolicy(context, target);
   await releaseFields(context, target, run.journal.state.token);
 }

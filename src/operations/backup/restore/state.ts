@@ -32,6 +32,8 @@ export interface RestoreState extends JournalState {
   readonly checks?: readonly Check[];
   /** The minimum counts that the database must report once it is running. They come from checking the loaded files. */
   readonly expected?: Readonly<Record<string, number>>;
+  /** True once the restored database has passed the `contents` check. */
+  readonly hasMatched?: boolean;
   readonly rtoSeconds?: number;
   /** For an in-place restore, the backup of the data that was replaced. */
   readonly safetyCopy?: string | undefined;

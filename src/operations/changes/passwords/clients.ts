@@ -1,6 +1,9 @@
 // Finds the other workloads in the namespace that use the password, and restarts the Deployments among them on request.
 import { CRON_JOBS, DAEMON_SETS, DEPLOYMENTS, JOBS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { ENGINES } from '../../accounts/engines.ts';
+import { accountsOf } from '../../accounts/find.ts';
+import { isSameKey, keyText, readSources } from '../../accounts/sources.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { referencesOf } from '../../base/facts/references.ts';
@@ -9,10 +12,7 @@ import { listed } from '../../base/text.ts';
 import { containerFor, type DataProfile, profileFor } from '../../members/index.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
-import { accountsOf } from './accounts.ts';
-import { ENGINES } from './engines.ts';
 import { type Rotation, readRecord } from './record.ts';
-import { isSameKey, keyText, readSources } from './sources.ts';
 
 const KINDS = {
   sts: STATEFUL_SETS,
@@ -73,7 +73,7 @@ export async function checkNoOtherDatabase(
     const { command, ports } = containerFor(set, profile) ?? {};
     const runsOnlyTools = kind === 'deployment' && command !== undefined && ports === undefined;
     if (runsOnlyTools) continue;
-    const accounts = accountsOf(set, profile, await readSources(run, [set]));
+    const accounts = accountsOf(set, profile, await readSources(run.context, run.options.namespace, [set]));
     if (namesKey || accounts.length === 0 || accounts.some((each) => isSameKey(each.secret, secret)))
       refuse(`${kind}/${name} is another database that is given ${keyText(secret)}. Give each a separate Secret first`);
   }

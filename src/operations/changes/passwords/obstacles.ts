@@ -1,13 +1,8 @@
 // Why a rotation must not begin, and what the user should know before it does.
 import { posix } from 'node:path';
 import type { KubeObject } from '../../../schema/object.ts';
-import { isOwnerMark } from '../../backup/owners.ts';
-import { withoutComments } from '../../base/facts/settings.ts';
-import type { Pod } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
-import type { Engine } from './engines.ts';
-import type { Rotation } from './record.ts';
-import { ACCEPTS, type Report } from './reports.ts';
+import type { Engine } from '../../accounts/engines.ts';
+import { ACCEPTS, type Report } from '../../accounts/reports.ts';
 import {
   decoded,
   holdersOf,
@@ -17,7 +12,12 @@ import {
   type Sources,
   settingOf,
   valuesIn,
-} from './sources.ts';
+} from '../../accounts/sources.ts';
+import { isOwnerMark } from '../../backup/owners.ts';
+import { withoutComments } from '../../base/facts/settings.ts';
+import type { Pod } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import type { Rotation } from './record.ts';
 
 const MAX_BYTES = 256;
 /** Matches the label and annotation keys of controllers that manage a Secret without setting an owner reference. */

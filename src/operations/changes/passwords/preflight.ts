@@ -1,15 +1,15 @@
 import type { KubeObject } from '../../../schema/object.ts';
+import { ENGINES } from '../../accounts/engines.ts';
+import { isSameKey, keyText, readSources } from '../../accounts/sources.ts';
 import { findJournal } from '../../backup/journal.ts';
 import { isPartlyReadOnly, whyNotWritable } from '../../members/health.ts';
 import { credentialsIn } from '../../members/index.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
-import { ENGINES } from './engines.ts';
 import { whyPodDepends, whySecretIsFixed, whyServersObject } from './obstacles.ts';
 import type { Rotation } from './record.ts';
 import { inspect } from './servers.ts';
-import { isSameKey, keyText, readSources } from './sources.ts';
 import { patchSecret, whyNotHealthy } from './steps.ts';
 
 export function refuseIf(reason: string | undefined): void {
@@ -47,7 +47,14 @@ export async function preflight(
   if (/[\n\0]/.test(rotation.old)) refuse(`${keyText(rotation.secret)} has more than one line`);
   for (const view of views) {
     const { set, namespace, name: workload } = view.snapshot.facts;
-    refuseIf(whyPodDepends(set.spec.template.spec, await readSources(run, [set]), rotation.secret, engine));
+    refuseIf(
+      whyPodDepends(
+        set.spec.template.spec,
+        await readSources(run.context, run.options.namespace, [set]),
+        rotation.secret,
+        engine,
+      ),
+    );
     refuseIf(whyBusy(view.snapshot)?.message);
     await checkPolicyLogin(run, rotation, view);
     for (const operation of ['change', 'restore'] as const)

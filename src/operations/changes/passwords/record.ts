@@ -2,10 +2,10 @@
 // change until the rotation has been verified. Unlike the change's journal, that Secret is kept after a failed run.
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import type { Account } from '../../accounts/find.ts';
+import { decoded, type SecretKey } from '../../accounts/sources.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { type Run, refuse } from '../change.ts';
-import type { Account } from './accounts.ts';
-import { decoded, type SecretKey } from './sources.ts';
 
 /**
  * The record of a password rotation. It is stored in users' clusters, so later Perdure releases must be able to read

@@ -1,5 +1,7 @@
 // Restarts the members that were started with the old password.
 import { PODS } from '../../../client/resources.ts';
+import { ENGINES } from '../../accounts/engines.ts';
+import { readSources } from '../../accounts/sources.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
@@ -10,11 +12,9 @@ import { planStops } from '../gate/evict.ts';
 import { downtimeOf, restartOrder } from '../gate/judge.ts';
 import { restart } from '../gate/restart.ts';
 import { hasPolicy, type View } from '../gate/view.ts';
-import { ENGINES } from './engines.ts';
 import { needsRestart } from './obstacles.ts';
 import { type Rotation, recordName } from './record.ts';
 import { inSet } from './servers.ts';
-import { readSources } from './sources.ts';
 import { expectInSecret } from './steps.ts';
 
 /**
@@ -37,7 +37,7 @@ export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeS
 async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boolean): Promise<Work> {
   const { snapshot } = view;
   const { name: setName, namespace, set, members } = snapshot.facts;
-  const sources = await readSources(run, [set, ...view.pods]);
+  const sources = await readSources(run.context, run.options.namespace, [set, ...view.pods]);
   const server = containerFor(set, snapshot.profile)?.name;
   const keys = [rotation.secret, ...rotation.urls.map((key) => ({ ...rotation.secret, key }))];
   const isStale = ({ pod }: Member): boolean =>

@@ -1,17 +1,16 @@
 // Runs the scripts of a rotation in the members' containers.
+
+import { ENGINES } from '../../accounts/engines.ts';
+import { parseReport, type Report } from '../../accounts/reports.ts';
+import { runScripts } from '../../accounts/script.ts';
 import { OperationError } from '../../base/context.ts';
 import type { Peer } from '../../databases/driver.ts';
-import { shell } from '../../databases/shell/script.ts';
 import { credentialsIn, memberTransport, runningOf } from '../../members/index.ts';
 import { openSession } from '../../members/session.ts';
 import type { Run } from '../change.ts';
 import { look, type View } from '../gate/view.ts';
-import { ENGINES } from './engines.ts';
 import type { Rotation } from './record.ts';
-import { parseReport, type Report } from './reports.ts';
-import REQUEST from './request.sh?raw' with { type: 'text' };
 
-const TIMEOUT_MS = 90_000;
 /**
  * This script prints the variables and files that do not hold the new password. It skips variables whose names are not
  * shell identifiers, because a shell may drop those from its environment.
@@ -61,20 +60,15 @@ async function serversIn({ context }: Run, rotation: Rotation, { snapshot, pods 
     },
     'action',
   );
-  const { scripts, hash } = ENGINES.get(rotation.profile)!;
-  const passwords = [rotation.old, rotation.new];
-  const input = [...passwords, hash ? passwords.map(hash).join(' ') : '', ''].join('\n');
-  const masked = (text: string): string =>
-    passwords.toSorted((a, b) => b.length - a.length).reduce((rest, each) => rest.replaceAll(each, '***'), text);
+  const engine = ENGINES.get(rotation.profile)!;
   return session.members.map((peer) => {
-    const shared = [rotation.user, peer.pod.status.podIP ?? '', `${rotation.isAdmin}`];
-    const exec = (body: readonly string[], verb: string, ...more: readonly string[]): Promise<string> =>
-      session
-        .exec(peer, shell([REQUEST, ...body], verb, ...shared, ...more), { input, timeoutMs: TIMEOUT_MS })
-        .catch(({ message }: Error) => Promise.reject(new ServerError(`${peer.name}: ${masked(message)}`)));
+    const exec = (scripts: readonly string[], verb: string, ...more: readonly string[]): Promise<string> =>
+      runScripts(session, peer, { ...engine, scripts }, rotation, [verb, ...more]).catch(({ message }: Error) =>
+        Promise.reject(new ServerError(message)),
+      );
     return {
       ...peer,
-      call: (verb) => exec(scripts, verb),
+      call: (verb) => exec(engine.scripts, verb),
       outdatedAmong: (holders) => exec([OUTDATED], 'outdated', ...holders),
     };
   });

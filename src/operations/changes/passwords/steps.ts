@@ -1,16 +1,16 @@
 // The steps of a password rotation. Each step first checks what is left to do, so every step can safely be repeated.
 import { rfc3339 } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { ENGINES } from '../../accounts/engines.ts';
+import { ACCEPTS, acceptsNew, parseReport } from '../../accounts/reports.ts';
+import { holdersOf, keyText, readSources, valuesIn } from '../../accounts/sources.ts';
 import { OperationError } from '../../base/context.ts';
 import type { Run } from '../change.ts';
 import { whyNotBack } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
-import { ENGINES } from './engines.ts';
 import { encoded, passwordIn, type Rotation, readSecret, recordName, secretsOf, updateRecord } from './record.ts';
-import { ACCEPTS, acceptsNew, parseReport } from './reports.ts';
 import { type Inspected, inspect, leaderHasChanged, ServerError, serversOf, viewsOf } from './servers.ts';
-import { holdersOf, keyText, readSources, valuesIn } from './sources.ts';
 import { rewrittenUrls } from './urls.ts';
 
 const asObstacle = (error: unknown) => (error instanceof ServerError ? error.message : Promise.reject(error));
@@ -114,7 +114,8 @@ export async function untilDelivered(run: Run, rotation: Rotation): Promise<void
     await expectInSecret(run, rotation, rotation.new);
     const servers = await serversOf(run, rotation);
     const sources = await readSources(
-      run,
+      run.context,
+      run.options.namespace,
       servers.map(({ pod }) => pod),
     );
     for (const { name, pod, container, outdatedAmong } of servers) {

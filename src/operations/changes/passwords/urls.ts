@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
+import { decoded } from '../../accounts/sources.ts';
 import type { Rotation } from './record.ts';
-import { decoded } from './sources.ts';
 
 /** Replaces the account's old password in the Secret's connection URLs. Returns only the changed entries. */
 export function rewrittenUrls(

@@ -1,10 +1,10 @@
 // For each database: how to change a password, and which environment variables pass the password to the official and
 // Bitnami images.
 import { createHash } from 'node:crypto';
-import { LOGIN as MONGODB_LOGIN, mongosh } from '../../databases/mongodb/client.ts';
-import { type Flavor, loginTo } from '../../databases/mysql/client.ts';
-import { LOGIN as POSTGRESQL_LOGIN } from '../../databases/postgresql/login.ts';
-import { LOGIN as REDIS_LOGIN } from '../../databases/redis/login.ts';
+import { LOGIN as MONGODB_LOGIN, mongosh } from '../databases/mongodb/client.ts';
+import { type Flavor, loginTo } from '../databases/mysql/client.ts';
+import { LOGIN as POSTGRESQL_LOGIN } from '../databases/postgresql/login.ts';
+import { LOGIN as REDIS_LOGIN } from '../databases/redis/login.ts';
 import MARIADB from './mariadb.sh?raw' with { type: 'text' };
 import MONGODB from './mongodb.js?raw' with { type: 'text' };
 import MYSQL from './mysql.sh?raw' with { type: 'text' };

@@ -1,11 +1,11 @@
 // Traces a container's variables and files back to the Secrets and ConfigMaps that they come from.
 import { posix } from 'node:path';
-import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
-import { referencesOf } from '../../base/facts/references.ts';
-import type { Container, Pod } from '../../base/observed.ts';
-import type { Run } from '../change.ts';
+import { CONFIG_MAPS, SECRETS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import type { Context } from '../base/context.ts';
+import { referencesOf } from '../base/facts/references.ts';
+import type { Container, Pod } from '../base/observed.ts';
 
 export interface SecretKey {
   readonly name: string;
@@ -31,15 +31,14 @@ export const keyText = ({ name, key }: SecretKey): string => `key ${key} of Secr
 export const decoded = ({ data = {} }: KubeObject): Record<string, string> =>
   Object.fromEntries(Object.entries<string>(data).map(([key, text]) => [key, Buffer.from(text, 'base64').toString()]));
 
-export async function readSources(
-  { context, options: { namespace } }: Run,
-  workloads: readonly object[],
-): Promise<Sources> {
+export async function readSources(context: Context, namespace: string, workloads: readonly object[]): Promise<Sources> {
   const sources = new Map<string, Record<string, string>>();
   for (const { kind, name } of (workloads as readonly KubeObject[]).flatMap(referencesOf)) {
     if (kind === 'ServiceAccount' || sources.has(`${kind}/${name}`)) continue;
     const target = { ...(kind === 'Secret' ? SECRETS : CONFIG_MAPS), namespace };
-    const object = await context.client.get<KubeObject>(target, name).catch(nullIfMissing);
+    const object = await context.client
+      .get<KubeObject>(target, name)
+      .catch((error: unknown) => (isStatus(error, 'NotFound') ? null : Promise.reject(error)));
     if (object !== null) sources.set(`${kind}/${name}`, kind === 'Secret' ? decoded(object) : (object.data ?? {}));
   }
   return sources;
