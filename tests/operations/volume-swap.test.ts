@@ -8,6 +8,7 @@ import {
   restore,
   useVolumes,
 } from '../../src/operations/index.ts';
+import { forbidden } from '../../src/schema/status.ts';
 import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
@@ -636,4 +637,17 @@ it('does not switch to a backup that was taken during an unfinished restore', as
   await cluster.advance(5000);
   await save();
   await expect(run(restore, inPlace())).rejects.toThrow('during an unfinished restore');
+});
+
+it('does not take an unreadable DataPolicy as evidence that no data was lost', async () => {
+  const denied = intercepted((call, _verb, [target]) =>
+    target.resource === 'datapolicies' ? Promise.reject(forbidden(target, 'db', 'denied')) : call(),
+  );
+  await install();
+  const { keptVolumes: name } = await run(restore, inPlace());
+  await ready();
+  await expect(run(releaseVolumes, { name }, denied)).rejects.toThrow(/may not read DataPolicies.*--force/);
+  const back = await run(useVolumes, { name }, denied);
+  await ready();
+  await expect(run(releaseVolumes, { name: back.kept })).rejects.toThrow('may have data');
 });

@@ -11,7 +11,7 @@ import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
-import { hasLostData } from './saved-history.ts';
+import { historyOf, recordsLoss } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
@@ -196,7 +196,9 @@ async function whyUnproven(
   if (member !== undefined && !isOutdated) return `has not been seen with ${member} healthy on its new volumes`;
   const current = await liveVersionOf(context, namespace, workload);
   if (current === null || (current.status?.readyReplicas ?? 0) < (current.spec.replicas || 1)) return 'is not Ready';
-  if (await hasLostData(context, current)) return 'has lost data';
+  const history = await historyOf(context, current);
+  if (history === null) return 'could not be checked for data loss (you may not read DataPolicies)';
+  if (recordsLoss(history)) return 'has lost data';
   if (await isReplacementGone(context, set)) return `no longer has the new volumes of ${member}`;
   const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
   return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)

@@ -9,6 +9,7 @@ import type { PolicyStatus } from '../base/data-policy.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { nullIfMissing, unlessForbidden } from './manifests.ts';
+import { isDeployment } from './workload.ts';
 
 type History = NonNullable<PolicyStatus['history']>;
 
@@ -49,10 +50,18 @@ export async function forgetHistory({ client }: Context, set: SetName): Promise<
   await client.delete(recordsOf(set), recordName(set)).catch(nullIfMissing);
 }
 
-/** Whether the workload's DataPolicy, or else a failed change, has recorded a loss of data. */
-export async function hasLostData(context: Context, workload: KubeObject): Promise<boolean> {
+/**
+ * The history that the workload's DataPolicy, or else a failed change, has recorded. Null if it is unknown, because the
+ * user may not read DataPolicies.
+ */
+export async function historyOf(context: Context, workload: KubeObject): Promise<History | null> {
+  if (isDeployment(workload)) return [];
   const { namespace = '', name = '' } = workload.metadata;
-  const policy = await readPolicyOf(context.client, namespace, name).catch(unlessForbidden);
-  const history = policy?.status?.history ?? (await readHistory(context, { namespace, name }));
-  return recordsLoss(history?.filter(({ setUid }) => setUid === lastingUid(workload)));
+  const ofPolicy = await readPolicyOf(context.client, namespace, name).then(
+    (policy) => policy?.status?.history,
+    unlessForbidden,
+  );
+  if (ofPolicy === null) return null;
+  const history = ofPolicy ?? (await readHistory(context, { namespace, name })) ?? [];
+  return history.filter(({ setUid }) => setUid === lastingUid(workload));
 }

@@ -12,7 +12,7 @@ import { leaderRecords } from '../leader-records.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
-import { hasLostData } from '../saved-history.ts';
+import { historyOf, recordsLoss } from '../saved-history.ts';
 import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
@@ -69,8 +69,13 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
-  // The workload's history ends with the swap. If it records a loss, mark the volumes that may hold the lost data.
-  const mayHaveMore = current !== null && (await hasLostData(context, current));
+  const history = current === null ? [] : await historyOf(context, current);
+  if (history === null)
+    context.warn(
+      'you may not read DataPolicies, so it is not known whether data was lost. Releasing the kept volumes will need --force',
+    );
+  // The workload's history ends with the swap. If it may record a loss, mark the volumes that may hold the lost data.
+  const mayHaveMore = history === null || recordsLoss(history);
   for (const kept of mayHaveMore ? await setsIn(context, namespace) : [])
     if (nameOf(kept.workload) === nameOf(workload) && kept.id !== incoming.id)
       await updateSet(context, { ...kept, mayHaveMore });
