@@ -865,6 +865,19 @@ describe('after a run that failed', () => {
     ]);
   });
 
+  const reinitialized = asPostgres((output, { metadata }) =>
+    metadata.name === 'db-0' ? output.replace('"identity":"db"', '"identity":"other"') : output,
+  );
+
+  it.each([1, 2])('old volumes are released only if the leader of %d members still has its data', async (replicas) => {
+    await install({ ...POSTGRES, replicas });
+    const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;
+    await expect(run(releaseVolumes, { name }, reinitialized)).rejects.toThrow(/may have lost data.*--force/);
+    const silent = asPostgres(() => Promise.reject(new Error('denied')));
+    await expect(run(releaseVolumes, { name }, silent)).rejects.toThrow(/could not be checked.*--force/);
+    expect((await run(releaseVolumes, { name }, asPostgres(String))).deleted).toHaveLength(1);
+  });
+
   it('a rebuild resumes only the same claims, and not days later', async () => {
     await install({ ...SLOW, ...LEDGER, ...WITH_LOGS, podManagementPolicy: 'Parallel' });
     const options = { member: '1', claims: ['data'] };

@@ -15,6 +15,7 @@ import { historyOf, recordsLoss } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
+import { whyDataInDoubt } from './swap/present-data.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
@@ -50,7 +51,7 @@ export interface UseVolumesOptions extends VolumesOptions {
 }
 
 export interface ReleaseVolumesOptions extends VolumesOptions {
-  /** Releases the kept volumes even if the workload is not Ready on its new volumes. */
+  /** Releases the kept volumes even if the workload is not Ready on its new volumes, or may have lost data. */
   readonly force?: boolean | undefined;
 }
 
@@ -203,7 +204,7 @@ async function whyUnproven(
   const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
   return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)
     ? 'or one of its claims is being deleted'
-    : undefined;
+    : whyDataInDoubt(context, typed(current), set.laterData ?? history);
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
@@ -222,8 +223,8 @@ export function releaseVolumes(
       throw new OperationError(
         `${options.name} may have data that ${workload} lacks. To delete it anyway, pass --force`,
       );
-    const doubt = await whyUnproven(context, set, abandoned);
-    if (doubt && !options.force)
+    const doubt = options.force ? undefined : await whyUnproven(context, set, abandoned);
+    if (doubt !== undefined)
       throw new OperationError(
         `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, pass --force`,
       );

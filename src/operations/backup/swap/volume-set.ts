@@ -5,6 +5,7 @@ import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { KnownData } from '../../base/member-facts.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { nameOf } from './objects.ts';
 
@@ -43,6 +44,8 @@ export interface VolumeSet {
   readonly mayHaveMore?: boolean | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
+  /** The data that the leaders had when `member` was first healthy on other volumes. */
+  readonly laterData?: readonly KnownData[] | undefined;
   /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
   readonly unreadyPod?: string | undefined;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */

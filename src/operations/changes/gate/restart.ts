@@ -68,8 +68,10 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
       throw new SecondLeader(`${name} has started as a second leader`);
     return why?.message ?? null;
   });
+  const laterData = run.journal.state.memory?.history;
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
-    if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
+    if (kept.member === name && !kept.isOutdated)
+      await updateSet(run.context, { ...kept, isOutdated: true, laterData });
 }
 
 /** Waits until a member is healthy and not in a crash loop. Use it for members that an earlier run restarted. */

@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest';
+import { doubtAbout } from './present-data.ts';
+
+const set = { metadata: { name: 'db', uid: 'uid' }, spec: {} };
+const leader = (items: number, shard: number) => ({
+  ...{ name: `db-${shard}`, shard: `${shard}`, role: 'leader', term: null, at: 0 },
+  identity: { known: true, value: { id: 'a', of: 'stream', items, empty: items === 0 } },
+});
+
+it.each([
+  ['an empty leader', [0], [], 'has an empty leader'],
+  ['a leader that was already empty', [0], [{ items: 0 }], undefined],
+  ['one empty shard', [0, 5], [], undefined],
+])('judges %s', (_, keys, earlier, doubt) => {
+  expect(doubtAbout(set, { members: keys.map(leader), verdicts: true }, earlier)).toBe(doubt);
+});
