@@ -1,5 +1,7 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
+import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import {
   backup,
   listKeptVolumes,
@@ -650,4 +652,33 @@ it('does not take an unreadable DataPolicy as evidence that no data was lost', a
   const back = await run(useVolumes, { name }, denied);
   await ready();
   await expect(run(releaseVolumes, { name: back.kept })).rejects.toThrow('may have data');
+});
+
+describe.each(['DataPolicy', 'ConfigMap'])('a loss that a %s records', (kind) => {
+  const status = async () => ({
+    history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, member: 'db-0', lost: { reason: 'LeaderRewound' } }],
+  });
+  const stored = async () =>
+    kind === 'DataPolicy'
+      ? (await get(DATA_POLICIES)).status
+      : JSON.parse((await get(CONFIG_MAPS, 'perdure-history-db')).data.status);
+
+  it('returns with the old volumes', async () => {
+    await install();
+    if (kind === 'DataPolicy') {
+      await cluster.apply(DATA_POLICY_CRD);
+      await cluster.apply({ apiVersion: 'perdure.dev/v1alpha1', kind, metadata: { name: 'db', namespace }, spec: {} });
+      await cluster.client.patch(here(DATA_POLICIES), 'db', 'merge', { status: await status() }, 'status');
+    } else {
+      const data = { status: JSON.stringify(await status()) };
+      await cluster.client.create(here(CONFIG_MAPS), { metadata: { name: 'perdure-history-db' }, data });
+    }
+    await expect(run(restore, inPlace(), failingAt('check'))).rejects.toThrow('planted');
+    await goBack();
+    expect([await inService(), await stored()]).toMatchObject([LATER, await status()]);
+    await run(restore, inPlace());
+    expect(await stored()).not.toMatchObject(await status());
+    await goBack();
+    expect([await inService(), await stored()]).toMatchObject([LATER, await status()]);
+  });
 });

@@ -5,7 +5,7 @@ import { parsedObject } from '../../base/json.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import type { PolicyStatus } from '../base/data-policy.ts';
+import { DATA_POLICIES, type PolicyStatus } from '../base/data-policy.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { nullIfMissing, unlessForbidden } from './manifests.ts';
@@ -64,4 +64,20 @@ export async function historyOf(context: Context, workload: KubeObject): Promise
   if (ofPolicy === null) return null;
   const history = ofPolicy ?? (await readHistory(context, { namespace, name })) ?? [];
   return history.filter(({ setUid }) => setUid === lastingUid(workload));
+}
+
+/** The records of a loss, including an accepted loss whose data other members may still have. */
+export const lossesIn = (history: History): History => history.filter(({ lost, survivors }) => lost ?? survivors);
+
+/** Adds the losses of a deleted workload to the history of `workload`, which has replaced it on the same volumes. */
+export async function restoreLosses(context: Context, workload: KubeObject, losses: History): Promise<void> {
+  const { namespace = '', name = '' } = workload.metadata;
+  const policy = await readPolicyOf(context.client, namespace, name);
+  const history = [
+    ...(policy?.status?.history ?? []).filter((each) => !losses.some(({ shard }) => shard === each.shard)),
+    ...losses.map((each) => ({ ...each, setUid: lastingUid(workload) ?? '' })),
+  ];
+  if (policy === null) return saveHistory(context, { namespace, name }, history);
+  const policies = { ...DATA_POLICIES, namespace };
+  await context.client.patch(policies, policy.metadata.name ?? '', 'merge', { status: { history } }, 'status');
 }

@@ -9,10 +9,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { nullIfMissing, unlessForbidden } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
-import { historyOf, recordsLoss } from '../saved-history.ts';
+import { historyOf, lossesIn, recordsLoss, restoreLosses } from '../saved-history.ts';
 import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
@@ -81,6 +81,7 @@ export async function recordOutgoing(
       await updateSet(context, { ...kept, mayHaveMore });
   const outgoing = {
     ...(mayHaveMore && { mayHaveMore }),
+    losses: lossesIn(history ?? []),
     ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
     ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
     objects: await liveCopiesOf(context, namespace, objects),
@@ -112,7 +113,10 @@ async function recordAgain(
   });
   const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
-  const set = { ...outgoing, workload, objects: [...latest.values()] };
+  const history = await historyOf(context, current);
+  const losses = history === null ? outgoing.losses : lossesIn(history);
+  const mayHaveMore = outgoing.mayHaveMore || history === null || recordsLoss(history);
+  const set = { ...outgoing, workload, losses, mayHaveMore, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
   const secret = secretOf(set);
   if (secret !== undefined) await putObject(context, namespace, secret);
@@ -245,6 +249,18 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
   return false;
 }
 
+/** Puts a volume set's losses on record again. Call it once its workload has been recreated. */
+async function recordLossesOf(context: Context, { namespace, workload, losses = [] }: VolumeSet): Promise<void> {
+  const current = losses.length === 0 ? null : await liveVersionOf(context, namespace, workload);
+  if (current === null) return;
+  await restoreLosses(context, current, losses).catch((error: unknown) => {
+    unlessForbidden(error);
+    context.warn(
+      `${nameOf(workload)} had lost data on these volumes, and you may not record that in its DataPolicy's status. Copy the members' files before any of them restarts`,
+    );
+  });
+}
+
 /**
  * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
  * hold the workload's lock.
@@ -272,6 +288,7 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     const started = incoming.workloadUid === undefined ? [] : [workload];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
       await putObject(context, namespace, each);
+    await recordLossesOf(context, incoming);
   }
   await forgetSet(context, incoming);
   if (!outgoing.isUnused) return outgoing;

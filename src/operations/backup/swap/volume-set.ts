@@ -42,6 +42,8 @@ export interface VolumeSet {
   readonly isRebuilt?: boolean;
   /** True if these volumes may hold data that the running database lacks. */
   readonly mayHaveMore?: boolean | undefined;
+  /** The data losses that were on record when these volumes left service. They apply again if the volumes return. */
+  readonly losses?: readonly KnownData[] | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
   /** The data that the leaders had when `member` was first healthy on other volumes. */
