@@ -682,3 +682,25 @@ describe.each(['DataPolicy', 'ConfigMap'])('a loss that a %s records', (kind) =>
     expect([await inService(), await stored()]).toMatchObject([LATER, await status()]);
   });
 });
+
+it('saves the spec of a workload that was recreated during an unfinished swap', async () => {
+  await install();
+  const { keptVolumes: name } = await run(restore, inPlace());
+  await ready();
+  const failing = intercepted((call, verb, [{ resource }]) =>
+    verb === 'create' && resource === 'statefulsets' ? Promise.reject(new Error('planted')) : call(),
+  );
+  await expect(run(useVolumes, { name }, failing)).rejects.toThrow('planted');
+  await applyAsHelm(workload({ minReadySeconds: 7 }));
+  const back = await run(useVolumes, { name });
+  expect(await inService()).toEqual(LATER);
+  expect(back.warnings.join()).toContain('was recreated');
+  const [, record, key] = /configmap (\S+) .*\{\.data\.(.+)\}/.exec(back.warnings.join());
+  expect(JSON.parse((await get(CONFIG_MAPS, record)).data[key]).spec).toMatchObject({
+    replicas: 2,
+    minReadySeconds: 7,
+  });
+  await run(useVolumes, { name: back.kept });
+  expect(await inService()).toEqual(SAVED);
+  await expectTidy();
+});

@@ -4,7 +4,7 @@
 import { deepEqual } from '../../../base/json.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
@@ -25,6 +25,7 @@ import {
   createSet,
   forgetSet,
   objectsOf,
+  recordName,
   type Swap,
   secretOf,
   setName,
@@ -123,6 +124,32 @@ async function recordAgain(
   return updateSet(context, set);
 }
 
+/** A workload's spec, without the fields that `stopWorkload` changes. */
+const lastingSpec = ({ spec }: KubeObject): object => ({
+  ...spec,
+  replicas: 0,
+  persistentVolumeClaimRetentionPolicy: null,
+});
+
+/**
+ * Saves the manifest of a workload that was recreated with another spec during the swap. That spec may suit either
+ * volume set, so it replaces neither recorded spec. It gets a separate key in the outgoing set's ConfigMap.
+ */
+async function saveIfRecreated(context: Context, { outgoing, incoming }: Swap, current: KubeObject): Promise<void> {
+  const { uid, generation } = current.metadata;
+  const isRecorded = [outgoing, incoming].some(({ workload }) =>
+    deepEqual(lastingSpec(workload), lastingSpec(current)),
+  );
+  if (uid === outgoing.workloadUid || isRecorded) return;
+  const { namespace } = outgoing;
+  const key = `recreated-${uid}-${generation}`;
+  const data = { [key]: JSON.stringify(detached(current)) };
+  await context.client.patch({ ...CONFIG_MAPS, namespace }, recordName(outgoing), 'merge', { data });
+  context.warn(
+    `${nameOf(current)} was recreated with another spec during the swap, which replaces it. Its manifest is saved for as long as ${setName(outgoing)} is kept: kubectl get configmap ${recordName(outgoing)} -n ${namespace} -o jsonpath='{.data.${key}}'`,
+  );
+}
+
 export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
   for (const binding of set.bindings) {
     const reason = await whyLost(context, set, binding);
@@ -158,7 +185,10 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   // soon as its pod stops.
   await retain(context, [...outgoing.bindings, ...inheritingRetain(incoming.bindings, outgoing.bindings)]);
   const current = await liveVersionOf(context, namespace, workload);
-  if (current !== null) await stopWorkload(context, namespace, current);
+  if (current !== null) {
+    await saveIfRecreated(context, swap, current);
+    await stopWorkload(context, namespace, current);
+  }
   outgoing = await refreshed(context, { incoming, outgoing });
   const bindings = [...incoming.bindings, ...parkedBindings(outgoing)];
   const names = [...bindings, ...outgoing.bindings, ...parkedBindings(incoming)].map(({ claim }) => nameOf(claim));
@@ -180,6 +210,7 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   const keepStopped = async (): Promise<void> => {
     const recreated = await liveVersionOf(context, namespace, workload);
     if (recreated === null) return;
+    await saveIfRecreated(context, swap, recreated);
     await stopWorkload(context, namespace, recreated);
     await deleteWorkload(context, namespace, recreated);
   };
