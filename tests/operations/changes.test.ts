@@ -2,12 +2,15 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { outputOf } from '../../bench/scenarios/operator/databases.ts';
+import { NO_EVENTS } from '../../src/client/events.ts';
+import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
 import { runChange } from '../../src/operations/changes/run.ts';
 import { cutOver } from '../../src/operations/changes/upgrade/postgresql/cut-over.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
+import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import {
   explain,
   listKeptVolumes,
@@ -21,7 +24,8 @@ import {
   upgrade,
   useVolumes,
 } from '../../src/operations/index.ts';
-import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
+import { END_OF_OUTPUT, memberTransport } from '../../src/operations/members/transport.ts';
+import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/index.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { crashLooping, intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -162,6 +166,25 @@ async function install(settings = {}) {
   await applyAsHelm(workload(settings));
   await ready();
   await write();
+}
+
+/** Runs a DataPolicy whose members respond through `members`. Returns `members`, with the policy's guard on evictions. */
+async function addPolicy(members) {
+  await cluster.apply(DATA_POLICY_CRD);
+  await add('perdure.dev/v1alpha1', 'DataPolicy', 'db', { spec: {} });
+  const guard = await cluster.operate(async (context) => {
+    const { client, clock } = context;
+    const common = { client, clock, transport: memberTransport(members(context).client, clock) };
+    await new DataPolicies({ ...common, informers: new InformerFactory(client, clock), events: NO_EVENTS }).start();
+    return new Guard(common);
+  });
+  await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status?.history?.length > 0);
+  return (context) =>
+    intercepted(async (call, _verb, [target, name, subresource, , options]) => {
+      if (subresource === 'eviction')
+        await guard.judge({ kind: 'evict', object: await context.client.get(target, name), user: 'user', ...options });
+      return call();
+    })(members(context));
 }
 
 async function expectWhole(members = Object.keys(acknowledged)) {
@@ -876,6 +899,20 @@ describe('after a run that failed', () => {
     const silent = asPostgres(() => Promise.reject(new Error('denied')));
     await expect(run(releaseVolumes, { name }, silent)).rejects.toThrow(/could not be checked.*--force/);
     expect((await run(releaseVolumes, { name }, asPostgres(String))).deleted).toHaveLength(1);
+  });
+
+  it("a member goes back under a DataPolicy's recorded loss, which ends that loss", async () => {
+    await install({ ...POSTGRES, replicas: 1 });
+    const guarded = await addPolicy(emptied);
+    await expect(run(move, { ...FAST, ...HURRIED }, guarded)).rejects.toThrow('accept its loss');
+    await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost !== undefined);
+    const [{ name }] = await run(listKeptVolumes);
+    await expect(run(useVolumes, { name }, guarded)).rejects.toThrow('--discard');
+    const { kept } = await run(useVolumes, { name, discard: true }, guarded);
+    expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
+    await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
+    expect((await get(DATA_POLICIES)).metadata.annotations ?? {}).toEqual({});
+    await expect(run(releaseVolumes, { name: kept }, guarded)).rejects.toThrow('may have data');
   });
 
   it('a rebuild resumes only the same claims, and not days later', async () => {
