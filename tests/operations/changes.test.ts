@@ -1008,6 +1008,15 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
   }
   const major = (options, context) => runChange(context, options, { operation: 'upgrade', command: 'upgrade', plan });
 
+  /** The converted volume set, if the cut-over is not committed but has given its volume to the member's claim. */
+  async function uncommittedInService() {
+    const records = await list(CONFIG_MAPS);
+    const set = records.map(({ data }) => JSON.parse(data.set ?? '{}')).find(({ isUnused }) => isUnused);
+    if (set === undefined || JSON.stringify(records).includes('isCommitted')) return [];
+    const { spec } = await cluster.client.get(VOLUMES, set.bindings[0].volume.name);
+    return spec.claimRef.name === 'data-db-0' ? [`db-${set.id}`] : [];
+  }
+
   it('is finished by a second run after a kill at any write', async () => {
     let count = 0;
     for (let wasKilled = true; wasKilled; ) {
@@ -1015,11 +1024,14 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       wasKilled = await run(killed(++count, major));
       await cluster.advance(20_000);
       await write();
-      await run(major);
+      const converted = await uncommittedInService();
+      const { keptVolumes } = await run(major);
       await expectWhole();
-      // The killed run's converted volumes are kept too, if they already had their in-service names.
-      const old = (await run(listKeptVolumes)).filter(({ name }) => name.endsWith('-old'));
-      expect(old, `write ${count}`).toMatchObject([{ state: 'Kept' }]);
+      // If the first run had deleted its journal, the second run does not name the old volumes.
+      const [old = expect.stringMatching(/-old$/)] = keptVolumes;
+      expect(await run(listKeptVolumes), `write ${count}`).toMatchObject(
+        [...converted, old].map((name) => ({ name, state: 'Kept' })),
+      );
       await expectTidy();
       await expectApplies(NEW);
     }
@@ -1033,7 +1045,12 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       (verb, [{ resource }]) => verb === 'delete' && resource === 'statefulsets',
       () => [disks[volumeName]++, acknowledged['db-0']++],
     );
-    await expect(run(major, {}, lateWrite)).rejects.toThrow('while it was stopped');
+    const messages = [];
+    const listening = (context) => ({ ...lateWrite(context), onProgress: ({ message }) => messages.push(message) });
+    await expect(run(major, {}, listening)).rejects.toThrow('while it was stopped');
+    const kept = await run(listKeptVolumes);
+    expect(kept).toMatchObject([{ name: expect.stringMatching(/-new$/) }]);
+    expect(messages.join()).toContain(`perdure volumes release ${kept[0].name}`);
     await expectWhole();
     await expectTidy();
     await expectApplies(OLD);

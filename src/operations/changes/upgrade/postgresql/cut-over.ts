@@ -9,7 +9,15 @@ import { bindingOf } from '../../../backup/swap/bindings.ts';
 import { detached, liveVersionOf, nameOf, putObject } from '../../../backup/swap/objects.ts';
 import { stopWorkload, typed } from '../../../backup/swap/stop.ts';
 import { newSetId, recordOutgoing, releaseSet, swapVolumes, useSet } from '../../../backup/swap/swap.ts';
-import { createSet, forgetSet, parkedName, setName, setsIn, type VolumeSet } from '../../../backup/swap/volume-set.ts';
+import {
+  commandFor,
+  createSet,
+  forgetSet,
+  parkedName,
+  setName,
+  setsIn,
+  type VolumeSet,
+} from '../../../backup/swap/volume-set.ts';
 import { Movers } from '../../../backup/volumes/mover.ts';
 import { VOLUMES } from '../../../backup/volumes/mover-pod.ts';
 import { OperationError } from '../../../base/context.ts';
@@ -133,9 +141,14 @@ export async function settleCutOver({ context, options: { namespace, name }, jou
   } else if (incoming !== undefined) {
     for (const pod of created.filter(({ target }) => target.resource === 'pods'))
       if (await deleteIfMarked(context, pod, token)) await untilGone(context, pod.target, pod.name);
-    if (outgoing !== undefined) await useSet(context, outgoing, incoming.reason);
+    let kept: VolumeSet | undefined;
+    if (outgoing !== undefined) kept = await useSet(context, outgoing, incoming.reason);
     else if (incoming.isUnused) await releaseSet(context, incoming);
-    context.warn(`the upgrade is undone: sts/${name} has its former image and volumes`);
+    else kept = incoming;
+    const hint = kept
+      ? `. The converted volumes are kept as ${setName(kept)}, because a pod may have written to them. To delete them: ${commandFor('release', kept)}`
+      : '';
+    context.warn(`the upgrade is undone: sts/${name} has its former image and volumes${hint}`);
   }
   await journal.save({ cutOver: undefined });
 }
