@@ -25,6 +25,7 @@ const SIMPLIFIED = PROFILES.filter(({ name }) => ['postgresql', 'mysql', 'redis'
     votes: false,
     observe: [],
     driver: { observe },
+    reports: ['identity', 'link'],
   }),
 );
 
@@ -42,6 +43,7 @@ let database: {
   upstream: string;
   readsFile: boolean;
   down?: string;
+  isReconnecting?: boolean;
   extra?: string;
   ignores?: string;
 };
@@ -76,7 +78,12 @@ async function answer(client, name: string, command: string[], input: string[]):
   const [account, leads, { image }] = [accountOn(pod), name === 'db-0', database];
   if (command.includes('status')) {
     if (!account.accepted.includes(input[1] ?? given)) throw new Error('access denied');
-    return JSON.stringify({ role: leads ? 'leader' : 'follower', term: 1, received: 9, applied: 9 });
+    const isSynced = leads || !database.isReconnecting;
+    return JSON.stringify({
+      ...{ role: leads ? 'leader' : 'follower', term: 1, received: 9, applied: 9 },
+      identity: image === 'redis' ? { id: isSynced ? 'shared' : 'own', of: 'stream' } : null,
+      link: image === 'redis' ? { receiving: isSynced, applying: isSynced } : null,
+    });
   }
   const [old, next] = input;
   const outcome = (password: string) => (account.accepted.includes(password) ? 'accepted' : 'rejected');
@@ -370,4 +377,32 @@ it('restarts no member whose settings cannot be read', async () => {
       : call(),
   );
   await expect(run({}, rotate, unreadable)).rejects.toThrow(/nothing was changed.*keeps its settings/);
+});
+
+describe('a resumed rotation with a disconnected Redis replica', () => {
+  /** The replica has synced 15 s after the first query. */
+  const reconnecting = (context) =>
+    intercepted((call, verb) => {
+      if (verb === 'exec') context.clock.setTimer(15_000, () => Object.assign(database, { isReconnecting: false }));
+      return call();
+    })(context);
+
+  it.each([
+    ['before any member has the password', killed(3, rotate)],
+    ['after the master has the password', killedInDatabase(1, rotate)],
+  ])('waits for it %s', async (_, interrupted) => {
+    await install({ image: 'redis' });
+    await run({}, interrupted);
+    expect(await names(SECRETS)).toHaveLength(2);
+    database.isReconnecting = true;
+    await run({}, rotate, reconnecting);
+    await expectRotated();
+  });
+
+  it('is refused if it does not reconnect', async () => {
+    await install({ image: 'redis' });
+    await run({}, killed(3, rotate));
+    database.isReconnecting = true;
+    await expect(run()).rejects.toThrow(/nothing was changed.*holds different data/);
+  });
 });

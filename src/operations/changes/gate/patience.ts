@@ -1,22 +1,35 @@
 import { pause } from '../../base/context.ts';
+import { isDisconnected } from '../../members/health.ts';
 import { allMembers } from '../../policy/sets.ts';
 import type { Run } from '../change.ts';
 import { whyNotBack } from './judge.ts';
 import { look, type View } from './view.ts';
 
 const RETRIES = 4;
+/** By default, a Redis master waits 5 s before it even starts a full sync. */
+const RESYNC_RETRIES = 30;
 const RETRY_MS = 1000;
 
 const isHealthy = ({ snapshot }: View): boolean =>
   allMembers(snapshot).every((member) => whyNotBack(member, snapshot) === null);
 
 /**
- * If a member is unhealthy, checks the database's health again, up to RETRIES times. Returns the latest view. Replicas
+ * Whether a replica may be reconnecting after a restart. If its identity is a replication stream, as in Redis, it seems
+ * to hold different data than its leader until it has synced.
+ */
+const mayBeResyncing = ({ snapshot: { data } }: View): boolean =>
+  (data?.members ?? []).some(
+    (each) => isDisconnected(each) && each.identity?.known && each.identity.value.of === 'stream',
+  );
+
+/**
+ * If a member is unhealthy, checks the database's health again for a short while. Returns the latest view. Replicas
  * under load often lag for a moment, and that must not make a day-two change fail.
  */
 export async function rereadIfUnhealthy(run: Run, first: View): Promise<View> {
   let view = first;
-  for (let retries = 0; retries < RETRIES && !isHealthy(view); retries++) {
+  for (let retries = 0, limit = RETRIES; retries < limit && !isHealthy(view); retries++) {
+    if (mayBeResyncing(view)) limit = RESYNC_RETRIES;
     await pause(run.context, RETRY_MS);
     view = await look(run);
   }
