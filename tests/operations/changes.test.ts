@@ -915,6 +915,27 @@ describe('after a run that failed', () => {
     await expect(run(releaseVolumes, { name: kept }, guarded)).rejects.toThrow('may have data');
   });
 
+  it('a recreation that left two leaders says how to undo it', async () => {
+    await install(POSTGRES);
+    const split = asPostgres((output, { metadata }) =>
+      metadata.annotations?.leads ? output.replace('"follower"', '"leader"') : output,
+    );
+    const manifest = workload({ ...POSTGRES, annotations: { leads: 'true' }, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest }, split)).rejects.toThrow(/second leader.*kubectl edit sts\/db/);
+    const undo = () => run(recreate, { manifest: workload(POSTGRES) }, split);
+    await expect(undo()).rejects.toThrow(/nothing was changed.*kubectl edit sts\/db/);
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'json', [
+      { op: 'remove', path: '/spec/template/metadata/annotations' },
+    ]);
+    await cluster.client.delete(here(PODS), 'db-1');
+    await cluster.advance(60_000);
+    await undo();
+    expect((await get(STATEFUL_SETS)).spec).toMatchObject({
+      podManagementPolicy: 'OrderedReady',
+      updateStrategy: { type: 'RollingUpdate' },
+    });
+  });
+
   it('a rebuild resumes only the same claims, and not days later', async () => {
     await install({ ...SLOW, ...LEDGER, ...WITH_LOGS, podManagementPolicy: 'Parallel' });
     const options = { member: '1', claims: ['data'] };

@@ -6,13 +6,15 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { detached, restoreManagers } from '../../backup/swap/objects.ts';
 import { typed } from '../../backup/swap/stop.ts';
+import { OperationError } from '../../base/context.ts';
 import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
+import { whySplit } from '../../members/health.ts';
 import { inSequence, type Run, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { restartOrder } from '../gate/judge.ts';
-import { restart } from '../gate/restart.ts';
+import { restart, SecondLeader } from '../gate/restart.ts';
 import { look, type View } from '../gate/view.ts';
 import { hasOtherService, lacksClaims, RECREATING_ANNOTATION, restartingChanges } from './compare.ts';
 import { labelPatch, templateOfPod } from './pod-template.ts';
@@ -54,6 +56,12 @@ export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<voi
   await restoreManagers(context, namespace, detached(before));
 }
 
+/** Adds the steps that remove a second leader. They assume `OnDelete`, under which editing the template restarts no pod. */
+const withSplitAdvice = ({ message }: Error, { options: { name, namespace } }: Run): OperationError =>
+  new OperationError(
+    `${message}. Save any writes that only the second leader has, and make it a replica again. If the pod template made it a leader, correct that with "kubectl edit sts/${name} -n ${namespace}", and delete its pod. Then run the command again with the old manifest`,
+  );
+
 /**
  * Plans the restarts and label changes that bring the pods up to date. The steps run under the `OnDelete` update
  * strategy, so that the StatefulSet controller cannot restart pods without the safety checks.
@@ -81,7 +89,7 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
           within.context.warn(
             'the update strategy stays OnDelete, so that no other member restarts. Run the command again, with this manifest or the old one',
           );
-          throw error;
+          throw error instanceof SecondLeader ? withSplitAdvice(error, within) : error;
         }),
     }),
   );
@@ -91,5 +99,9 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       description: `relabel ${listed(relabelled.map(({ name }) => name))}, without a restart`,
       run: (within) => relabel(within, relabelled),
     });
-  return inSequence(await planStops(run, view, ordered, { set: typed(wanted) }), { steps });
+  const stops = await planStops(run, view, ordered, { set: typed(wanted) }).catch((error: unknown) => {
+    const isSplit = snapshot.data !== null && whySplit(snapshot.data) !== null;
+    throw error instanceof OperationError && isSplit && snapshot.facts.onDelete ? withSplitAdvice(error, run) : error;
+  });
+  return inSequence(stops, { steps });
 }
