@@ -936,6 +936,24 @@ describe('after a run that failed', () => {
     });
   });
 
+  it('a recreation that broke a member is refused under a DataPolicy, but can be undone', async () => {
+    await install(POSTGRES);
+    const crashes = 'simulate.perdure.dev/crash-loop';
+    const guarded = await addPolicy(
+      asPostgres((output, { metadata }) =>
+        metadata.annotations?.[crashes] ? Promise.reject(new Error('container not found')) : output,
+      ),
+    );
+    const manifest = workload({ ...POSTGRES, annotations: { [crashes]: 'true' }, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest }, guarded)).rejects.toThrow('db-1 keeps crashing');
+    await cluster.advance(10_000);
+    await expect(run(recreate, { manifest, ...HURRIED }, guarded)).rejects.toThrow(
+      /nothing was changed.*db-1 keeps crashing/,
+    );
+    const { restarts } = await run(recreate, { manifest: workload(POSTGRES) }, guarded);
+    expect(restarts).toMatchObject([{ member: 'db-1' }]);
+  });
+
   it('a rebuild resumes only the same claims, and not days later', async () => {
     await install({ ...SLOW, ...LEDGER, ...WITH_LOGS, podManagementPolicy: 'Parallel' });
     const options = { member: '1', claims: ['data'] };

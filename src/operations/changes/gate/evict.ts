@@ -6,9 +6,11 @@ import { nullIfMissing } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { OperationError, pause } from '../../base/context.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
+import { crashed } from '../../base/facts/followers.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import { refusalReason } from '../../policy/refusal.ts';
+import { allMembers } from '../../policy/sets.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
@@ -22,7 +24,7 @@ const MAX_SWITCHOVERS = 3;
 const PLANNING_TRIES = 3;
 const RETRY_MS = 1000;
 /** Refusal reasons that clear without intervention. */
-const PASSING = ['PreparingToStop', 'SwitchoverPending', 'PermitInUse', 'ActionInProgress', 'ChangingTooFast'];
+const PASSING = ['PreparingToStop', 'SwitchoverPending', 'ActionInProgress', 'ChangingTooFast'];
 
 export interface Gate {
   /** Only a repair has its own judge. Default: `judgeRestart`. */
@@ -68,12 +70,22 @@ function evict(
   );
 }
 
+/** Returns a message if the member with the DataPolicy's permit is in a crash loop, and so will not release it. */
+function whyPermitIsStuck({ snapshot }: View): string | null {
+  const holder = allMembers(snapshot).find(({ name }) => name === snapshot.status.permit?.member);
+  return holder !== undefined && crashed(holder)
+    ? `${holder.name} keeps crashing. See: perdure why pod/${holder.name} -n ${snapshot.facts.namespace}`
+    : null;
+}
+
 async function obstacleTo(run: Run, view: View, name: string, { judge = usualJudge(run), answers = [] }: Gate) {
   const member = memberIn(view, name);
   const verdict = judge(member, view.snapshot);
   const why = verdict.kind === 'refused' ? verdict.why : await evict(run, member.pod!, true);
   const isAnswered = verdict.kind !== 'refused' && answers.includes(why?.reason ?? '');
-  return why === null || isAnswered || PASSING.includes(why.reason) ? null : why.message;
+  if (why === null || isAnswered) return null;
+  if (why.reason === 'PermitInUse') return whyPermitIsStuck(view);
+  return PASSING.includes(why.reason) ? null : why.message;
 }
 
 /**
