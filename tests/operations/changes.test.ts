@@ -2,12 +2,15 @@
 
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { outputOf } from '../../bench/scenarios/operator/databases.ts';
+import { NO_EVENTS } from '../../src/client/events.ts';
+import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
 import { runChange } from '../../src/operations/changes/run.ts';
 import { cutOver } from '../../src/operations/changes/upgrade/postgresql/cut-over.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
+import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import {
   explain,
   listKeptVolumes,
@@ -21,7 +24,8 @@ import {
   upgrade,
   useVolumes,
 } from '../../src/operations/index.ts';
-import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
+import { END_OF_OUTPUT, memberTransport } from '../../src/operations/members/transport.ts';
+import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/index.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { crashLooping, intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -162,6 +166,25 @@ async function install(settings = {}) {
   await applyAsHelm(workload(settings));
   await ready();
   await write();
+}
+
+/** Runs a DataPolicy whose members respond through `members`. Returns `members`, with the policy's guard on evictions. */
+async function addPolicy(members) {
+  await cluster.apply(DATA_POLICY_CRD);
+  await add('perdure.dev/v1alpha1', 'DataPolicy', 'db', { spec: {} });
+  const guard = await cluster.operate(async (context) => {
+    const { client, clock } = context;
+    const common = { client, clock, transport: memberTransport(members(context).client, clock) };
+    await new DataPolicies({ ...common, informers: new InformerFactory(client, clock), events: NO_EVENTS }).start();
+    return new Guard(common);
+  });
+  await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status?.history?.length > 0);
+  return (context) =>
+    intercepted(async (call, _verb, [target, name, subresource, , options]) => {
+      if (subresource === 'eviction')
+        await guard.judge({ kind: 'evict', object: await context.client.get(target, name), user: 'user', ...options });
+      return call();
+    })(members(context));
 }
 
 async function expectWhole(members = Object.keys(acknowledged)) {
@@ -865,6 +888,72 @@ describe('after a run that failed', () => {
     ]);
   });
 
+  const reinitialized = asPostgres((output, { metadata }) =>
+    metadata.name === 'db-0' ? output.replace('"identity":"db"', '"identity":"other"') : output,
+  );
+
+  it.each([1, 2])('old volumes are released only if the leader of %d members still has its data', async (replicas) => {
+    await install({ ...POSTGRES, replicas });
+    const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;
+    await expect(run(releaseVolumes, { name }, reinitialized)).rejects.toThrow(/may have lost data.*--force/);
+    const silent = asPostgres(() => Promise.reject(new Error('denied')));
+    await expect(run(releaseVolumes, { name }, silent)).rejects.toThrow(/could not be checked.*--force/);
+    expect((await run(releaseVolumes, { name }, asPostgres(String))).deleted).toHaveLength(1);
+  });
+
+  it("a member goes back under a DataPolicy's recorded loss, which ends that loss", async () => {
+    await install({ ...POSTGRES, replicas: 1 });
+    const guarded = await addPolicy(emptied);
+    await expect(run(move, { ...FAST, ...HURRIED }, guarded)).rejects.toThrow('accept its loss');
+    await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost !== undefined);
+    const [{ name }] = await run(listKeptVolumes);
+    await expect(run(useVolumes, { name }, guarded)).rejects.toThrow('--discard');
+    const { kept } = await run(useVolumes, { name, discard: true }, guarded);
+    expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
+    await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
+    expect((await get(DATA_POLICIES)).metadata.annotations ?? {}).toEqual({});
+    await expect(run(releaseVolumes, { name: kept }, guarded)).rejects.toThrow('may have data');
+  });
+
+  it('a recreation that left two leaders says how to undo it', async () => {
+    await install(POSTGRES);
+    const split = asPostgres((output, { metadata }) =>
+      metadata.annotations?.leads ? output.replace('"follower"', '"leader"') : output,
+    );
+    const manifest = workload({ ...POSTGRES, annotations: { leads: 'true' }, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest }, split)).rejects.toThrow(/second leader.*kubectl edit sts\/db/);
+    const undo = () => run(recreate, { manifest: workload(POSTGRES) }, split);
+    await expect(undo()).rejects.toThrow(/nothing was changed.*kubectl edit sts\/db/);
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'json', [
+      { op: 'remove', path: '/spec/template/metadata/annotations' },
+    ]);
+    await cluster.client.delete(here(PODS), 'db-1');
+    await cluster.advance(60_000);
+    await undo();
+    expect((await get(STATEFUL_SETS)).spec).toMatchObject({
+      podManagementPolicy: 'OrderedReady',
+      updateStrategy: { type: 'RollingUpdate' },
+    });
+  });
+
+  it('a recreation that broke a member is refused under a DataPolicy, but can be undone', async () => {
+    await install(POSTGRES);
+    const crashes = 'simulate.perdure.dev/crash-loop';
+    const guarded = await addPolicy(
+      asPostgres((output, { metadata }) =>
+        metadata.annotations?.[crashes] ? Promise.reject(new Error('container not found')) : output,
+      ),
+    );
+    const manifest = workload({ ...POSTGRES, annotations: { [crashes]: 'true' }, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest }, guarded)).rejects.toThrow('db-1 keeps crashing');
+    await cluster.advance(10_000);
+    await expect(run(recreate, { manifest, ...HURRIED }, guarded)).rejects.toThrow(
+      /nothing was changed.*db-1 keeps crashing/,
+    );
+    const { restarts } = await run(recreate, { manifest: workload(POSTGRES) }, guarded);
+    expect(restarts).toMatchObject([{ member: 'db-1' }]);
+  });
+
   it('a rebuild resumes only the same claims, and not days later', async () => {
     await install({ ...SLOW, ...LEDGER, ...WITH_LOGS, podManagementPolicy: 'Parallel' });
     const options = { member: '1', claims: ['data'] };
@@ -958,6 +1047,15 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
   }
   const major = (options, context) => runChange(context, options, { operation: 'upgrade', command: 'upgrade', plan });
 
+  /** The converted volume set, if the cut-over is not committed but has given its volume to the member's claim. */
+  async function uncommittedInService() {
+    const records = await list(CONFIG_MAPS);
+    const set = records.map(({ data }) => JSON.parse(data.set ?? '{}')).find(({ isUnused }) => isUnused);
+    if (set === undefined || JSON.stringify(records).includes('isCommitted')) return [];
+    const { spec } = await cluster.client.get(VOLUMES, set.bindings[0].volume.name);
+    return spec.claimRef.name === 'data-db-0' ? [`db-${set.id}`] : [];
+  }
+
   it('is finished by a second run after a kill at any write', async () => {
     let count = 0;
     for (let wasKilled = true; wasKilled; ) {
@@ -965,11 +1063,14 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       wasKilled = await run(killed(++count, major));
       await cluster.advance(20_000);
       await write();
-      await run(major);
+      const converted = await uncommittedInService();
+      const { keptVolumes } = await run(major);
       await expectWhole();
-      // The killed run's converted volumes are kept too, if they already had their in-service names.
-      const old = (await run(listKeptVolumes)).filter(({ name }) => name.endsWith('-old'));
-      expect(old, `write ${count}`).toMatchObject([{ state: 'Kept' }]);
+      // If the first run had deleted its journal, the second run does not name the old volumes.
+      const [old = expect.stringMatching(/-old$/)] = keptVolumes;
+      expect(await run(listKeptVolumes), `write ${count}`).toMatchObject(
+        [...converted, old].map((name) => ({ name, state: 'Kept' })),
+      );
       await expectTidy();
       await expectApplies(NEW);
     }
@@ -983,7 +1084,12 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       (verb, [{ resource }]) => verb === 'delete' && resource === 'statefulsets',
       () => [disks[volumeName]++, acknowledged['db-0']++],
     );
-    await expect(run(major, {}, lateWrite)).rejects.toThrow('while it was stopped');
+    const messages = [];
+    const listening = (context) => ({ ...lateWrite(context), onProgress: ({ message }) => messages.push(message) });
+    await expect(run(major, {}, listening)).rejects.toThrow('while it was stopped');
+    const kept = await run(listKeptVolumes);
+    expect(kept).toMatchObject([{ name: expect.stringMatching(/-new$/) }]);
+    expect(messages.join()).toContain(`perdure volumes release ${kept[0].name}`);
     await expectWhole();
     await expectTidy();
     await expectApplies(OLD);

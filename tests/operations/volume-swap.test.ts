@@ -1,5 +1,7 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
+import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import {
   backup,
   listKeptVolumes,
@@ -8,6 +10,7 @@ import {
   restore,
   useVolumes,
 } from '../../src/operations/index.ts';
+import { forbidden } from '../../src/schema/status.ts';
 import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
@@ -636,4 +639,68 @@ it('does not switch to a backup that was taken during an unfinished restore', as
   await cluster.advance(5000);
   await save();
   await expect(run(restore, inPlace())).rejects.toThrow('during an unfinished restore');
+});
+
+it('does not take an unreadable DataPolicy as evidence that no data was lost', async () => {
+  const denied = intercepted((call, _verb, [target]) =>
+    target.resource === 'datapolicies' ? Promise.reject(forbidden(target, 'db', 'denied')) : call(),
+  );
+  await install();
+  const { keptVolumes: name } = await run(restore, inPlace());
+  await ready();
+  await expect(run(releaseVolumes, { name }, denied)).rejects.toThrow(/may not read DataPolicies.*--force/);
+  const back = await run(useVolumes, { name }, denied);
+  await ready();
+  await expect(run(releaseVolumes, { name: back.kept })).rejects.toThrow('may have data');
+});
+
+describe.each(['DataPolicy', 'ConfigMap'])('a loss that a %s records', (kind) => {
+  const status = async () => ({
+    history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, member: 'db-0', lost: { reason: 'LeaderRewound' } }],
+  });
+  const stored = async () =>
+    kind === 'DataPolicy'
+      ? (await get(DATA_POLICIES)).status
+      : JSON.parse((await get(CONFIG_MAPS, 'perdure-history-db')).data.status);
+
+  it('returns with the old volumes', async () => {
+    await install();
+    if (kind === 'DataPolicy') {
+      await cluster.apply(DATA_POLICY_CRD);
+      await cluster.apply({ apiVersion: 'perdure.dev/v1alpha1', kind, metadata: { name: 'db', namespace }, spec: {} });
+      await cluster.client.patch(here(DATA_POLICIES), 'db', 'merge', { status: await status() }, 'status');
+    } else {
+      const data = { status: JSON.stringify(await status()) };
+      await cluster.client.create(here(CONFIG_MAPS), { metadata: { name: 'perdure-history-db' }, data });
+    }
+    await expect(run(restore, inPlace(), failingAt('check'))).rejects.toThrow('planted');
+    await goBack();
+    expect([await inService(), await stored()]).toMatchObject([LATER, await status()]);
+    await run(restore, inPlace());
+    expect(await stored()).not.toMatchObject(await status());
+    await goBack();
+    expect([await inService(), await stored()]).toMatchObject([LATER, await status()]);
+  });
+});
+
+it('saves the spec of a workload that was recreated during an unfinished swap', async () => {
+  await install();
+  const { keptVolumes: name } = await run(restore, inPlace());
+  await ready();
+  const failing = intercepted((call, verb, [{ resource }]) =>
+    verb === 'create' && resource === 'statefulsets' ? Promise.reject(new Error('planted')) : call(),
+  );
+  await expect(run(useVolumes, { name }, failing)).rejects.toThrow('planted');
+  await applyAsHelm(workload({ minReadySeconds: 7 }));
+  const back = await run(useVolumes, { name });
+  expect(await inService()).toEqual(LATER);
+  expect(back.warnings.join()).toContain('was recreated');
+  const [, record, key] = /configmap (\S+) .*\{\.data\.(.+)\}/.exec(back.warnings.join());
+  expect(JSON.parse((await get(CONFIG_MAPS, record)).data[key]).spec).toMatchObject({
+    replicas: 2,
+    minReadySeconds: 7,
+  });
+  await run(useVolumes, { name: back.kept });
+  expect(await inService()).toEqual(SAVED);
+  await expectTidy();
 });

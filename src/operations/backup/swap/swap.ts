@@ -4,15 +4,15 @@
 import { deepEqual } from '../../../base/json.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { nullIfMissing, unlessForbidden } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
-import { hasLostData } from '../saved-history.ts';
+import { historyOf, lossesIn, recordsLoss, restoreLosses } from '../saved-history.ts';
 import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
@@ -25,6 +25,7 @@ import {
   createSet,
   forgetSet,
   objectsOf,
+  recordName,
   type Swap,
   secretOf,
   setName,
@@ -69,13 +70,19 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
-  // The workload's history ends with the swap. If it records a loss, mark the volumes that may hold the lost data.
-  const mayHaveMore = current !== null && (await hasLostData(context, current));
+  const history = current === null ? [] : await historyOf(context, current);
+  if (history === null)
+    context.warn(
+      'you may not read DataPolicies, so it is not known whether data was lost. Releasing the kept volumes will need --force',
+    );
+  // The workload's history ends with the swap. If it may record a loss, mark the volumes that may hold the lost data.
+  const mayHaveMore = history === null || recordsLoss(history);
   for (const kept of mayHaveMore ? await setsIn(context, namespace) : [])
     if (nameOf(kept.workload) === nameOf(workload) && kept.id !== incoming.id)
       await updateSet(context, { ...kept, mayHaveMore });
   const outgoing = {
     ...(mayHaveMore && { mayHaveMore }),
+    losses: lossesIn(history ?? []),
     ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
     ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
     objects: await liveCopiesOf(context, namespace, objects),
@@ -107,11 +114,40 @@ async function recordAgain(
   });
   const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
-  const set = { ...outgoing, workload, objects: [...latest.values()] };
+  const history = await historyOf(context, current);
+  const losses = history === null ? outgoing.losses : lossesIn(history);
+  const mayHaveMore = outgoing.mayHaveMore || history === null || recordsLoss(history);
+  const set = { ...outgoing, workload, losses, mayHaveMore, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
   const secret = secretOf(set);
   if (secret !== undefined) await putObject(context, namespace, secret);
   return updateSet(context, set);
+}
+
+/** A workload's spec, without the fields that `stopWorkload` changes. */
+const lastingSpec = ({ spec }: KubeObject): object => ({
+  ...spec,
+  replicas: 0,
+  persistentVolumeClaimRetentionPolicy: null,
+});
+
+/**
+ * Saves the manifest of a workload that was recreated with another spec during the swap. That spec may suit either
+ * volume set, so it replaces neither recorded spec. It gets a separate key in the outgoing set's ConfigMap.
+ */
+async function saveIfRecreated(context: Context, { outgoing, incoming }: Swap, current: KubeObject): Promise<void> {
+  const { uid, generation } = current.metadata;
+  const isRecorded = [outgoing, incoming].some(({ workload }) =>
+    deepEqual(lastingSpec(workload), lastingSpec(current)),
+  );
+  if (uid === outgoing.workloadUid || isRecorded) return;
+  const { namespace } = outgoing;
+  const key = `recreated-${uid}-${generation}`;
+  const data = { [key]: JSON.stringify(detached(current)) };
+  await context.client.patch({ ...CONFIG_MAPS, namespace }, recordName(outgoing), 'merge', { data });
+  context.warn(
+    `${nameOf(current)} was recreated with another spec during the swap, which replaces it. Its manifest is saved for as long as ${setName(outgoing)} is kept: kubectl get configmap ${recordName(outgoing)} -n ${namespace} -o jsonpath='{.data.${key}}'`,
+  );
 }
 
 export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
@@ -149,7 +185,10 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   // soon as its pod stops.
   await retain(context, [...outgoing.bindings, ...inheritingRetain(incoming.bindings, outgoing.bindings)]);
   const current = await liveVersionOf(context, namespace, workload);
-  if (current !== null) await stopWorkload(context, namespace, current);
+  if (current !== null) {
+    await saveIfRecreated(context, swap, current);
+    await stopWorkload(context, namespace, current);
+  }
   outgoing = await refreshed(context, { incoming, outgoing });
   const bindings = [...incoming.bindings, ...parkedBindings(outgoing)];
   const names = [...bindings, ...outgoing.bindings, ...parkedBindings(incoming)].map(({ claim }) => nameOf(claim));
@@ -171,6 +210,7 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   const keepStopped = async (): Promise<void> => {
     const recreated = await liveVersionOf(context, namespace, workload);
     if (recreated === null) return;
+    await saveIfRecreated(context, swap, recreated);
     await stopWorkload(context, namespace, recreated);
     await deleteWorkload(context, namespace, recreated);
   };
@@ -240,6 +280,18 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
   return false;
 }
 
+/** Puts a volume set's losses on record again. Call it once its workload has been recreated. */
+async function recordLossesOf(context: Context, { namespace, workload, losses = [] }: VolumeSet): Promise<void> {
+  const current = losses.length === 0 ? null : await liveVersionOf(context, namespace, workload);
+  if (current === null) return;
+  await restoreLosses(context, current, losses).catch((error: unknown) => {
+    unlessForbidden(error);
+    context.warn(
+      `${nameOf(workload)} had lost data on these volumes, and you may not record that in its DataPolicy's status. Copy the members' files before any of them restarts`,
+    );
+  });
+}
+
 /**
  * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
  * hold the workload's lock.
@@ -267,6 +319,7 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     const started = incoming.workloadUid === undefined ? [] : [workload];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
       await putObject(context, namespace, each);
+    await recordLossesOf(context, incoming);
   }
   await forgetSet(context, incoming);
   if (!outgoing.isUnused) return outgoing;

@@ -5,6 +5,7 @@ import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { KnownData } from '../../base/member-facts.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { nameOf } from './objects.ts';
 
@@ -41,8 +42,12 @@ export interface VolumeSet {
   readonly isRebuilt?: boolean;
   /** True if these volumes may hold data that the running database lacks. */
   readonly mayHaveMore?: boolean | undefined;
+  /** The data losses that were on record when these volumes left service. They apply again if the volumes return. */
+  readonly losses?: readonly KnownData[] | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
+  /** The data that the leaders had when `member` was first healthy on other volumes. */
+  readonly laterData?: readonly KnownData[] | undefined;
   /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
   readonly unreadyPod?: string | undefined;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */
