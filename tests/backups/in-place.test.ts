@@ -9,6 +9,7 @@ import { cluster, home, install, LANES, STRIDE, start } from '../rig/backups/sho
 import { canRun, KEY_FILE } from '../rig/backups/site.ts';
 import { connect } from '../rig/database.ts';
 import { has } from '../rig/process.ts';
+import { retry } from '../rig/waiting.ts';
 
 describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => {
   beforeAll(start);
@@ -110,6 +111,16 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
       'db-0 rejects the password of postgres in key POSTGRES_PASSWORD of Secret login',
     );
     expect((await shop.run(['volumes', 'use', keptVolumes])).warnings.join()).toContain('Secret login has changed');
+  });
+
+  it('keeps the old volumes if the restored database is later reinitialized', async (test) => {
+    const shop = await install('emptied', test);
+    await shop.save();
+    const { keptVolumes } = await shop.restore(['--no-safety-copy']);
+    await shop.kube.ok(['set', 'env', 'sts/db', 'PGDATA=/data/other']);
+    await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    await retry('the new database answers', () => shop.sql('select 1'));
+    await expect(shop.run(['volumes', 'release', keptVolumes])).rejects.toThrow('may have lost data');
   });
 
   it('does not stop the database if the new volume fills up', async (test) => {

@@ -691,10 +691,18 @@ it('saves the spec of a workload that was recreated during an unfinished swap', 
     verb === 'create' && resource === 'statefulsets' ? Promise.reject(new Error('planted')) : call(),
   );
   await expect(run(useVolumes, { name }, failing)).rejects.toThrow('planted');
-  await applyAsHelm(workload({ minReadySeconds: 7 }));
+  await applyAsHelm(...configuration('newest'), workload({ minReadySeconds: 7 }));
   const back = await run(useVolumes, { name });
   expect(await inService()).toEqual(LATER);
   expect(back.warnings.join()).toContain('was recreated');
+  for (const [kind, value] of Object.entries({ ConfigMap: 'newest', Secret: btoa('newest') })) {
+    const copy = back.warnings
+      .find((each) => each.startsWith(`${kind} db was changed`))
+      .split(' ')
+      .at(-1);
+    expect((await get(RESOURCES[kind], copy)).data).toEqual({ value });
+    await cluster.client.delete(here(RESOURCES[kind]), copy);
+  }
   const [, record, key] = /configmap (\S+) .*\{\.data\.(.+)\}/.exec(back.warnings.join());
   expect(JSON.parse((await get(CONFIG_MAPS, record)).data[key]).spec).toMatchObject({
     replicas: 2,

@@ -7,6 +7,7 @@ import { listed } from '../base/text.ts';
 import { uidsOf } from './claims.ts';
 import { abandonedJournal } from './journal.ts';
 import { nullIfMissing, unlessForbidden } from './manifests.ts';
+import { warnOfNewerPasswords } from './passwords.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { memoryHint } from './restore/swap-in.ts';
@@ -15,7 +16,7 @@ import { historyOf, recordsLoss } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
-import { whyDataInDoubt } from './swap/present-data.ts';
+import { laterDataOf, whyDataInDoubt } from './swap/present-data.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
@@ -162,6 +163,7 @@ export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationC
     const kept = await useSet(context, set, `replaced by ${options.name}`);
     if (set.workloadUid === undefined)
       context.warn(`${workload} did not exist with these volumes, so it is not started`);
+    else await warnOfNewerPasswords(context, typed(set.workload), set.createdAt);
     if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
     return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
   });
@@ -204,7 +206,7 @@ async function whyUnproven(
   const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
   return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)
     ? 'or one of its claims is being deleted'
-    : whyDataInDoubt(context, typed(current), set.laterData ?? history);
+    : whyDataInDoubt(context, typed(current), laterDataOf(set, typed(current)) ?? history);
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */

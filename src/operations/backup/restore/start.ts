@@ -15,6 +15,7 @@ import { nullIfMissing } from '../manifests.ts';
 import { warnOfRejectedPasswords } from '../passwords.ts';
 import { claimIn } from '../pods/claims.ts';
 import { until, untilPod } from '../pods/wait.ts';
+import { recordLaterData } from '../swap/present-data.ts';
 import { typed } from '../swap/stop.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
@@ -164,8 +165,9 @@ export async function startOthers(run: Run): Promise<void> {
   const [sets, name] = [{ ...resourceOf(set), namespace }, set.metadata.name ?? ''];
   const { replicas = 1 } = set.spec;
   const live = await client.get<KubeObject>(sets, name);
-  // Before the scale-up, while the restored members are the only ones.
-  if (replicas > 0) await warnOfRejectedPasswords(context, { set: typed(live), profile: target.profile });
+  const workload = { set: typed(live), profile: target.profile };
+  if (run.swaps) await recordLaterData(context, workload);
+  if (replicas > 0) await warnOfRejectedPasswords(context, workload);
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
   // is still 1.
   if (replicas > 1 && live.spec.replicas === 1) await client.patch(sets, name, 'merge', { spec: { replicas } });

@@ -1,14 +1,18 @@
 // Looks for signs that a running database has lost data, even if no DataPolicy or change has recorded a loss.
+
 import type { Context } from '../../base/context.ts';
 import type { KnownData, SetDataFacts } from '../../base/member-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { lastingUid } from '../../base/set-identity.ts';
 import { shortened } from '../../base/text.ts';
 import { whySplit } from '../../members/health.ts';
 import { whyDataLost, withHistory } from '../../members/history.ts';
 import { isEmpty, whyDiverged } from '../../members/lineage.ts';
 import { responds } from '../../members/verdicts.ts';
 import { clusterAccess } from '../cluster-access.ts';
-import { workloadOf } from '../source.ts';
+import { type Workload, workloadOf } from '../source.ts';
+import { nameOf } from './objects.ts';
+import { setsIn, updateSet, type VolumeSet } from './volume-set.ts';
 
 const unchecked = (why: string): string => `could not be checked for data loss (${shortened(why)})`;
 
@@ -41,3 +45,17 @@ export async function whyDataInDoubt(
     return unchecked((error as Error).message);
   }
 }
+
+/** Records the leaders' data with the workload's kept volumes, so that a release can tell whether it was lost since. */
+export async function recordLaterData(context: Context, { set, profile }: Workload): Promise<void> {
+  if (profile === undefined) return;
+  const { history: laterData } = withHistory(await clusterAccess(context, set, profile).facts(), [], [set]);
+  if (laterData === undefined) return;
+  for (const kept of await setsIn(context, set.metadata.namespace))
+    if (nameOf(kept.workload) === nameOf(set) && laterDataOf(kept, set) === undefined)
+      await updateSet(context, { ...kept, laterData });
+}
+
+/** Returns `laterData`, unless it describes an earlier StatefulSet of the same name. */
+export const laterDataOf = ({ laterData }: VolumeSet, set: StatefulSet): VolumeSet['laterData'] =>
+  laterData?.some(({ setUid }) => setUid === lastingUid(set)) ? laterData : undefined;

@@ -4,7 +4,7 @@
 import { deepEqual } from '../../../base/json.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
-import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
@@ -18,6 +18,7 @@ import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, wi
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, rebind, restorePolicies, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
+import { saveChangedConfiguration, saveIfRecreated } from './recreated.ts';
 import { deleteWorkload, holdersOf, stopWorkload, typed } from './stop.ts';
 import {
   type Binding,
@@ -25,7 +26,6 @@ import {
   createSet,
   forgetSet,
   objectsOf,
-  recordName,
   type Swap,
   secretOf,
   setName,
@@ -122,32 +122,6 @@ async function recordAgain(
   const secret = secretOf(set);
   if (secret !== undefined) await putObject(context, namespace, secret);
   return updateSet(context, set);
-}
-
-/** A workload's spec, without the fields that `stopWorkload` changes. */
-const lastingSpec = ({ spec }: KubeObject): object => ({
-  ...spec,
-  replicas: 0,
-  persistentVolumeClaimRetentionPolicy: null,
-});
-
-/**
- * Saves the manifest of a workload that was recreated with another spec during the swap. That spec may suit either
- * volume set, so it replaces neither recorded spec. It gets a separate key in the outgoing set's ConfigMap.
- */
-async function saveIfRecreated(context: Context, { outgoing, incoming }: Swap, current: KubeObject): Promise<void> {
-  const { uid, generation } = current.metadata;
-  const isRecorded = [outgoing, incoming].some(({ workload }) =>
-    deepEqual(lastingSpec(workload), lastingSpec(current)),
-  );
-  if (uid === outgoing.workloadUid || isRecorded) return;
-  const { namespace } = outgoing;
-  const key = `recreated-${uid}-${generation}`;
-  const data = { [key]: JSON.stringify(detached(current)) };
-  await context.client.patch({ ...CONFIG_MAPS, namespace }, recordName(outgoing), 'merge', { data });
-  context.warn(
-    `${nameOf(current)} was recreated with another spec during the swap, which replaces it. Its manifest is saved for as long as ${setName(outgoing)} is kept: kubectl get configmap ${recordName(outgoing)} -n ${namespace} -o jsonpath='{.data.${key}}'`,
-  );
 }
 
 export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
@@ -311,6 +285,9 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
     if (unfinished !== undefined) outgoing = await recordAgain(context, { outgoing, incoming }, objects);
+    // After an unfinished restore, the live configuration is the backup's, unless someone has recreated the workload.
+    const mayBeEdited = !outgoing.isUnused || (await liveVersionOf(context, namespace, workload)) !== null;
+    if (unfinished !== undefined && mayBeEdited) await saveChangedConfiguration(context, { outgoing, incoming });
     // Clear `isUnused`, so that `releaseSet` below keeps the volumes. Save that first, because the swap rebinds them,
     // and a later run could no longer tell that they were in service.
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))

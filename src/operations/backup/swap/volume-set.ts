@@ -46,7 +46,7 @@ export interface VolumeSet {
   readonly losses?: readonly KnownData[] | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
-  /** The data that the leaders had when `member` was first healthy on other volumes. */
+  /** The data that the leaders had when the workload, or `member`, was first healthy on other volumes. */
   readonly laterData?: readonly KnownData[] | undefined;
   /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
   readonly unreadyPod?: string | undefined;

@@ -1,4 +1,5 @@
 // Plans an upgrade of PostgreSQL to another major version, which cannot open the present data directory.
+
 import { CONFIG_MAPS, PODS } from '../../../../client/resources.ts';
 import { namesNeeded, nullIfMissing } from '../../../backup/manifests.ts';
 import { permissions } from '../../../backup/permissions.ts';
@@ -10,6 +11,7 @@ import { firstMember } from '../../../backup/restore/storage.ts';
 import { successorOf } from '../../../backup/swap/bindings.ts';
 import { nameOf } from '../../../backup/swap/objects.ts';
 import { checkSwappable } from '../../../backup/swap/preflight.ts';
+import { recordLaterData } from '../../../backup/swap/present-data.ts';
 import { memberOf } from '../../../backup/transfer/member.ts';
 import { Movers, PENDING_MS } from '../../../backup/volumes/mover.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
@@ -87,8 +89,9 @@ export function planStart(target: Target): Work {
   const run = async (within: Run): Promise<void> => {
     const wayBack = commandLine(`volumes use ${within.journal.state.keptVolumes?.at(-1)}`, within.options);
     try {
-      for (const { name } of (await look(within, { query: false })).snapshot.facts.members)
-        await confirmUpgraded(within, name, target);
+      const { facts, profile } = (await look(within, { query: false })).snapshot;
+      for (const { name } of facts.members) await confirmUpgraded(within, name, target);
+      await recordLaterData(within.context, { set: facts.set, profile });
     } catch (error) {
       within.context.warn(
         `the new version stays in service, since clients may have written to it. To go back without those writes: ${wayBack}`,
