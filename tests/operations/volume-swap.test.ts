@@ -408,7 +408,7 @@ it('says so beforehand if it has to overwrite', async () => {
   expect([steps[1].name, steps[2].name, warnings]).toEqual([
     'safety-copy',
     'clear',
-    [expect.stringContaining('static volume')],
+    [expect.stringContaining('static volume'), expect.stringContaining('A dry run does not try that backup')],
   ]);
 });
 
