@@ -1,8 +1,9 @@
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Kube, newestKubectl } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
 import { Perdure } from '../rig/perdure.ts';
+import { ReadyWatch } from '../rig/pods/ready-watch.ts';
 import { until } from '../rig/waiting.ts';
 
 const kubectl = newestKubectl();
@@ -137,21 +138,14 @@ describe.skipIf(kubectl === undefined)('labs', () => {
     await kube.ok(['rollout', 'status', 'statefulset/ledger-store', '--timeout=200s']);
     await allReady(3);
 
-    const order: string[] = [];
-    const seen = new Map(
-      (await kube.json<{ items: Pod[] }>(['get', 'pods'])).items.map((each) => [each.metadata.name, each.metadata.uid]),
-    );
+    const watch = new ReadyWatch(kube, 'app.kubernetes.io/name=ledger-store');
+    onTestFinished(() => watch.stop());
+    await until('the watch has listed every member', () => watch.ready === 3);
     await kube.ok(['set', 'image', 'statefulset/ledger-store', 'app=example/ledger-store:2.9.0']);
-    await until('every member runs 2.9.0', async () => {
-      const { items } = await kube.json<{ items: Pod[] }>(['get', 'pods']);
-      for (const each of items) {
-        if (seen.get(each.metadata.name) !== each.metadata.uid && !order.includes(each.metadata.name))
-          order.push(each.metadata.name);
-      }
-      return (
-        items.length === 3 && items.every((each) => ready(each) && each.spec.containers[0]!.image.endsWith(':2.9.0'))
-      );
-    });
+    await until('every member is replaced and Ready', () => watch.appeared.length >= 6 && watch.ready === 3);
+    const { items } = await kube.json<{ items: Pod[] }>(['get', 'pods']);
+    expect(items.map((each) => each.spec.containers[0]!.image)).toEqual(Array(3).fill('example/ledger-store:2.9.0'));
+    const order = watch.appeared.slice(3).map(({ name }) => name);
     expect(order).toEqual(['ledger-store-2', 'ledger-store-1', 'ledger-store-0']);
     for (const ordinal of [0, 1, 2]) {
       await until(`ordinal ${ordinal} holds the entry in format 2`, async () => {
