@@ -2,13 +2,18 @@
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { plugins } from './tools/vitest-plugins.mjs';
 
 type Settings = NonNullable<TestProjectInlineConfiguration['test']>;
 
 const MINUTE = 60_000;
 const timeouts = (test: number, hook: number) => ({ testTimeout: test * MINUTE, hookTimeout: hook * MINUTE });
 const atOnce = (count: number) => ({ maxConcurrency: Number(process.env.PERDURE_AT_ONCE ?? count) });
-const project = (name: string, include: string[], settings: Settings) => ({ test: { name, include, ...settings } });
+const project = (name: string, include: string[], settings: Settings) => ({
+  plugins,
+  // Without `css`, Vitest empties the style sheets that reports embed. Projects share transformed modules only if they agree on it.
+  test: { name, include, css: true, ...settings },
+});
 
 /** The suites that run real programs. Each is a directory of tests/ and a project of the same name. */
 const REAL = {
@@ -54,8 +59,6 @@ const ciParts = CI_PARTS.map(([name, suite, files]) => {
 const UNIT = {
   ...timeouts(3, 3),
   expect: { poll: { timeout: 30_000 } },
-  // Otherwise Vitest empties the style sheets that reports embed.
-  css: true,
   // Simulated clusters make much short-lived garbage. These flags save about a sixth of their CPU time.
   execArgv: ['--single-threaded-gc', '--min-semi-space-size=64', '--max-semi-space-size=64', '--heap-growing-percent=200', '--no-allocation-site-pretenuring'],
 };

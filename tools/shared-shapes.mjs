@@ -1,5 +1,7 @@
 import { readFile } from 'node:fs/promises';
 
+export const withSharedShapes = (code) => code.replace(/\{(\s*)\.\.\.(?=[\w$([{])/g, '{$1...null, ...');
+
 /**
  * esbuild plugin: `{ ...a, b }` becomes `{ ...null, ...a, b }`, which means the same.
  *
@@ -11,7 +13,7 @@ export const sharedShapes = {
   name: 'shared-shapes',
   setup(build) {
     build.onLoad({ filter: /[\\/]src[\\/].*\.ts$/ }, async ({ path }) => ({
-      contents: (await readFile(path, 'utf8')).replace(/\{(\s*)\.\.\.(?=[\w$([{])/g, '{$1...null, ...'),
+      contents: withSharedShapes(await readFile(path, 'utf8')),
       loader: 'ts',
     }));
   },
