@@ -127,7 +127,9 @@ export function podConditions(input: ConditionInput): Condition[] {
   }
   if (input.disruption !== undefined) add('DisruptionTarget', { status: 'True', ...input.disruption });
   const containers = containersReady(input);
-  add('PodReadyToStartContainers', { status: input.sandboxReady ? 'True' : 'False' });
+  // The kubelet reports a terminal phase only after it has stopped the sandbox, so clients never see both.
+  const terminal = input.phase === 'Succeeded' || input.phase === 'Failed';
+  add('PodReadyToStartContainers', { status: input.sandboxReady && !terminal ? 'True' : 'False' });
   add('Initialized', initialized(input));
   add('Ready', ready(input, containers));
   add('ContainersReady', containers);
