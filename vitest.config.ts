@@ -56,11 +56,13 @@ const ciParts = CI_PARTS.map(([name, suite, files]) => {
   return project(`ci:${name}`, include, REAL[suite]);
 });
 
+/** Most functions do not run for long enough in a test to repay their optimization. Only Node.js 20 has this flag. */
+const OPTIMIZE_LATER = process.versions.node.startsWith('20.') ? ['--interrupt-budget=1000000'] : [];
 const UNIT = {
   ...timeouts(3, 3),
   expect: { poll: { timeout: 30_000 } },
   // Simulated clusters make much short-lived garbage. These flags save about a sixth of their CPU time.
-  execArgv: ['--single-threaded-gc', '--min-semi-space-size=64', '--max-semi-space-size=64', '--heap-growing-percent=200', '--no-allocation-site-pretenuring'],
+  execArgv: ['--single-threaded-gc', '--min-semi-space-size=64', '--max-semi-space-size=64', '--heap-growing-percent=200', '--no-allocation-site-pretenuring', ...OPTIMIZE_LATER],
 };
 /** Files that take more than about ten seconds. CI runs them, and a plain `npm test` does not. */
 const SLOW = [
