@@ -66,6 +66,7 @@ const PODS = [
     ],
   }),
   pod('done', { containers: [sh('main', 'exit 0')] }),
+  pod('user', { securityContext: { runAsUser: 1234 }, containers: [sh('main', 'id -g')] }),
   pod('greedy', {
     restartPolicy: 'Always',
     containers: [sh('main', HOG, { resources: { limits: { memory: '64Mi' } } })],
@@ -203,6 +204,14 @@ describe.skipIf(kubectl === undefined)('pods', () => {
       ContainersReady: ['False', 'PodCompleted'],
       PodScheduled: ['True', undefined],
     });
+  });
+
+  it('reports the group that a container runs as when the pod sets only a user', async () => {
+    const { status } = await inPhase('user', 'Succeeded');
+    const gid = Number.parseInt(await kube.ok(['logs', 'user']), 10);
+    expect(status.containerStatuses).toMatchObject([
+      { user: { linux: { uid: 1234, gid, supplementalGroups: [gid] } } },
+    ]);
   });
 
   it('kills a container above its memory limit, and starts it again', async () => {

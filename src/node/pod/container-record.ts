@@ -54,7 +54,7 @@ export interface ContainerRecord {
   exitListeners: Set<() => void> | null;
   /** Pending while an exit is being processed (reading the termination message). */
   settling: Promise<void> | null;
-  /** The user that the container runs as, for status.user. */
+  /** The user for status.user, if the runtime does not report one. */
   user: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] } | null;
 }
 

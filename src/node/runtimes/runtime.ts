@@ -160,6 +160,8 @@ export interface ContainerState {
   readonly message?: string;
   /** The image that the container was started from. A restarted agent needs it for the pod status. */
   readonly image: ResolvedImage;
+  /** The user and groups of the container's process, if the runtime resolves them. `groups` includes `gid`. */
+  readonly user?: { readonly uid: number; readonly gid: number; readonly groups: readonly number[] };
   /** The container's PID on the host, if the container is a real process. */
   readonly pid?: number;
 }

@@ -60,6 +60,7 @@ export function containerStatus(record: ContainerRecord, podHasInit: boolean): C
   const done = role === 'init' && state.terminated?.exitCode === 0;
   const started = running && (role === 'init' || role === 'ephemeral' || record.startedUp);
   const mounts = template.volumeMounts ?? [];
+  const user = instance === null ? null : (instance.user ?? record.user);
   return {
     ...amounts(record.resources),
     ...(instance === null ? {} : { containerID: instance.id }),
@@ -72,9 +73,7 @@ export function containerStatus(record: ContainerRecord, podHasInit: boolean): C
     ...(role === 'ephemeral' ? {} : { started }),
     state,
     ...(template.lifecycle?.stopSignal ? { stopSignal: template.lifecycle.stopSignal } : {}),
-    ...(instance === null || record.user === null
-      ? {}
-      : { user: { linux: { gid: record.user.gid, supplementalGroups: record.user.groups, uid: record.user.uid } } }),
+    ...(user === null ? {} : { user: { linux: { gid: user.gid, supplementalGroups: user.groups, uid: user.uid } } }),
     ...(mounts.length === 0 ? {} : { volumeMounts: mounts.map(mountStatus) }),
   };
 }

@@ -114,6 +114,7 @@ export async function prepareContainer(host: ContainerHost, request: ContainerRe
       phase: 'created',
       startedAt: host.clock.now(),
       image: spec.image,
+      user: { ...identity, groups: [...new Set([identity.gid, ...identity.groups])] },
     },
     logPath: spec.logPath,
     environment: containerEnvironment(entry, spec, [['HOSTNAME', sandbox.hostname], ...podIp]),
