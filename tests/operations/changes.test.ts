@@ -198,7 +198,7 @@ async function expectWhole(members = Object.keys(acknowledged)) {
 }
 
 async function expectTidy() {
-  for (const { name } of await run(listKeptVolumes)) await run(releaseVolumes, { name });
+  for (const { name } of await run(listKeptVolumes)) await run(releaseVolumes, { name, force: name.endsWith('-new') });
   await cluster.advance(5000);
   const members = Object.keys(acknowledged);
   const volumes = (await cluster.client.list(VOLUMES)).items.filter(

@@ -130,7 +130,8 @@ async function inService() {
 
 /** Once the kept volumes are released, nothing else remains, and no volume is retained. */
 async function expectTidy() {
-  for (const { name } of await kept()) await run(releaseVolumes, { name });
+  for (const { name, reason } of await kept())
+    await run(releaseVolumes, { name, force: name.endsWith('-new') || reason.endsWith('undone') });
   await cluster.advance(5000);
   const volumes = (await cluster.client.list(VOLUMES)).items.filter(
     ({ spec }) => spec.claimRef.namespace === namespace,
@@ -582,7 +583,7 @@ describe('a database with data that its claims may lack', () => {
 
   it.for([
     ['does not persist its data', () => reportPersistence('false')],
-    ['did not report whether', () => reportPersistence('unknown')],
+    ['is not known whether', () => reportPersistence('unknown')],
     ['keeps data in /tmp', moveToEmptyDir],
     ['did not report where', () => changeProfile({ backup: { ...spec.backup, survey: ['simulated', 'broken'] } })],
   ] as const)('is stopped only with --discard if it %s', async ([reason, arrange]) => {
@@ -711,4 +712,49 @@ it('saves the spec of a workload that was recreated during an unfinished swap', 
   await run(useVolumes, { name: back.kept });
   expect(await inService()).toEqual(SAVED);
   await expectTidy();
+});
+
+it('names the objects that it replaces, and puts a PodDisruptionBudget back', async () => {
+  const BUDGETS = resources.POD_DISRUPTION_BUDGETS;
+  await install();
+  const spec = { maxUnavailable: 1, selector: { matchLabels: labels } };
+  await cluster.client.create(here(BUDGETS), { metadata: { name: 'db' }, spec });
+  await cluster.advance(5000);
+  await save();
+  await cluster.client.patch(here(BUDGETS), 'db', 'merge', { spec: { maxUnavailable: 2 } });
+  expect((await run(restore, inPlace())).warnings).toContain("the backup's versions replace PodDisruptionBudget db");
+  await goBack();
+  expect([await inService(), (await get(BUDGETS)).spec.maxUnavailable]).toEqual([LATER, 2]);
+});
+
+it('does not stop the workload if its earlier configuration cannot be put back', async () => {
+  await install();
+  await run(restore, inPlace());
+  await cluster.client.patch(here(SECRETS), 'db', 'merge', { immutable: true });
+  await expect(goBack()).rejects.toThrow('Secret db cannot be put back');
+  expect(await inService()).toEqual(SAVED);
+});
+
+it('protects the writes that a restore accepted before it was undone', async () => {
+  await install();
+  await expect(run(restore, inPlace(), failingAt('check'))).rejects.toThrow('planted');
+  await ready();
+  await expect(run(releaseVolumes, (await kept())[0])).rejects.toThrow('may have data');
+});
+
+it('warns beforehand about changed Secrets, and about the backup of another workload', async () => {
+  const warnings = async () => (await run(planRestore, inPlace())).warnings.join();
+  await install();
+  expect(await warnings()).toMatch(/replace .*Secret db.*undoes any password change/);
+  await cluster.advance(5000);
+  await save({ withSecrets: false });
+  expect(await warnings()).toBe('');
+  await cluster.advance(5000);
+  await applyAsHelm(...configuration('newest'));
+  expect(await warnings()).toContain('Secret db has changed');
+  const source = namespace;
+  namespace = 'default';
+  await applyAsHelm(...configuration('saved'), workload());
+  await ready();
+  expect(await warnings()).toContain(`a backup of ${source}/db, but it replaces the data of default/db`);
 });

@@ -7,7 +7,7 @@ import { listed } from '../base/text.ts';
 import { uidsOf } from './claims.ts';
 import { abandonedJournal } from './journal.ts';
 import { nullIfMissing, unlessForbidden } from './manifests.ts';
-import { warnOfNewerPasswords } from './passwords.ts';
+import { warnOfNewerSecrets } from './passwords.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { memoryHint } from './restore/swap-in.ts';
@@ -18,6 +18,7 @@ import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
 import { laterDataOf, whyDataInDoubt } from './swap/present-data.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
+import { examineReplicas } from './swap/replica-data.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
 import { releaseSet, useSet } from './swap/swap.ts';
@@ -127,6 +128,13 @@ async function locked<T>(
   );
 }
 
+/** @throws OperationError if a running replica has data that its restart would discard */
+async function checkReplicas(context: Context, { namespace, workload }: VolumeSet): Promise<void> {
+  const current = await liveVersionOf(context, namespace, workload);
+  const why = current && (await examineReplicas(context, { set: typed(current), profile: undefined }));
+  if (why) throw new OperationError(`nothing was changed: ${why}. Save what you need, and then pass --discard`);
+}
+
 export interface UsedVolumes {
   readonly workload: string;
   readonly kept?: string;
@@ -158,12 +166,13 @@ export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationC
         );
       context.warn(loss);
     }
+    if (!options.discard && !isSwapping(set, sets)) await checkReplicas(context, set);
     await unmount(context, set);
     context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
     const kept = await useSet(context, set, `replaced by ${options.name}`);
     if (set.workloadUid === undefined)
       context.warn(`${workload} did not exist with these volumes, so it is not started`);
-    else await warnOfNewerPasswords(context, typed(set.workload), set.createdAt);
+    else await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);
     if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
     return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
   });

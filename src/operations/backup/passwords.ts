@@ -1,6 +1,7 @@
 // Most databases store their passwords with their data. After a return to older data, a Secret that has changed in the
 // meantime no longer matches.
-import { parseTime } from '../../base/time.ts';
+
+import { parseTime, rfc3339 } from '../../base/time.ts';
 import { SECRETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { ENGINES } from '../accounts/engines.ts';
@@ -11,6 +12,7 @@ import { keyText, readSources } from '../accounts/sources.ts';
 import type { Context } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { clusterAccess } from './cluster-access.ts';
+import { namesNeeded, nullIfMissing } from './manifests.ts';
 import { type Workload, workloadOf } from './source.ts';
 
 /** The accounts whose password is both in a Secret and in the database's data. */
@@ -27,7 +29,7 @@ async function storedAccounts(
   });
 }
 
-/** These checks never fail an operation, because its data is already in service. */
+/** These checks are only advice, so their errors must not fail the operation. */
 async function orWarn(context: Context, check: () => Promise<void>): Promise<void> {
   await check().catch(({ message }: Error) => {
     context.signal.throwIfAborted();
@@ -54,15 +56,26 @@ export function warnOfRejectedPasswords(context: Context, { set, profile }: Work
   });
 }
 
-/** For a database that is not running yet: warns about the Secrets that have changed since its data was last in use. */
-export function warnOfNewerPasswords(context: Context, set: StatefulSet, since: string): Promise<void> {
+/**
+ * Warns about a database's Secrets that were written after `since`, the time of the data that it returns to. `restored`
+ * names the Secrets that return with the data.
+ */
+export function warnOfNewerSecrets(
+  context: Context,
+  set: StatefulSet,
+  since: string,
+  restored: readonly string[] = [],
+): Promise<void> {
   return orWarn(context, async () => {
+    const { profile } = await workloadOf(context, set);
+    if (profile === undefined || ENGINES.get(profile.name)?.overlap === 'until-restart') return;
     const secrets = { ...SECRETS, namespace: set.metadata.namespace ?? '' };
-    for (const { user, secret } of await storedAccounts(context, await workloadOf(context, set))) {
-      const { managedFields = [] } = (await context.client.get<KubeObject>(secrets, secret.name)).metadata;
-      if (managedFields.some(({ time }) => parseTime(time) > parseTime(since)))
+    for (const name of [...namesNeeded(set, { optional: false }).secrets].filter((each) => !restored.includes(each))) {
+      const secret = await context.client.get<KubeObject>(secrets, name).catch(nullIfMissing);
+      if (secret === null || secret.type === 'kubernetes.io/tls') continue;
+      if (secret.metadata.managedFields?.some(({ time }) => parseTime(time) > parseTime(since)))
         context.warn(
-          `Secret ${secret.name} has changed since these volumes were in use, so the database may expect an earlier password of ${user}`,
+          `Secret ${name} has changed since ${rfc3339(parseTime(since))}, and the database gets its accounts from that time. If a password differs, logins and replication can fail`,
         );
     }
   });

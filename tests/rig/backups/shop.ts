@@ -53,7 +53,10 @@ class Shop extends Database {
   }
 
   async expectTidy() {
-    for (const { name } of (await this.run(['volumes', 'kept'])).kept) await this.run(['volumes', 'release', name]);
+    for (const { name, reason } of (await this.run(['volumes', 'kept'])).kept) {
+      const isFromUndo = name.endsWith('-new') || reason.endsWith('undone');
+      await this.run(['volumes', 'release', name, ...(isFromUndo ? ['--force'] : [])]);
+    }
     expect([await this.names(PERSISTENT_VOLUME_CLAIMS), await this.names(PODS)]).toEqual([['data-db-0'], ['db-0']]);
   }
 }

@@ -29,8 +29,10 @@ export async function checkMembers({ context, target, found, patienceMs }: Run):
     } catch (error) {
       context.signal.throwIfAborted();
       const pod = (await context.client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
-      if (stateOf(pod, []).state === 'failed')
+      if (stateOf(pod, []).state === 'failed') {
+        context.warn(`synchronous commits may wait until ${name} has joined`);
         throw new CheckFailed([...found.checks, { ...check, result: 'failed', detail: (error as Error).message }]);
+      }
       const detail = `${name} is not Ready yet, and synchronous commits may wait for it. See: perdure why sts/${owner} -n ${namespace}`;
       found.checks.push({ ...check, result: 'unknown', detail });
       return context.warn(detail);

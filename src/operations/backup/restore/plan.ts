@@ -23,9 +23,9 @@ import { accessFor } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
-import { checkReplicaData } from './replica-data.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
+import { checkReplicaData, warnOfSideEffects } from './side-effects.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
 import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
@@ -190,6 +190,7 @@ async function startOf(
     : checkPlace(context, target, isLeftOver));
   await checkSecrets(context, target);
   if (target.inPlace && !options.discard && undoes === undefined) await checkReplicaData(context, target);
+  if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {
     ...fresh,

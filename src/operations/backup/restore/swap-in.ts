@@ -103,10 +103,10 @@ export const memoryHint = (address: string): string =>
 /** Puts a volume set back into service after a restore or swap that did not finish. */
 export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
   context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
-  const kept = await useSet(context, set, 'in service during a restore that was undone');
+  const kept = await useSet(context, set, 'in service during a restore that was undone', { isUndo: true });
   if (kept !== undefined)
     context.warn(
-      `clients may have written to the volumes ${setName(kept)}, so they are kept. To delete them: ${commandFor('release', kept)}`,
+      `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --force`,
     );
 }
 

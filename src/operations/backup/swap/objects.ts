@@ -1,7 +1,9 @@
 // Helpers for recording API objects and recreating them later with the same labels, annotations and field managers.
+
 import type { Target } from '../../../client/client.ts';
 import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
 import { nullIfMissing } from '../manifests.ts';
 
@@ -30,15 +32,29 @@ export async function restoreManagers({ client }: Context, namespace: string, ob
     await client.patch(addressOf(object, namespace), nameOf(object), 'merge', { metadata: { managedFields } });
 }
 
-/** Creates the object, or replaces the one with its name. */
-export async function putObject(context: Context, namespace: string, object: KubeObject): Promise<void> {
+const CONFLICT_RETRIES = 5;
+
+async function write(context: Context, namespace: string, object: KubeObject, dryRun: boolean): Promise<unknown> {
   const live = await liveVersionOf(context, namespace, object);
   const address = addressOf(object, namespace);
-  if (live === null) await context.client.create(address, object);
-  else {
-    const { labels = {}, annotations = {} } = object.metadata;
-    const { resourceVersion: _, ...metadata } = live.metadata;
-    await context.client.update(address, { ...object, metadata: { ...metadata, labels, annotations } });
-  }
-  await restoreManagers(context, namespace, object);
+  if (live === null) return context.client.create(address, object, { dryRun });
+  const { labels = {}, annotations = {} } = object.metadata;
+  // Some kinds, such as PodDisruptionBudget, reject an update without the live resourceVersion.
+  const metadata = { ...live.metadata, labels, annotations };
+  return context.client.update(address, { ...object, metadata }, undefined, { dryRun });
+}
+
+/** Creates the object, or replaces the one with its name. */
+export async function putObject(
+  context: Context,
+  namespace: string,
+  object: KubeObject,
+  { dryRun = false } = {},
+): Promise<void> {
+  const attempt = (retries: number): Promise<unknown> =>
+    write(context, namespace, object, dryRun).catch((error: unknown) =>
+      retries > 0 && isStatus(error, 'Conflict') ? attempt(retries - 1) : Promise.reject(error),
+    );
+  await attempt(CONFLICT_RETRIES);
+  if (!dryRun) await restoreManagers(context, namespace, object);
 }

@@ -8,6 +8,7 @@ import { shortened } from '../../base/text.ts';
 import { whySplit } from '../../members/health.ts';
 import { whyDataLost, withHistory } from '../../members/history.ts';
 import { isEmpty, whyDiverged } from '../../members/lineage.ts';
+import { RESTORE_OR_ACCEPT } from '../../members/reasons.ts';
 import { responds } from '../../members/verdicts.ts';
 import { clusterAccess } from '../cluster-access.ts';
 import { type Workload, workloadOf } from '../source.ts';
@@ -25,7 +26,8 @@ export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readon
   if (silent !== undefined) return unchecked(`${silent.name}: ${silent.silent}`);
   const [diverged] = data.members.flatMap((each) => whyDiverged(each, data) ?? []);
   const sign = whySplit(data) ?? diverged ?? whyDataLost(withHistory(data, earlier, [set]));
-  if (sign !== null) return `may have lost data (${sign.message})`;
+  // The advice about a DataPolicy does not apply to a release.
+  if (sign !== null) return `may have lost data (${sign.message.replace(`. ${RESTORE_OR_ACCEPT}`, '')})`;
   const leaders = data.members.filter(({ role }) => role === 'leader');
   const wasEmpty = earlier.length > 0 && earlier.every(({ items }) => items === 0);
   return leaders.length > 0 && leaders.every(isEmpty) && !wasEmpty ? 'has an empty leader' : undefined;

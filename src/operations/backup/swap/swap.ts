@@ -6,7 +6,7 @@ import { nameSuffix } from '../../../base/random.ts';
 import { rfc3339Micro } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { leaderRecords } from '../leader-records.ts';
 import { nullIfMissing, unlessForbidden } from '../manifests.ts';
@@ -272,7 +272,12 @@ async function recordLossesOf(context: Context, { namespace, workload, losses = 
  * @param reason is recorded with the outgoing volume set
  * @returns the outgoing volume set, or undefined if that set was deleted because no workload had used it
  */
-export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
+export async function useSet(
+  context: Context,
+  incoming: VolumeSet,
+  reason: string,
+  { isUndo = false } = {},
+): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
   const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
@@ -280,6 +285,10 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     throw new OperationError(`another swap is unfinished. Undo it first: ${commandFor('use', unfinished!.outgoing)}`);
   await checkWhole(context, incoming);
   const objects = await objectsOf(context, incoming);
+  for (const each of unfinished === undefined ? objects : [])
+    await putObject(context, namespace, each, { dryRun: true }).catch(
+      failedTo(context, `${nameOf(workload)} was not stopped, because ${each.kind} ${nameOf(each)} cannot be put back`),
+    );
   let outgoing =
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
@@ -292,10 +301,17 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     // and a later run could no longer tell that they were in service.
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
+    // In an automatic undo, the user has not chosen to give up what clients wrote in the meantime.
+    if (isUndo && !outgoing.isUnused) outgoing = await updateSet(context, { ...outgoing, mayHaveMore: true });
     outgoing = await swapVolumes(context, { outgoing, incoming });
     const started = incoming.workloadUid === undefined ? [] : [workload];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
-      await putObject(context, namespace, each);
+      await putObject(context, namespace, each).catch(
+        failedTo(
+          context,
+          `${nameOf(workload)} may be down until "${commandFor('use', incoming)}" succeeds. ${each.kind} ${nameOf(each)} could not be put back`,
+        ),
+      );
     await recordLossesOf(context, incoming);
   }
   await forgetSet(context, incoming);

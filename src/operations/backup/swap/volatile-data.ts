@@ -28,7 +28,7 @@ async function whyNotOnClaims(
     return `${name} reports no append-only file`;
   const { persistent = true, directory } = facts ?? {};
   if (persistent === false) return `${name} does not persist its data`;
-  if (persistent === null) return `${name} did not report whether it persists its data`;
+  if (persistent === null) return `it is not known whether ${name} persists its data`;
 
   const container = containerFor(set, profile, pod.spec.containers)!;
   const command = ownBackupOf(profile)?.survey;

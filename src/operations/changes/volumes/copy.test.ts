@@ -42,7 +42,7 @@ beforeEach(() => {
   home = mkdtempSync(join(tmpdir(), 'perdure-copy-'));
   sh(`mkdir work old new new/lost+found; cd old; mkdir -p a/b gone 'sp ace'; chmod 700 a
     for name in same edited a/b/moved gone/file to-directory ./-C 'back\\\\slash' 'new\nline'; do echo one > "$name"; done
-    ln edited linked; ln -s same symlink; truncate -s 64M sparse`);
+    ln edited linked; ln -s same symlink; truncate -s 8M sparse`);
 });
 afterEach(async () => {
   await Promise.all(exits);

@@ -142,11 +142,11 @@ export async function settleCutOver({ context, options: { namespace, name }, jou
     for (const pod of created.filter(({ target }) => target.resource === 'pods'))
       if (await deleteIfMarked(context, pod, token)) await untilGone(context, pod.target, pod.name);
     let kept: VolumeSet | undefined;
-    if (outgoing !== undefined) kept = await useSet(context, outgoing, incoming.reason);
+    if (outgoing !== undefined) kept = await useSet(context, outgoing, incoming.reason, { isUndo: true });
     else if (incoming.isUnused) await releaseSet(context, incoming);
     else kept = incoming;
     const hint = kept
-      ? `. The converted volumes are kept as ${setName(kept)}, because a pod may have written to them. To delete them: ${commandFor('release', kept)}`
+      ? `. The converted volumes are kept as ${setName(kept)}, because a pod may have written to them. To delete them: ${commandFor('release', kept)} --force`
       : '';
     context.warn(`the upgrade is undone: sts/${name} has its former image and volumes${hint}`);
   }

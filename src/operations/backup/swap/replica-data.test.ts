@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { snapshotOf } from '../../policy/testing/scene.ts';
-import { isUnexamined, whyRestartLoses } from './replica-data.ts';
+import { replicaWarnings, whyRestartLoses } from './replica-data.ts';
 
 it.each([
   ['healthy', {}, undefined],
@@ -12,7 +12,13 @@ it.each([
   expect(whyRestartLoses(snapshotOf({ reports: { 2: report } }).data.members[2])).toEqual(expected);
 });
 
-it('does not count a silent replica as examined', () => {
-  const { members } = snapshotOf({ reports: { 2: { silent: 'timeout' } } }).data;
-  expect(members.map(isUnexamined)).toEqual([false, false, true]);
+it.each([
+  ['healthy', {}, /^$/],
+  ['silent', { silent: 'timeout' }, /not known/],
+  ['disconnected', { link: { receiving: false, applying: false } }, /deleted since/],
+  ['delayed', { link: { delayed: true } }, /deleted since/],
+  ['written to on disk', { soleCopies: { count: 1 } }, /only copy/],
+  ['a second leader', { role: 'leader' }, /others lack/],
+])('decides whether to warn about a replica that is %s', (_, report, expected) => {
+  expect(replicaWarnings(snapshotOf({ reports: { 2: report } }).data).join()).toMatch(expected);
 });

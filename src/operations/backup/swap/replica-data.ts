@@ -1,0 +1,48 @@
+// A swap stops every member. Some data on a replica does not survive a restart, so keeping the volumes does not keep it.
+import type { Context } from '../../base/context.ts';
+import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
+import { isDisconnected, whySplit, whyUnique } from '../../members/health.ts';
+import { clusterAccess } from '../cluster-access.ts';
+import { type Workload, workloadOf } from '../source.ts';
+
+/** Returns a message if a replica is known to have data that a restart would discard. */
+export function whyRestartLoses(report: MemberFacts): string | undefined {
+  const { name, role, link, soleCopies } = report;
+  if (role !== 'follower') return undefined;
+  if (link?.known && link.value.receiving && !link.value.applying)
+    return `replay is paused on ${name}, so it may hold data that was deleted since`;
+  return soleCopies?.known && soleCopies.value.volatile ? whyUnique(report)?.message : undefined;
+}
+
+function doubtAbout(report: MemberFacts): string | undefined {
+  const { name, role, link, soleCopies } = report;
+  if (role === null || (role === 'follower' && (link?.known === false || soleCopies?.known === false)))
+    return `it is not known whether ${name} has data that a restart would discard`;
+  if (role !== 'follower' || whyRestartLoses(report) !== undefined) return undefined;
+  if (isDisconnected(report) || (link?.known && link.value.delayed))
+    return `${name} is disconnected or delayed, so it may hold data that was deleted since. It loses that data when it catches up`;
+  return whyUnique(report)?.message;
+}
+
+/** Other signs that the members' data differs. They only cause warnings, because a broken database must remain restorable. */
+export function replicaWarnings(data: SetDataFacts): readonly string[] {
+  const split = whySplit(data);
+  return [
+    ...(split === null ? [] : [`${split.message}. Each may have writes that the others lack`]),
+    ...data.members.flatMap((each) => doubtAbout(each) ?? []),
+  ];
+}
+
+/**
+ * Queries the members, and returns the first result of `whyRestartLoses`. The profile in `given` is used only if the
+ * workload's own cannot be determined.
+ */
+export async function examineReplicas(context: Context, given: Workload): Promise<string | undefined> {
+  const { set } = given;
+  if ((set.spec.replicas ?? 1) < 2) return undefined;
+  const { profile } = await workloadOf(context, set).catch(() => given);
+  if (profile === undefined || profile.verdicts) return undefined;
+  const data = await clusterAccess(context, set, profile).facts();
+  for (const warning of replicaWarnings(data)) context.warn(warning);
+  return data.members.flatMap((each) => whyRestartLoses(each) ?? [])[0];
+}
