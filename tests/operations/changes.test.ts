@@ -5,6 +5,7 @@ import { outputOf } from '../../bench/scenarios/operator/databases.ts';
 import { NO_EVENTS } from '../../src/client/events.ts';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
+import { recordOf } from '../../src/operations/backup/swap/volume-set.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
 import { runChange } from '../../src/operations/changes/run.ts';
@@ -913,6 +914,18 @@ describe('after a run that failed', () => {
     await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status.history[0].lost === undefined);
     expect((await get(DATA_POLICIES)).metadata.annotations ?? {}).toEqual({});
     await expect(run(releaseVolumes, { name: kept }, guarded)).rejects.toThrow('may have data');
+  });
+
+  it('a workload does not go back while a replica is paused', async () => {
+    await install(POSTGRES);
+    const live = await get(STATEFUL_SETS);
+    const set = { namespace, id: 'x-old', workload: live, workloadUid: live.metadata.uid };
+    await cluster.client.create(
+      here(CONFIG_MAPS),
+      recordOf({ ...set, createdAt: '', bindings: [], templates: [], objects: [] }),
+    );
+    const paused = asPostgres((output) => output.replace('"paused":false', '"paused":true'));
+    await expect(run(useVolumes, { name: 'db-x-old' }, paused)).rejects.toThrow(/paused on db-1.*--discard/);
   });
 
   it('a recreation that left two leaders says how to undo it', async () => {

@@ -409,7 +409,11 @@ it('says so beforehand if it has to overwrite', async () => {
   expect([steps[1].name, steps[2].name, warnings]).toEqual([
     'safety-copy',
     'clear',
-    [expect.stringContaining('static volume'), expect.stringContaining('A dry run does not try that backup')],
+    [
+      expect.stringContaining('static volume'),
+      expect.stringContaining('replace ConfigMap db and Secret db'),
+      expect.stringContaining('A dry run does not try that backup'),
+    ],
   ]);
 });
 
