@@ -7,6 +7,7 @@ import {
   listBackups,
   planRestore,
   planRetention,
+  releaseVolumes,
   restore,
 } from '../../src/operations/index.ts';
 import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
@@ -304,13 +305,16 @@ describe('a restore whose clients delete rows', () => {
     await expect(load(IN_PLACE, deleting(1))).rejects.toThrow('rows has 49');
     await ready('default');
     await load({ test: true });
-    expect(await load(IN_PLACE, deleting(1))).toMatchObject(UNVERIFIED);
+    const result = await load(IN_PLACE, deleting(1));
+    expect(result).toMatchObject(UNVERIFIED);
+    const release = (context) => releaseVolumes({ namespace: 'default', name: result.keptVolumes }, context);
+    await expect(cluster.operate(release)).rejects.toThrow('may have data');
     expect(await rows()).toEqual(ROWS.slice(1));
   });
 
-  it('fails if the database is empty, even after a test', async () => {
+  it('fails if most rows are missing, even after a test', async () => {
     await load({ test: true });
-    await expect(load(IN_PLACE, deleting(50))).rejects.toThrow('rows has 0');
+    await expect(load(IN_PLACE, deleting(49))).rejects.toThrow('rows has 1,');
   });
 
   it('can be resumed if its first run passed the check', async () => {

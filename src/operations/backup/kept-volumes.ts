@@ -16,7 +16,7 @@ import { historyOf, recordsLoss } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
-import { laterDataOf, whyDataInDoubt } from './swap/present-data.ts';
+import { whyDataInDoubt } from './swap/present-data.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
@@ -215,7 +215,7 @@ async function whyUnproven(
   const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
   return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)
     ? 'or one of its claims is being deleted'
-    : whyDataInDoubt(context, typed(current), laterDataOf(set, typed(current)) ?? history);
+    : whyDataInDoubt(context, typed(current), set, history);
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */

@@ -75,7 +75,7 @@ export function warnOfNewerSecrets(
       if (secret === null || secret.type === 'kubernetes.io/tls') continue;
       if (secret.metadata.managedFields?.some(({ time }) => parseTime(time) > parseTime(since)))
         context.warn(
-          `Secret ${name} has changed since ${rfc3339(parseTime(since))}, and the database gets its accounts from that time. If a password differs, logins and replication can fail`,
+          `Secret ${name} has changed since ${rfc3339(parseTime(since))}, the time of this data. If the data holds an earlier password, logins and replication can fail`,
         );
     }
   });

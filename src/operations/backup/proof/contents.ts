@@ -149,11 +149,11 @@ export function compareContents(
 
 /**
  * Reconsiders a comparison of data that has passed it before, and that clients can now change. Missing rows no longer
- * show that the backup is bad, so the result is `unknown`. An empty database still fails, because it may not have loaded
- * the data at all.
+ * show that the backup is bad, so the result is `unknown`. It still fails if less than half of the `expected` amount
+ * was `found`, because the database may not have loaded the data at all.
  */
-export function allowingDeletions(outcome: Outcome, isEmpty: boolean): Outcome {
-  if (outcome.result !== 'failed' || isEmpty) return outcome;
+export function allowingDeletions(outcome: Outcome, found: number, expected: number): Outcome {
+  if (outcome.result !== 'failed' || found === 0 || found * 2 < expected) return outcome;
   const detail = `${outcome.detail}. This backup has passed the check before, so clients may have deleted the data`;
   return { result: 'unknown', incomplete: true, detail };
 }

@@ -7,6 +7,7 @@ import { isPartner } from '../joint.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
+import { setsIn, updateSet } from '../swap/volume-set.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import { restoreAccess } from './driver.ts';
@@ -133,15 +134,22 @@ function hasMatchedBefore({ stored: { backup, isEdited }, journal }: DatabaseRun
   return journal.state.hasMatched ?? (verifiedBy.includes('contents') && testFailedAt === undefined && !isEdited);
 }
 
+const sumOf = (objects: readonly Counted[], field: 'count' | 'atLeast'): number =>
+  objects.reduce((sum, each) => sum + (each[field] ?? 0), 0);
+
 async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   const { stored, target, journal } = run;
   const { commands } = target;
   const recorded = stored.backup.status.contents;
   const hasChecksums = recorded?.objects?.some(({ checksum }) => checksum !== undefined) === true;
-  const judged = (outcome: Outcome, isEmpty: boolean): Outcome =>
-    !target.test && hasMatchedBefore(run) ? allowingDeletions(outcome, isEmpty) : outcome;
+  const judged = (outcome: Outcome, found: number, expected: number): Outcome =>
+    !target.test && hasMatchedBefore(run) ? allowingDeletions(outcome, found, expected) : outcome;
   const compared = (promised: readonly Counted[], restored: readonly Counted[]): Outcome =>
-    judged(compareContents(recorded ?? {}, promised, restored, !target.test), !restored.some(({ count }) => count));
+    judged(
+      compareContents(recorded ?? {}, promised, restored, !target.test),
+      sumOf(restored, 'count'),
+      Math.max(sumOf(recorded?.objects ?? [], 'atLeast'), sumOf(promised, 'atLeast')),
+    );
   if (isClusterBackup(commands)) {
     if (recorded?.objects === undefined) return skipped(recorded?.unknown ?? 'the backup records no contents');
     const restored = countedIn(await commands.driver.count(await restoreAccess(run), hasChecksums));
@@ -161,7 +169,7 @@ async function contents(run: DatabaseRun, member: Member): Promise<Outcome> {
   if (recorded?.read === undefined) return skipped(recorded?.unknown ?? 'a backup of format 1 records no contents');
   const reading = await member.run(read);
   run.found.bytesRead = reading.bytes;
-  return judged(compareReadings(recorded.read, reading), reading.bytes === 0);
+  return judged(compareReadings(recorded.read, reading), reading.bytes, recorded.read[0]?.bytes ?? 0);
 }
 
 async function answer({ target }: DatabaseRun, member: Member, { query, database = '' }: Query): Promise<Outcome> {
@@ -176,10 +184,16 @@ async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
   if (target.test) return;
   const { result, incomplete, detail } = found.checks.at(-1)!;
   if (result === 'passed') await journal.save({ hasMatched: true });
-  if (incomplete) context.warn(`the restored contents are not verified: ${detail}`);
+  if (incomplete) {
+    context.warn(`the restored contents are not verified: ${detail}`);
+    for (const kept of run.swaps ? await setsIn(context, target.namespace) : [])
+      if (kept.id === journal.state.swap?.kept) await updateSet(context, { ...kept, mayHaveMore: true });
+  }
   if (result === 'failed')
     context.warn(
-      'clients that delete data can make a good backup fail its contents check. Check the backup with --test. If that passes, stop the clients or restore with --no-verify',
+      hasMatchedBefore(run)
+        ? 'this backup has passed the check before, so the database may not have loaded it. Read its log'
+        : 'clients that delete data can make a good backup fail its contents check. Check the backup with --test. If that passes, stop the clients and restore again',
     );
 }
 

@@ -14,3 +14,9 @@ it.each([
 ])('judges %s', (_, keys, earlier, doubt) => {
   expect(doubtAbout(set, { members: keys.map(leader), verdicts: true }, earlier)).toBe(doubt);
 });
+
+it('has no evidence if only followers respond', () => {
+  const { facts, data } = snapshotOf({});
+  const members = data.members.filter(({ role }) => role === 'follower');
+  expect(doubtAbout(facts.set, { ...data, members }, [])).toContain('could not be checked');
+});

@@ -29,19 +29,28 @@ export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readon
   // The advice about a DataPolicy does not apply to a release.
   if (sign !== null) return `may have lost data (${sign.message.replace(`. ${RESTORE_OR_ACCEPT}`, '')})`;
   const leaders = data.members.filter(({ role }) => role === 'leader');
+  if (leaders.length === 0 && !data.verdicts && data.members.some(({ role }) => role === 'follower'))
+    return unchecked('its leader is down, or in another StatefulSet');
   const wasEmpty = earlier.length > 0 && earlier.every(({ items }) => items === 0);
   return leaders.length > 0 && leaders.every(isEmpty) && !wasEmpty ? 'has an empty leader' : undefined;
 }
 
-/** Queries the members, and judges them with `doubtAbout`. A workload without a profile raises no doubt. */
+/**
+ * Queries the members, and judges them against the `history` and against the data recorded with the `kept` volumes. A
+ * workload without a profile raises no doubt.
+ */
 export async function whyDataInDoubt(
   context: Context,
   set: StatefulSet,
-  earlier: readonly KnownData[],
+  kept: VolumeSet,
+  history: readonly KnownData[],
 ): Promise<string | undefined> {
   try {
     const { profile } = await workloadOf(context, set);
-    return profile && doubtAbout(set, await clusterAccess(context, set, profile).facts(), earlier);
+    if (profile === undefined) return undefined;
+    const data = await clusterAccess(context, set, profile).facts();
+    const doubt = doubtAbout(set, data, laterDataOf(kept, set) ?? history);
+    return doubt ?? (history.length > 0 ? doubtAbout(set, data, history) : undefined);
   } catch (error) {
     context.signal.throwIfAborted();
     return unchecked((error as Error).message);
@@ -51,13 +60,21 @@ export async function whyDataInDoubt(
 /** Records the leaders' data with the workload's kept volumes, so that a release can tell whether it was lost since. */
 export async function recordLaterData(context: Context, { set, profile }: Workload): Promise<void> {
   if (profile === undefined) return;
-  const { history: laterData } = withHistory(await clusterAccess(context, set, profile).facts(), [], [set]);
-  if (laterData === undefined) return;
-  for (const kept of await setsIn(context, set.metadata.namespace))
-    if (nameOf(kept.workload) === nameOf(set) && laterDataOf(kept, set) === undefined)
-      await updateSet(context, { ...kept, laterData });
+  try {
+    const data = await clusterAccess(context, set, profile).facts();
+    if (data.members.length > 0 && !data.members.some(responds)) throw new Error('no member responds');
+    const { history: laterData } = withHistory(data, [], [set]);
+    for (const kept of laterData ? await setsIn(context, set.metadata.namespace) : [])
+      if (nameOf(kept.workload) === nameOf(set) && laterDataOf(kept, set) === undefined)
+        await updateSet(context, { ...kept, laterData });
+  } catch (error) {
+    context.signal.throwIfAborted();
+    context.warn(
+      `the database's identity could not be recorded (${(error as Error).message}). Check its data before you release the old volumes`,
+    );
+  }
 }
 
 /** Returns `laterData`, unless it describes an earlier StatefulSet of the same name. */
-export const laterDataOf = ({ laterData }: VolumeSet, set: StatefulSet): VolumeSet['laterData'] =>
+const laterDataOf = ({ laterData }: VolumeSet, set: StatefulSet): VolumeSet['laterData'] =>
   laterData?.some(({ setUid }) => setUid === lastingUid(set)) ? laterData : undefined;

@@ -3,7 +3,7 @@
 import { deepEqual } from '../../../base/json.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Context } from '../../base/context.ts';
+import { type Context, failedTo } from '../../base/context.ts';
 import { detached, liveVersionOf, nameOf, putObject } from './objects.ts';
 import { objectsOf, recordName, type Swap, setName } from './volume-set.ts';
 
@@ -53,7 +53,14 @@ export async function saveChangedConfiguration(context: Context, { outgoing, inc
     const live = await liveVersionOf(context, namespace, object);
     if (live === null || recorded.some((each) => deepEqual(each, contentOf(live)))) continue;
     const name = `perdure-saved-${live.metadata.uid}-${live.metadata.resourceVersion}`;
-    await putObject(context, namespace, { ...live, metadata: { name } });
-    context.warn(`${live.kind} ${nameOf(live)} was changed during the swap, which replaces it. It is saved as ${name}`);
+    await putObject(context, namespace, { ...live, metadata: { name } }).catch(
+      failedTo(
+        context,
+        `the swap is unfinished, because ${live.kind} ${nameOf(live)} could not be copied. Run the command again`,
+      ),
+    );
+    context.warn(
+      `${live.kind} ${nameOf(live)} was changed during the swap, which replaces it. Until you delete it, its copy is ${name}`,
+    );
   }
 }

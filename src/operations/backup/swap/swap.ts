@@ -9,7 +9,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing, unlessForbidden } from '../manifests.ts';
+import { nullIfMissing } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { historyOf, lossesIn, recordsLoss, restoreLosses } from '../saved-history.ts';
@@ -256,14 +256,16 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
 
 /** Puts a volume set's losses on record again. Call it once its workload has been recreated. */
 async function recordLossesOf(context: Context, { namespace, workload, losses = [] }: VolumeSet): Promise<void> {
-  const current = losses.length === 0 ? null : await liveVersionOf(context, namespace, workload);
-  if (current === null) return;
-  await restoreLosses(context, current, losses).catch((error: unknown) => {
-    unlessForbidden(error);
+  if (losses.length === 0) return;
+  try {
+    const current = await liveVersionOf(context, namespace, workload);
+    if (current !== null) await restoreLosses(context, current, losses);
+  } catch (error) {
+    // Only warn. Failing would leave the swap unfinished, and the next run would restart the members again.
     context.warn(
-      `${nameOf(workload)} had lost data on these volumes, and you may not record that in its DataPolicy's status. Copy the members' files before any of them restarts`,
+      `${nameOf(workload)} had lost data on these volumes, and that could not be recorded (${(error as Error).message}). Copy the members' files before any of them restarts`,
     );
-  });
+  }
 }
 
 /**

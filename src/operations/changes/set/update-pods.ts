@@ -101,7 +101,10 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
     });
   const stops = await planStops(run, view, ordered, { set: typed(wanted) }).catch((error: unknown) => {
     const isSplit = snapshot.data !== null && whySplit(snapshot.data) !== null;
-    throw error instanceof OperationError && isSplit && snapshot.facts.onDelete ? withSplitAdvice(error, run) : error;
+    const isResumed =
+      view.set.metadata.annotations?.[RECREATING_ANNOTATION] !== undefined ||
+      (snapshot.facts.onDelete && wanted.spec.updateStrategy?.type !== 'OnDelete');
+    throw error instanceof OperationError && isSplit && isResumed ? withSplitAdvice(error, run) : error;
   });
   return inSequence(stops, { steps });
 }
