@@ -1,7 +1,8 @@
 // Vite plugins that make the source run about an eighth faster in Vitest. Neither changes line numbers.
 import { withSharedShapes } from './shared-shapes.mjs';
 
-const isSource = (id) => /\/src\/.*(?<!\.test)\.ts$/.test(id);
+// The planted bugs quote source code in strings, which must stay as they are.
+const isSource = (id) => /\/src\/.*(?<!\.test)\.ts$/.test(id) && !id.includes('/simulator/planted/');
 
 /** Applies the same rewrite as the build. */
 const sharedShapes = {

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest';
+import { snapshotOf } from '../../policy/testing/scene.ts';
 import { doubtAbout } from './present-data.ts';
 
 const set = { metadata: { name: 'db', uid: 'uid' }, spec: {} };
