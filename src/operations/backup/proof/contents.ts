@@ -148,8 +148,8 @@ export function compareContents(
 }
 
 /**
- * Reconsiders a comparison of data that has passed it before, and that clients can now change. Missing rows no longer
- * show that the backup is bad, so the result is `unknown`. It still fails if less than half of the `expected` amount
+ * Turns a failed comparison into `unknown`. Use it only for a backup that is known to be complete, whose missing rows
+ * were probably deleted by clients. The comparison still fails if less than half of the `expected` amount
  * was `found`, because the database may not have loaded the data at all.
  */
 export function allowingDeletions(outcome: Outcome, found: number, expected: number): Outcome {

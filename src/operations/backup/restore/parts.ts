@@ -1,5 +1,5 @@
-// Splits a restore into one restore per workload, called a part. An application can have several workloads, and so can
-// a database cluster.
+// An application or a database cluster can have several workloads. This file splits its restore into parts, one for
+// each workload.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';

@@ -115,7 +115,7 @@ const consistencyChange = (newer: Backup, older: Backup): Change | undefined =>
     ? lacks(`a consistent copy of ${older.spec.statefulSet}`)
     : undefined;
 
-/** An application's inventory lists all Secrets that no pod uses as one entry with this name. */
+/** The name of the single inventory entry that stands for all of an application's unused Secrets. */
 export const OTHER_SECRETS = 'other Secrets';
 
 function secretsChange(newer: Backup, { status: { inventory } }: Backup): Change | undefined {
