@@ -69,7 +69,7 @@ function validateEndpoint(endpoint: Json, type: string, field: string, errors: F
     const at = `${field}.hints.${hint}`;
     if (targets.length > MAX_ZONES) errors.tooMany(at, targets.length, MAX_ZONES);
     for (const [i, { name = '' }] of targets.entries()) {
-      if (targets.findIndex((other) => other.name === name) < i) errors.duplicate(`${at}[${i}].name`, name);
+      if (targets.findIndex((other) => (other.name ?? '') === name) < i) errors.duplicate(`${at}[${i}].name`, name);
       invalidEach(hint === 'forZones' ? labelValue(name) : dns1123Subdomain(name), `${at}[${i}].name`, name, errors);
     }
   }

@@ -19,13 +19,13 @@ import { type Workload, workloadOf } from './source.ts';
 async function storedAccounts(
   context: Context,
   { set, profile }: Workload,
-): Promise<readonly (Account & { readonly password: string })[]> {
+): Promise<readonly (Omit<Account, 'isAdmin'> & { readonly password: string })[]> {
   const engine = ENGINES.get(profile?.name ?? '');
   if (profile === undefined || engine === undefined || engine.overlap === 'until-restart') return [];
   const sources = await readSources(context, set.metadata.namespace ?? '', [set]);
-  return accountsOf(set, profile, sources).flatMap(({ user, secret, isAdmin }) => {
+  return accountsOf(set, profile, sources).flatMap(({ user, secret }) => {
     const password = secret && sources.get(`Secret/${secret.name}`)?.[secret.key]?.replace(/\n+$/, '');
-    return secret && password && !password.includes('\n') ? { user, secret, isAdmin, password } : [];
+    return secret && password && !password.includes('\n') ? { user, secret, password } : [];
   });
 }
 

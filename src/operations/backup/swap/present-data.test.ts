@@ -21,3 +21,12 @@ it('has no evidence if only followers respond', () => {
   const members = data.members.filter(({ role }) => role === 'follower');
   expect(doubtAbout(facts.set, { ...data, members }, [])).toContain('could not be checked');
 });
+
+it.each([
+  ['an unreadable identity', { members: [{ ...leader(5, 0), identity: { known: false } }] }],
+  ['an unknown role', { members: [{ ...leader(5, 0), role: null }] }],
+  ['a missing pod', { members: [leader(5, 0)], absent: ['db-1'] }],
+  ['no members', { members: [] }],
+])('has no evidence with %s', (_, data) => {
+  expect(doubtAbout(set, data, [])).toContain('could not be checked');
+});

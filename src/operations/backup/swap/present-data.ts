@@ -22,8 +22,9 @@ const unchecked = (why: string): string => `could not be checked for data loss (
  * data that its leaders are known to have had.
  */
 export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readonly KnownData[]): string | undefined {
-  const silent = data.members.find((each) => !responds(each) && each.silent !== undefined);
-  if (silent !== undefined) return unchecked(`${silent.name}: ${silent.silent}`);
+  const silent = data.members.find((each) => !responds(each));
+  if (silent !== undefined) return unchecked(`${silent.name}: ${silent.silent ?? 'no state was reported'}`);
+  if (data.members.length === 0 || data.absent?.length) return unchecked('a member is not running');
   const [diverged] = data.members.flatMap((each) => whyDiverged(each, data) ?? []);
   const sign = whySplit(data) ?? diverged ?? whyDataLost(withHistory(data, earlier, [set]));
   // The advice about a DataPolicy does not apply to a release.
@@ -31,6 +32,8 @@ export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readon
   const leaders = data.members.filter(({ role }) => role === 'leader');
   if (leaders.length === 0 && !data.verdicts && data.members.some(({ role }) => role === 'follower'))
     return unchecked('its leader is down, or in another StatefulSet');
+  const unread = leaders.find(({ identity }) => identity?.known === false);
+  if (unread !== undefined) return unchecked(`${unread.name} did not report which data it has`);
   const wasEmpty = earlier.length > 0 && earlier.every(({ items }) => items === 0);
   return leaders.length > 0 && leaders.every(isEmpty) && !wasEmpty ? 'has an empty leader' : undefined;
 }
@@ -62,7 +65,8 @@ export async function recordLaterData(context: Context, { set, profile }: Worklo
   if (profile === undefined) return;
   try {
     const data = await clusterAccess(context, set, profile).facts();
-    if (data.members.length > 0 && !data.members.some(responds)) throw new Error('no member responds');
+    if (data.members.length > 0 && !data.members.some((each) => responds(each) && each.identity?.known !== false))
+      throw new Error('no member reports it');
     const { history: laterData } = withHistory(data, [], [set]);
     for (const kept of laterData ? await setsIn(context, set.metadata.namespace) : [])
       if (nameOf(kept.workload) === nameOf(set) && laterDataOf(kept, set) === undefined)

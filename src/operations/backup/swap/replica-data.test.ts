@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { snapshotOf } from '../../policy/testing/scene.ts';
-import { replicaWarnings, whyRestartLoses } from './replica-data.ts';
+import { examineReplicas, replicaWarnings, whyRestartLoses } from './replica-data.ts';
 
 it.each([
   ['healthy', {}, undefined],
@@ -21,4 +21,16 @@ it.each([
   ['a second leader', { role: 'leader' }, /others lack/],
 ])('decides whether to warn about a replica that is %s', (_, report, expected) => {
   expect(replicaWarnings(snapshotOf({ reports: { 2: report } }).data).join()).toMatch(expected);
+});
+
+it('warns if the profile cannot be determined', async () => {
+  const warnings = [];
+  const fail = () => Promise.reject(new Error('timeout'));
+  const context = {
+    client: { get: fail, list: fail },
+    signal: new AbortController().signal,
+    warn: (text) => warnings.push(text),
+  };
+  await examineReplicas(context, { set: snapshotOf({}).facts.set });
+  expect(warnings.join()).toMatch(/not known.*timeout/);
 });

@@ -40,7 +40,12 @@ export function replicaWarnings(data: SetDataFacts): readonly string[] {
 export async function examineReplicas(context: Context, given: Workload): Promise<string | undefined> {
   const { set } = given;
   if ((set.spec.replicas ?? 1) < 2) return undefined;
-  const { profile } = await workloadOf(context, set).catch(() => given);
+  const { profile } = await workloadOf(context, set).catch(({ message }: Error) => {
+    context.signal.throwIfAborted();
+    if (given.profile === undefined)
+      context.warn(`it is not known whether a replica has data that a restart would discard: ${message}`);
+    return given;
+  });
   if (profile === undefined || profile.verdicts) return undefined;
   const data = await clusterAccess(context, set, profile).facts();
   for (const warning of replicaWarnings(data)) context.warn(warning);
