@@ -23,10 +23,14 @@ it('has no evidence if only followers respond', () => {
 });
 
 it.each([
-  ['an unreadable identity', { members: [{ ...leader(5, 0), identity: { known: false } }] }],
   ['an unknown role', { members: [{ ...leader(5, 0), role: null }] }],
   ['a missing pod', { members: [leader(5, 0)], absent: ['db-1'] }],
   ['no members', { members: [] }],
 ])('has no evidence with %s', (_, data) => {
   expect(doubtAbout(set, data, [])).toContain('could not be checked');
+});
+
+it('doubts a leader whose identity is unreadable', () => {
+  const members = [{ ...leader(5, 0), identity: { known: false, why: 'access denied' } }];
+  expect(doubtAbout(set, { members }, [])).toContain('access denied');
 });
