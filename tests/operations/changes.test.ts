@@ -949,19 +949,22 @@ describe('after a run that failed', () => {
     });
   });
 
-  it('a recreation that broke a member is refused under a DataPolicy, but can be undone', async () => {
+  it.each([
+    ['crash-loop', 'db-1 keeps crashing'],
+    ['image-error', 'db-1 is in (ErrImagePull|ImagePullBackOff)'],
+  ])('a recreation that broke a member (%s) is refused under a DataPolicy, but can be undone', async (fault, why) => {
     await install(POSTGRES);
-    const crashes = 'simulate.perdure.dev/crash-loop';
+    const annotation = `simulate.perdure.dev/${fault}`;
     const guarded = await addPolicy(
       asPostgres((output, { metadata }) =>
-        metadata.annotations?.[crashes] ? Promise.reject(new Error('container not found')) : output,
+        metadata.annotations?.[annotation] ? Promise.reject(new Error('container not found')) : output,
       ),
     );
-    const manifest = workload({ ...POSTGRES, annotations: { [crashes]: 'true' }, podManagementPolicy: 'Parallel' });
-    await expect(run(recreate, { manifest }, guarded)).rejects.toThrow('db-1 keeps crashing');
+    const manifest = workload({ ...POSTGRES, annotations: { [annotation]: 'true' }, podManagementPolicy: 'Parallel' });
+    await expect(run(recreate, { manifest, timeoutMs: 300_000 }, guarded)).rejects.toThrow(new RegExp(why));
     await cluster.advance(10_000);
     await expect(run(recreate, { manifest, ...HURRIED }, guarded)).rejects.toThrow(
-      /nothing was changed.*db-1 keeps crashing/,
+      new RegExp(`nothing was changed.*${why}`),
     );
     const { restarts } = await run(recreate, { manifest: workload(POSTGRES) }, guarded);
     expect(restarts).toMatchObject([{ member: 'db-1' }]);

@@ -73,3 +73,9 @@ export const wordsOf = ({ command = [], args = [], env = [] }: Container): reado
   ...args,
   ...env.map(({ value = '' }) => value),
 ];
+
+/** The reason why one of the pod's containers cannot start, such as `ImagePullBackOff`. */
+export const startFailureOf = (pod: Pod): string | undefined =>
+  containersOf(pod)
+    .flatMap(({ status }) => status?.state?.waiting?.reason ?? [])
+    .find((reason) => !['ContainerCreating', 'PodInitializing'].includes(reason));

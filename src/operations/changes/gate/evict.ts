@@ -7,6 +7,7 @@ import { permissions } from '../../backup/permissions.ts';
 import { OperationError, pause } from '../../base/context.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
 import { crashed } from '../../base/facts/followers.ts';
+import { startFailureOf } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import { refusalReason } from '../../policy/refusal.ts';
@@ -70,12 +71,14 @@ function evict(
   );
 }
 
-/** Returns a message if the member with the DataPolicy's permit is in a crash loop, and so will not release it. */
+/** Returns a message if the member with the DataPolicy's permit cannot start, and so will not release it. */
 function whyPermitIsStuck({ snapshot }: View): string | null {
   const holder = allMembers(snapshot).find(({ name }) => name === snapshot.status.permit?.member);
-  return holder !== undefined && crashed(holder)
-    ? `${holder.name} keeps crashing. See: perdure why pod/${holder.name} -n ${snapshot.facts.namespace}`
-    : null;
+  if (!holder?.pod) return null;
+  const advice = `See: perdure why pod/${holder.name} -n ${snapshot.facts.namespace}`;
+  if (crashed(holder)) return `${holder.name} keeps crashing. ${advice}`;
+  const failure = startFailureOf(holder.pod);
+  return failure === undefined ? null : `${holder.name} is in ${failure}. ${advice}`;
 }
 
 async function obstacleTo(run: Run, view: View, name: string, { judge = usualJudge(run), answers = [] }: Gate) {

@@ -4,7 +4,7 @@ import { parseTime } from '../../../base/time.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
-import { conditionOf, containersOf, isReady } from '../../base/facts/pod-facts.ts';
+import { conditionOf, containersOf, isReady, startFailureOf } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { whySplit } from '../../members/health.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
@@ -40,8 +40,7 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
     if (containersOf(pod).some(({ status }) => !status?.ready && (status?.restartCount ?? 0) >= MAX_CRASHES))
       throw new OperationError(`${name} keeps crashing. ${advice}`);
     const { status, message } = conditionOf(pod, 'PodScheduled') ?? {};
-    const waiting = containersOf(pod).flatMap((each) => each.status?.state?.waiting?.reason ?? []);
-    const failure = waiting.find((reason) => !['ContainerCreating', 'PodInitializing'].includes(reason));
+    const failure = startFailureOf(pod);
     if (status !== 'False') return failure ? `${name} is in ${failure}. ${advice}` : `${name} is starting`;
     const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
     if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
