@@ -43,7 +43,7 @@ const isPartOf = ({ id, of, position = Number.POSITIVE_INFINITY }: Identity, who
  * different identities. Identities are checked only if the profile reports them.
  */
 function whyIncomparable(member: MemberFacts, data: SetDataFacts): Reason | null {
-  const { name, identity, ahead } = member;
+  const { name, identity, ahead, link } = member;
   if (identity?.known === false) return factUnknown(member, 'identity', identity);
   const reference = referenceOf(member, data);
   if (reference === undefined) return null;
@@ -51,7 +51,9 @@ function whyIncomparable(member: MemberFacts, data: SetDataFacts): Reason | null
   if (expected?.known === false) return factUnknown(reference, 'identity', expected);
   if (identity && expected && !isPartOf(identity.value, expected.value)) {
     const ids = { identity: shortened(identity.value.id), leaderIdentity: shortened(expected.value.id) };
-    return trouble.IdentityDiffers({ member: name, leader, ...ids });
+    // A restarted Redis replica has its own stream ID until it has synced.
+    const unsynced = identity.value.of === 'stream' && link?.known && !link.value.receiving;
+    return trouble.IdentityDiffers({ member: name, leader, ...ids, ...(unsynced && { unsynced }) });
   }
   return ahead === undefined ? null : trouble.AheadOfLeader({ member: name, leader, amount: ahead, unit: data.unit });
 }

@@ -36,8 +36,8 @@ export const trouble = reasons({
     `${p.member} is not applying what it receives${detail(p.error)}`,
   WrongUpstream: (p: Member & { source: string; leader: string }) =>
     `${p.member} replicates from ${p.source}, and is not connected to the leader ${p.leader}`,
-  IdentityDiffers: (p: Member & { identity: string; leader: string; leaderIdentity: string }) =>
-    `${p.member} holds different data than ${p.leader} (identity ${p.identity}, not ${p.leaderIdentity}), perhaps the only copy. Find out which has your data before you rebuild either`,
+  IdentityDiffers: (p: Member & { identity: string; leader: string; leaderIdentity: string; unsynced?: boolean }) =>
+    `${p.member} holds different data than ${p.leader} (identity ${p.identity}, not ${p.leaderIdentity}), perhaps the only copy. Find out which has your data before you rebuild either${p.unsynced ? `. If only ${p.member} has restarted, this clears once it has synced` : ''}`,
   AheadOfLeader: (p: Member & { amount: number; unit: string; leader: string }) =>
     `${p.member} is ${p.amount} ${p.unit} ahead of the leader ${p.leader}, which has lost writes. Save the data of ${p.member} before you rebuild either`,
   LeaderIdentityChanged: (p: Member & { identity: string; expected: string }) =>

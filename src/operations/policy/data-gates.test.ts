@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { unknown } from '../base/fact.ts';
 import { ago, over } from '../base/testing/objects.ts';
+import { whyDiverged } from '../members/lineage.ts';
 import { decide } from './decide.ts';
 import { PolicyReader } from './reader.ts';
 import { statusAfter, withAnswers } from './status.ts';
@@ -239,4 +240,13 @@ describe('the history', () => {
 it('counts what a connected follower has applied as received', () => {
   const update = (applied) => outcomeOf({ reports: { 1: { received: 10, applied } } }, 'update');
   expect([update(50), update(40)]).toEqual(['yes', 'MemberLagging']);
+});
+
+it.each([
+  ['stream', DOWN, true],
+  ['stream', {}, false],
+  [undefined, DOWN, false],
+])('wording: says that a sync may settle an identity of %s with %j: %s', (of, link, expected) => {
+  const { data } = snapshotOf({ reports: { 2: { ...link, identity: { id: 'b', of } } } });
+  expect(whyDiverged(data.members[2], data).message.includes('once it has synced')).toBe(expected);
 });
