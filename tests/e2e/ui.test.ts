@@ -212,6 +212,7 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
   });
 
   it('shows names and labels that an API server should have refused as text, live and saved', async () => {
+    await scene.breakRollout();
     const suffix = JSON.stringify(HOSTILE).slice(1, -1);
     const mock = await tabOnMock({
       '"queue': `"queue${suffix}`,
