@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { CONFIG_MAPS, STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { CONFIG_MAPS, STATEFUL_SETS, STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { cluster, home, install, LANES, STRIDE, start } from '../rig/backups/shop.ts';
 import { canRun, KEY_FILE } from '../rig/backups/site.ts';
@@ -121,6 +121,31 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     await shop.kube.ok(['rollout', 'status', 'sts/db']);
     await retry('the new database answers', () => shop.sql('select 1'));
     await expect(shop.run(['volumes', 'release', keptVolumes])).rejects.toThrow('may have lost data');
+  });
+
+  it.for(['overwritten', 'volatile'])('remembers a data loss when it reloads the %s data', async (kind, test) => {
+    const shop = await install(kind, test);
+    await shop.save();
+    if (kind === 'volatile') {
+      const { name } = (await shop.pod('db-0')).spec.containers[0];
+      const env = [{ name: 'PGDATA', value: '/scratch/data' }];
+      const containers = [{ name, env, volumeMounts: [{ name: 'scratch', mountPath: '/scratch' }] }];
+      const spec = { containers, volumes: [{ name: 'scratch', emptyDir: {} }] };
+      await shop.api.patch(shop.in(STATEFUL_SETS), 'db', 'strategic', { spec: { template: { spec } } });
+      await shop.kube.ok(['rollout', 'status', 'sts/db']);
+      await retry('the table is created', () => shop.sql('create table witness (value text)'));
+    }
+    const old = await shop.write();
+    const record = async () => {
+      const { uid } = (await shop.api.get(shop.in(STATEFUL_SETS), 'db')).metadata;
+      const status = JSON.stringify({ history: [{ setUid: uid, lost: { reason: 'LeaderRewound' } }] });
+      return { metadata: { name: 'perdure-history-db' }, data: { status } };
+    };
+    await shop.api.create(shop.in(CONFIG_MAPS), await record());
+    const flags = ['--query', 'select 1/0', ...(kind === 'overwritten' ? ['--overwrite'] : [])];
+    await expect(shop.restore(flags)).rejects.toThrow('has its previous data again');
+    expect(await shop.digest()).toBe(old);
+    expect(await shop.api.get(shop.in(CONFIG_MAPS), 'perdure-history-db')).toMatchObject(await record());
   });
 
   it('does not stop the database if the new volume fills up', async (test) => {

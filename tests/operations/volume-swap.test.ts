@@ -625,12 +625,64 @@ describe('a database with data that its claims may lack', () => {
   });
 });
 
+async function recordLoss() {
+  const status = JSON.stringify({ history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, lost: {} }] });
+  await cluster.client.create(here(CONFIG_MAPS), { metadata: { name: 'perdure-history-db' }, data: { status } });
+}
+
+describe('before it overwrites a database that has lost data', () => {
+  /** Runs the restore until it would stop the workload, and returns its warnings. */
+  async function overwrite(change = (context) => context) {
+    const warnings = [];
+    const failing = intercepted((call, verb, args) =>
+      verb === 'patch' && args[3].spec?.replicas === 0 ? Promise.reject(new Error('planted')) : call(),
+    );
+    const listening = (context) => ({
+      ...failing(change(context)),
+      onProgress: ({ message }) => warnings.push(message),
+    });
+    await expect(run(restore, { ...inPlace(), safetyCopy: true, overwrite: true }, listening)).rejects.toThrow(
+      'planted',
+    );
+    return warnings.join();
+  }
+  beforeEach(async () => {
+    await install();
+    await run(restore, inPlace());
+    await ready();
+    await recordLoss();
+  });
+
+  it('protects the kept volumes', async () => {
+    await overwrite();
+    await cluster.client.delete(here(CONFIG_MAPS), 'perdure-history-db');
+    await expect(run(releaseVolumes, (await kept())[0])).rejects.toThrow('may have data');
+  });
+
+  it('warns a user who may not read the history', async () => {
+    const denied = intercepted((call, _verb, [target, name]) =>
+      name === 'perdure-history-db' ? Promise.reject(forbidden(target, name, 'denied')) : call(),
+    );
+    expect(await overwrite(denied)).toContain('an earlier data loss may be forgotten');
+  });
+});
+
+it('finishes a swap, with a warning, if a loss cannot be recorded again', async () => {
+  await install();
+  await recordLoss();
+  const { keptVolumes: name } = await run(restore, inPlace());
+  const failing = intercepted((call, verb, args) =>
+    verb === 'patch' && args[1] === 'perdure-history-db' ? Promise.reject(new Error('planted')) : call(),
+  );
+  expect((await run(useVolumes, { name }, failing)).warnings.join()).toContain('could not be recorded (planted)');
+  expect(await inService()).toEqual(LATER);
+});
+
 it('protects all kept volumes when it replaces a database that has lost data', async () => {
   await install();
   await run(restore, inPlace());
   await ready();
-  const status = JSON.stringify({ history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, lost: {} }] });
-  await cluster.client.create(here(CONFIG_MAPS), { metadata: { name: 'perdure-history-db' }, data: { status } });
+  await recordLoss();
   await run(restore, inPlace());
   await ready();
   const sets = await kept();

@@ -4,9 +4,10 @@ import type { StatefulSet } from '../../base/observed.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { nullIfMissing, unlessForbidden } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
+import { preserveLosses } from '../swap/losses.ts';
 import { nameOf } from '../swap/objects.ts';
 import { unblockScaleDown } from '../swap/stop.ts';
 import { wipe } from '../volumes/commands.ts';
@@ -61,7 +62,13 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   if (saved?.databaseCopy !== undefined)
     context.warn(`the database as it ran before the stop is in ${saved.databaseCopy}`);
   if (isUnfinished || (replaced !== undefined && replicas === 0)) return;
-  await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
+  // A user who may not manage ConfigMaps can still overwrite.
+  const preserved = await preserveLosses(context, current as unknown as KubeObject).catch(unlessForbidden);
+  if (preserved === null)
+    context.warn(
+      'you may not manage ConfigMaps, so an earlier data loss may be forgotten. Check any kept volumes before you release them',
+    );
+  await journal.save({ replaced: { uid, replicas, ...saved, losses: preserved?.losses }, safetyCopy: undefined });
 }
 
 /**

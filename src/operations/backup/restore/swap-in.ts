@@ -153,7 +153,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
       );
     const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
     if (kept !== undefined) {
-      await journal.save({ swap: { ...swap, isUndoing: true } });
+      await journal.save({ swap: { ...swap, isUndoing: true, losses: kept.losses } });
       await swapBack(context, kept);
     }
     context.warn(

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { contextOf } from '../../base/context.ts';
 import { snapshotOf } from '../../policy/testing/scene.ts';
-import { doubtAbout } from './present-data.ts';
+import { doubtAbout, recordLaterData } from './present-data.ts';
 
 const set = { metadata: { name: 'db', uid: 'uid' }, spec: {} };
 const leader = (items: number, shard: number) => ({
@@ -33,4 +34,12 @@ it.each([
 it('doubts a leader whose identity is unreadable', () => {
   const members = [{ ...leader(5, 0), identity: { known: false, why: 'access denied' } }];
   expect(doubtAbout(set, { members }, [])).toContain('access denied');
+});
+
+it('only warns if the identity cannot be recorded', async () => {
+  const fail = () => Promise.reject(new Error('timeout'));
+  const context = contextOf({ client: { get: fail, list: fail } });
+  const { facts, profile } = snapshotOf({});
+  await recordLaterData(context, { set: facts.set, profile });
+  expect(context.warnings.join()).toContain('could not be recorded (timeout)');
 });

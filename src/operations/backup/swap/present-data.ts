@@ -32,8 +32,6 @@ export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readon
   const leaders = data.members.filter(({ role }) => role === 'leader');
   if (leaders.length === 0 && !data.verdicts && data.members.some(({ role }) => role === 'follower'))
     return unchecked('its leader is down, or in another StatefulSet');
-  const unread = leaders.find(({ identity }) => identity?.known === false);
-  if (unread !== undefined) return unchecked(`${unread.name} did not report which data it has`);
   const wasEmpty = earlier.length > 0 && earlier.every(({ items }) => items === 0);
   return leaders.length > 0 && leaders.every(isEmpty) && !wasEmpty ? 'has an empty leader' : undefined;
 }

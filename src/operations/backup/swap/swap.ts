@@ -12,9 +12,9 @@ import { leaderRecords } from '../leader-records.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
-import { historyOf, lossesIn, recordsLoss, restoreLosses } from '../saved-history.ts';
 import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
+import { preserveLosses, recordLossesOf } from './losses.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, rebind, restorePolicies, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
@@ -70,19 +70,8 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
-  const history = current === null ? [] : await historyOf(context, current);
-  if (history === null)
-    context.warn(
-      'you may not read DataPolicies, so it is not known whether data was lost. Releasing the kept volumes will need --force',
-    );
-  // The workload's history ends with the swap. If it may record a loss, mark the volumes that may hold the lost data.
-  const mayHaveMore = history === null || recordsLoss(history);
-  for (const kept of mayHaveMore ? await setsIn(context, namespace) : [])
-    if (nameOf(kept.workload) === nameOf(workload) && kept.id !== incoming.id)
-      await updateSet(context, { ...kept, mayHaveMore });
   const outgoing = {
-    ...(mayHaveMore && { mayHaveMore }),
-    losses: lossesIn(history ?? []),
+    ...(current && (await preserveLosses(context, current, incoming.id))),
     ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
     ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
     objects: await liveCopiesOf(context, namespace, objects),
@@ -114,10 +103,8 @@ async function recordAgain(
   });
   const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
-  const history = await historyOf(context, current);
-  const losses = history === null ? outgoing.losses : lossesIn(history);
-  const mayHaveMore = outgoing.mayHaveMore || history === null || recordsLoss(history);
-  const set = { ...outgoing, workload, losses, mayHaveMore, objects: [...latest.values()] };
+  const losses = await preserveLosses(context, current, incoming.id);
+  const set = { ...outgoing, ...losses, workload, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
   const secret = secretOf(set);
   if (secret !== undefined) await putObject(context, namespace, secret);
@@ -252,20 +239,6 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
   for (const { claim, volume } of (await refreshed(context, swap)).bindings)
     if ((await volumeNamed(context, volume?.name))?.spec.claimRef?.name === nameOf(claim)) return true;
   return false;
-}
-
-/** Puts a volume set's losses on record again. Call it once its workload has been recreated. */
-async function recordLossesOf(context: Context, { namespace, workload, losses = [] }: VolumeSet): Promise<void> {
-  if (losses.length === 0) return;
-  try {
-    const current = await liveVersionOf(context, namespace, workload);
-    if (current !== null) await restoreLosses(context, current, losses);
-  } catch (error) {
-    // Only warn. Failing would leave the swap unfinished, and the next run would restart the members again.
-    context.warn(
-      `${nameOf(workload)} had lost data on these volumes, and that could not be recorded (${(error as Error).message}). Copy the members' files before any of them restarts`,
-    );
-  }
 }
 
 /**
