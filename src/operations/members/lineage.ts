@@ -51,8 +51,9 @@ function whyIncomparable(member: MemberFacts, data: SetDataFacts): Reason | null
   if (expected?.known === false) return factUnknown(reference, 'identity', expected);
   if (identity && expected && !isPartOf(identity.value, expected.value)) {
     const ids = { identity: shortened(identity.value.id), leaderIdentity: shortened(expected.value.id) };
-    // A restarted Redis replica has its own stream ID until it has synced.
-    const unsynced = identity.value.of === 'stream' && link?.known && !link.value.receiving;
+    // A restarted Redis replica has its own stream ID until it has synced. Never suggest a sync from an empty leader.
+    const hasSource = reference.role === 'leader' && !isEmpty(reference);
+    const unsynced = hasSource && identity.value.of === 'stream' && link?.known && !link.value.receiving;
     return trouble.IdentityDiffers({ member: name, leader, ...ids, ...(unsynced && { unsynced }) });
   }
   return ahead === undefined ? null : trouble.AheadOfLeader({ member: name, leader, amount: ahead, unit: data.unit });

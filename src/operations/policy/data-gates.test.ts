@@ -243,10 +243,12 @@ it('counts what a connected follower has applied as received', () => {
 });
 
 it.each([
-  ['stream', DOWN, true],
-  ['stream', {}, false],
-  [undefined, DOWN, false],
-])('wording: says that a sync may settle an identity of %s with %j: %s', (of, link, expected) => {
-  const { data } = snapshotOf({ reports: { 2: { ...link, identity: { id: 'b', of } } } });
+  ['stream', DOWN, {}, true],
+  ['stream', {}, {}, false],
+  ['stream', DOWN, { identity: { empty: true } }, false],
+  ['stream', DOWN, { role: 'follower' }, false],
+  [undefined, DOWN, {}, false],
+])('wording: a sync may settle an identity of %s with %j and leader %j: %s', (of, link, leader, expected) => {
+  const { data } = snapshotOf({ reports: { 0: leader, 2: { ...link, identity: { id: 'b', of } } } });
   expect(whyDiverged(data.members[2], data).message.includes('once it has synced')).toBe(expected);
 });

@@ -1,13 +1,11 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
-import { recordLossesOf } from '../swap/losses.ts';
 import { MoverUnavailable } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
 import { explainKill } from './killed.ts';
@@ -130,14 +128,6 @@ export class Execution {
   get safetyCopy(): string | undefined {
     const { safetyCopy, replaced } = this.#run.journal.state;
     return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);
-  }
-
-  /** Records the replaced workload's data losses again. Call it after the return to `safetyCopy`. */
-  async recordLosses(): Promise<void> {
-    const { context, target, journal } = this.#run;
-    const { losses } = journal.state.swap ?? journal.state.replaced ?? {};
-    const workload = target.set as unknown as KubeObject;
-    await recordLossesOf(uncancellable(context), { namespace: target.namespace, workload, losses });
   }
 
   async #abortSwap(): Promise<Run['undoes']> {

@@ -155,13 +155,11 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();
       const { safetyCopy } = each;
-      if (safetyCopy === undefined) continue;
-      if (undoes) {
-        const isBack = await putBack(uncancellable(context), { ...request, undoes }, safetyCopy);
-        // Even a return that failed may have started the workload on its previous data.
-        await each.recordLosses();
-        if (isBack) continue;
-      }
+      if (
+        safetyCopy === undefined ||
+        (undoes && (await putBack(uncancellable(context), { ...request, undoes }, safetyCopy)))
+      )
+        continue;
       context.warn(
         `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place`,
       );

@@ -6,8 +6,6 @@ import { nullIfMissing } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { OperationError, pause } from '../../base/context.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
-import { crashed } from '../../base/facts/followers.ts';
-import { startFailureOf } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import { refusalReason } from '../../policy/refusal.ts';
@@ -19,6 +17,7 @@ import { hold, release } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
+import { whyStuck } from './stuck.ts';
 import { look, memberIn, type View } from './view.ts';
 
 const MAX_SWITCHOVERS = 3;
@@ -74,11 +73,8 @@ function evict(
 /** Returns a message if the member with the DataPolicy's permit cannot start, and so will not release it. */
 function whyPermitIsStuck({ snapshot }: View): string | null {
   const holder = allMembers(snapshot).find(({ name }) => name === snapshot.status.permit?.member);
-  if (!holder?.pod) return null;
-  const advice = `See: perdure why pod/${holder.name} -n ${snapshot.facts.namespace}`;
-  if (crashed(holder)) return `${holder.name} keeps crashing. ${advice}`;
-  const failure = startFailureOf(holder.pod);
-  return failure === undefined ? null : `${holder.name} is in ${failure}. ${advice}`;
+  const why = holder && whyStuck(holder, snapshot.now);
+  return why ? `${why}. See: perdure why pod/${holder.name} -n ${snapshot.facts.namespace}` : null;
 }
 
 async function obstacleTo(run: Run, view: View, name: string, { judge = usualJudge(run), answers = [] }: Gate) {

@@ -16,13 +16,12 @@ import { podNamed, release, untilStopped } from './hold.ts';
 import { whyNotBack } from './judge.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
 import { crashesOf, soak, whyUnsteady } from './soak.ts';
+import { UNSCHEDULABLE_MS } from './stuck.ts';
 import { look, memberIn } from './view.ts';
 
 const MAX_CRASHES = 4;
 /** How long a second leader is tolerated. Some replicas start as leaders until a sidecar or Sentinel demotes them. */
 const SECOND_LEADER_MS = 30_000;
-/** How long a member's new pod may stay unschedulable. This leaves time for an autoscaler to add a node. */
-const UNSCHEDULABLE_MS = 3 * 60_000;
 
 /** The member's new pod fits on no node, so it has not touched its volumes. */
 export class Unschedulable extends OperationError {}

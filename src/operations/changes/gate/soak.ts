@@ -11,7 +11,7 @@ import { podNamed } from './hold.ts';
 /** How long a member has to stay up after a crash. */
 const AFTER_CRASH_MS = 60_000;
 /** The number of crashes that counts as a crash loop. A single crash may be an accident. */
-const CRASH_LOOP = 2;
+export const CRASH_LOOP = 2;
 const POLL_MS = 2000;
 
 /**
