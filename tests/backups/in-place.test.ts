@@ -9,7 +9,7 @@ import { cluster, home, install, LANES, STRIDE, start } from '../rig/backups/sho
 import { canRun, KEY_FILE } from '../rig/backups/site.ts';
 import { connect } from '../rig/database.ts';
 import { has } from '../rig/process.ts';
-import { retry } from '../rig/waiting.ts';
+import { retry, until } from '../rig/waiting.ts';
 
 describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => {
   beforeAll(start);
@@ -123,7 +123,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     await expect(shop.run(['volumes', 'release', keptVolumes])).rejects.toThrow('may have lost data');
   });
 
-  it.for(['overwritten', 'volatile'])('remembers a data loss when it reloads the %s data', async (kind, test) => {
+  it.for(['killed', 'volatile'])('remembers a data loss when it returns to the safety copy: %s', async (kind, test) => {
     const shop = await install(kind, test);
     await shop.save();
     if (kind === 'volatile') {
@@ -142,8 +142,15 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
       return { metadata: { name: 'perdure-history-db' }, data: { status } };
     };
     await shop.api.create(shop.in(CONFIG_MAPS), await record());
-    const flags = ['--query', 'select 1/0', ...(kind === 'overwritten' ? ['--overwrite'] : [])];
-    await expect(shop.restore(flags)).rejects.toThrow('has its previous data again');
+    if (kind === 'killed') {
+      const running = shop.start(['restore', join(shop.store, 'db'), '--in-place', '--overwrite']);
+      await until('the workload is deleted', async () => (await shop.names(STATEFUL_SETS)).length === 0);
+      running.child.kill('SIGKILL');
+      await running.done;
+      const { items } = await shop.api.list(shop.in(CONFIG_MAPS));
+      const [, safetyCopy] = /"safetyCopy":"(.+?)"/.exec(items.flatMap(({ data }) => Object.values(data)).join());
+      await shop.run(['restore', safetyCopy, '--in-place']);
+    } else await expect(shop.restore(['--query', 'select 1/0'])).rejects.toThrow('has its previous data again');
     expect(await shop.digest()).toBe(old);
     expect(await shop.api.get(shop.in(CONFIG_MAPS), 'perdure-history-db')).toMatchObject(await record());
   });

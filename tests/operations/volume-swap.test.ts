@@ -1,5 +1,6 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { VOLUME_SET_LABEL } from '../../src/operations/backup/swap/volume-set.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import {
@@ -631,11 +632,13 @@ async function recordLoss() {
 }
 
 describe('before it overwrites a database that has lost data', () => {
-  /** Runs the restore until it would stop the workload, and returns its warnings. */
+  /** Runs the restore until it would copy the claims, and returns its warnings. */
   async function overwrite(change = (context) => context) {
     const warnings = [];
     const failing = intercepted((call, verb, args) =>
-      verb === 'patch' && args[3].spec?.replicas === 0 ? Promise.reject(new Error('planted')) : call(),
+      verb === 'create' && args[0].resource === 'pods' && isWrite(verb, args)
+        ? Promise.reject(new Error('planted'))
+        : call(),
     );
     const listening = (context) => ({
       ...failing(change(context)),
@@ -653,17 +656,25 @@ describe('before it overwrites a database that has lost data', () => {
     await recordLoss();
   });
 
-  it('protects the kept volumes', async () => {
+  it.each([
+    ['is on record', () => {}],
+    ['record is damaged', () => cluster.client.patch(here(CONFIG_MAPS), 'perdure-history-db', 'merge', { data: null })],
+    ['is that of a deleted workload', () => cluster.client.delete(here(STATEFUL_SETS), 'db')],
+  ])('protects the kept volumes if the loss %s', async (_, arrange) => {
+    await arrange();
+    await cluster.advance(60_000);
     await overwrite();
     await cluster.client.delete(here(CONFIG_MAPS), 'perdure-history-db');
     await expect(run(releaseVolumes, (await kept())[0])).rejects.toThrow('may have data');
   });
 
-  it('warns a user who may not read the history', async () => {
-    const denied = intercepted((call, _verb, [target, name]) =>
-      name === 'perdure-history-db' ? Promise.reject(forbidden(target, name, 'denied')) : call(),
+  it('warns a user who may neither read the history nor protect the volumes', async () => {
+    const denied = intercepted((call, verb, [target, name]) =>
+      name === 'perdure-history-db' || (verb === 'list' && name?.labelSelector === VOLUME_SET_LABEL)
+        ? Promise.reject(forbidden(target, 'db', 'denied'))
+        : call(),
     );
-    expect(await overwrite(denied)).toContain('an earlier data loss may be forgotten');
+    expect(await overwrite(denied)).toMatch(/not known whether data was lost.*Check any kept volumes/);
   });
 });
 

@@ -52,7 +52,7 @@ export async function forgetHistory({ client }: Context, set: SetName): Promise<
 
 /**
  * The history that the workload's DataPolicy, or else a failed change, has recorded. Null if it is unknown, because the
- * user may not read DataPolicies.
+ * user may not read DataPolicies. For a workload without a UID, it covers every earlier workload of that name.
  */
 export async function historyOf(context: Context, workload: KubeObject): Promise<History | null> {
   if (isDeployment(workload)) return [];
@@ -63,7 +63,7 @@ export async function historyOf(context: Context, workload: KubeObject): Promise
   );
   if (ofPolicy === null) return null;
   const history = ofPolicy ?? (await readHistory(context, { namespace, name })) ?? [];
-  return history.filter(({ setUid }) => setUid === lastingUid(workload));
+  return history.filter(({ setUid }) => workload.metadata.uid === undefined || setUid === lastingUid(workload));
 }
 
 /** The records of a loss, including an accepted loss whose data other members may still have. */

@@ -35,12 +35,15 @@ class Shop extends Database {
   write = () => this.sql(`${ADD}; ${DIGEST}`);
   names = async (resource) => (await this.api.list(this.in(resource))).items.map(({ metadata }) => metadata.name);
 
-  /** The command's result, or null if it was killed. */
-  async run(args: readonly string[], killAfter = 0) {
-    const running = startCli([...args, '-n', this.kube.namespace, '-o', 'json'], {
+  start = (args: readonly string[], killAfter = 0) =>
+    startCli([...args, '-n', this.kube.namespace, '-o', 'json'], {
       preload: 'tests/rig/kill-after-write.mjs',
       env: { KUBECONFIG: cluster.kubeconfig, KILL_AFTER_WRITE: `${killAfter}` },
     });
+
+  /** The command's result, or null if it was killed. */
+  async run(args: readonly string[], killAfter = 0) {
+    const running = this.start(args, killAfter);
     return (await running.done).signal === 'SIGKILL' ? null : JSON.parse(await stdoutOf(running));
   }
 

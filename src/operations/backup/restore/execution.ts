@@ -6,8 +6,10 @@ import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
+import { recordLossesOf } from '../swap/losses.ts';
 import { MoverUnavailable } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
+import { placeOf } from './in-place.ts';
 import { explainKill } from './killed.ts';
 import { journalKey, type Plan } from './plan.ts';
 import { type RestoreResult, resultOf } from './result.ts';
@@ -84,14 +86,25 @@ export class Execution {
       context.signal.throwIfAborted();
       this.#begun.add(step.name);
       this.#announce(step);
-      await step.run(this.#run).catch(async (error: unknown) => {
-        this.hasJudged = step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
-        context.signal.throwIfAborted();
-        await explainKill(context, this.#run.target.set.metadata, error);
-        throw error;
-      });
+      await step
+        .run(this.#run)
+        .catch(async (error: unknown) => {
+          this.hasJudged =
+            step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
+          context.signal.throwIfAborted();
+          await explainKill(context, this.#run.target.set.metadata, error);
+          throw error;
+        })
+        .finally(() => this.#plan.starting.includes(step) && this.#recordLosses());
       if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: found.checks });
     }
+  }
+
+  /** If this restore returns to a safety copy, records the data losses that the workload had when the copy was taken. */
+  async #recordLosses(): Promise<void> {
+    const { context, target, stored, losses: given } = this.#run;
+    const losses = stored.address === this.safetyCopy ? (this.losses ?? given) : given;
+    await recordLossesOf(uncancellable(context), { ...placeOf(target), losses });
   }
 
   /** Whether clients may have written to the restored workload. If so, a failed restore does not delete it. */
@@ -128,6 +141,12 @@ export class Execution {
   get safetyCopy(): string | undefined {
     const { safetyCopy, replaced } = this.#run.journal.state;
     return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);
+  }
+
+  /** The data losses in the history of the workload that this restore replaced. */
+  get losses(): Run['losses'] {
+    const { swap, replaced } = this.#run.journal.state;
+    return (swap ?? replaced)?.losses;
   }
 
   async #abortSwap(): Promise<Run['undoes']> {

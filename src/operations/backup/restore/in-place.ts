@@ -20,6 +20,8 @@ import type { Target } from './target.ts';
 
 export const workloadsOf = ({ set, namespace }: Target) => ({ ...resourceOf(set), namespace });
 
+export const placeOf = ({ set, namespace }: Target) => ({ namespace, workload: set as unknown as KubeObject });
+
 export async function currentOf({ client }: Context, target: Target): Promise<StatefulSet | null> {
   const found = await client.get<KubeObject>(workloadsOf(target), target.set.metadata.name ?? '').catch(nullIfMissing);
   return found as unknown as StatefulSet | null;

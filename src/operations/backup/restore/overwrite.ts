@@ -4,7 +4,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing, unlessForbidden } from '../manifests.ts';
+import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { preserveLosses } from '../swap/losses.ts';
@@ -12,7 +12,7 @@ import { nameOf } from '../swap/objects.ts';
 import { unblockScaleDown } from '../swap/stop.ts';
 import { wipe } from '../volumes/commands.ts';
 import { podsOf, referenceTo } from '../workload.ts';
-import { currentOf, replacedClaims, workloadsOf } from './in-place.ts';
+import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
 import { withMovers } from './load-volumes.ts';
 import { TRUSTED_MS } from './resume.ts';
 import type { Run } from './run.ts';
@@ -62,13 +62,8 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   if (saved?.databaseCopy !== undefined)
     context.warn(`the database as it ran before the stop is in ${saved.databaseCopy}`);
   if (isUnfinished || (replaced !== undefined && replicas === 0)) return;
-  // A user who may not manage ConfigMaps can still overwrite.
-  const preserved = await preserveLosses(context, current as unknown as KubeObject).catch(unlessForbidden);
-  if (preserved === null)
-    context.warn(
-      'you may not manage ConfigMaps, so an earlier data loss may be forgotten. Check any kept volumes before you release them',
-    );
-  await journal.save({ replaced: { uid, replicas, ...saved, losses: preserved?.losses }, safetyCopy: undefined });
+  const { losses } = await preserveLosses(context, placeOf(run.target));
+  await journal.save({ replaced: { uid, replicas, ...saved, losses }, safetyCopy: undefined });
 }
 
 /**
@@ -83,6 +78,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   if (current === null && claims.length === 0) return;
   await journal.acquire();
   if (current !== null) await recordReplaced(run, current);
+  else if (journal.state.replaced === undefined) await preserveLosses(context, placeOf(target));
   const { replaced, safetyCopy: earlier } = journal.state;
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
   const stoppedAt = context.clock.monotonic();

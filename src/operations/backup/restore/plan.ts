@@ -69,6 +69,7 @@ export interface Request extends FoundBackup {
   readonly test: boolean;
   readonly startedAt: string;
   readonly undoes?: Run['undoes'];
+  readonly losses?: Run['losses'];
 }
 
 export interface Plan {
@@ -287,6 +288,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     moverImage,
     keyFile,
     undoes: request.undoes,
+    losses: request.losses,
     found,
   };
   return {

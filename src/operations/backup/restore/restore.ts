@@ -113,7 +113,7 @@ export async function restore(options: RestoreOptions, given: OperationContext):
  */
 async function putBack(
   context: Context,
-  { stored: { store }, options, undoes }: Request,
+  { stored: { store }, options, undoes, losses }: Request,
   safetyCopy: string,
 ): Promise<boolean> {
   const { keyFile, moverImage, pendingTimeoutMs } = options;
@@ -125,6 +125,7 @@ async function putBack(
     const request = {
       ...(await requestOf(context, { backup, inPlace: true, overwrite: true, keyFile, moverImage, pendingTimeoutMs })),
       undoes,
+      losses,
     };
     await execute(context, request, await settledPlans(context, request));
     context.warn(`the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
@@ -154,10 +155,10 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();
-      const { safetyCopy } = each;
+      const { safetyCopy, losses } = each;
       if (
         safetyCopy === undefined ||
-        (undoes && (await putBack(uncancellable(context), { ...request, undoes }, safetyCopy)))
+        (undoes && (await putBack(uncancellable(context), { ...request, undoes, losses }, safetyCopy)))
       )
         continue;
       context.warn(

@@ -1,44 +1,64 @@
-// A workload's history ends when a restore or a swap recreates it. These functions keep a recorded data loss from being
-// forgotten with it.
+// A restore or swap recreates the workload, which resets its history. These functions carry recorded data losses over.
 
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Context } from '../../base/context.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { unlessForbidden } from '../manifests.ts';
 import { historyOf, lossesIn, recordsLoss, restoreLosses } from '../saved-history.ts';
 import { liveVersionOf, nameOf } from './objects.ts';
 import { setsIn, updateSet, type VolumeSet } from './volume-set.ts';
 
+type Place = Pick<VolumeSet, 'namespace' | 'workload'>;
+
+async function markKeptVolumes(context: Context, { namespace, workload }: Place, exceptId?: string): Promise<void> {
+  for (const kept of await setsIn(context, namespace))
+    if (nameOf(kept.workload) === nameOf(workload) && kept.id !== exceptId)
+      await updateSet(context, { ...kept, mayHaveMore: true });
+}
+
 /**
- * Reads the losses of a workload that is about to be deleted. If it may have lost data, marks its kept volumes, which
- * may still hold that data. `incomingId` names a volume set that goes into service, and so is not marked.
+ * Reads the losses of a workload that is about to be replaced, or that the user has deleted. If it may have lost data,
+ * marks its kept volumes, which may still hold that data. The volume set `incomingId` is not marked.
  */
 export async function preserveLosses(
   context: Context,
-  workload: KubeObject,
+  place: Place,
   incomingId?: string,
 ): Promise<Pick<VolumeSet, 'losses' | 'mayHaveMore'>> {
-  const history = await historyOf(context, workload);
-  if (history === null)
-    context.warn(
-      'you may not read DataPolicies, so it is not known whether data was lost. Releasing any kept volumes will need --force',
-    );
+  const { namespace, workload } = place;
+  const current = await liveVersionOf(context, namespace, workload);
+  const subject = current ?? { ...workload, metadata: { namespace, name: nameOf(workload) } };
+  let whyUnknown = 'you may not read DataPolicies';
+  // A damaged or forbidden record must not block a restore. The history then counts as unknown.
+  const history = await historyOf(context, subject).catch((error: Error) => {
+    whyUnknown = error.message;
+    return error instanceof OperationError ? null : unlessForbidden(error);
+  });
   const mayHaveMore = history === null || recordsLoss(history);
-  for (const kept of mayHaveMore ? await setsIn(context, workload.metadata.namespace) : [])
-    if (nameOf(kept.workload) === nameOf(workload) && kept.id !== incomingId)
-      await updateSet(context, { ...kept, mayHaveMore });
+  if (mayHaveMore) {
+    const finding = history
+      ? `${nameOf(workload)} had lost data`
+      : `it is not known whether data was lost (${whyUnknown})`;
+    const isDenied = (await markKeptVolumes(context, place, incomingId).catch(unlessForbidden)) === null;
+    context.warn(
+      isDenied
+        ? `${finding}, and you may not update the records of kept volumes. Check any kept volumes before they are released`
+        : `${finding}, so releasing any kept volumes will need --force`,
+    );
+  }
   return { ...(mayHaveMore && { mayHaveMore }), ...(history && { losses: lossesIn(history) }) };
 }
 
-/** Records the losses again, once the workload has been recreated with the data that they apply to. */
+/** Records the losses again after a return to the old data. Does nothing until the workload has been recreated. */
 export async function recordLossesOf(
   context: Context,
-  { namespace, workload, losses = [] }: Pick<VolumeSet, 'namespace' | 'workload' | 'losses'>,
+  { namespace, workload, losses = [] }: Place & Pick<VolumeSet, 'losses'>,
 ): Promise<void> {
   if (losses.length === 0) return;
   try {
     const current = await liveVersionOf(context, namespace, workload);
     if (current !== null) await restoreLosses(context, current, losses);
   } catch (error) {
-    // Only warn. After a failure, the next run would restart the members again.
+    // Only warn. Throwing would leave a swap unfinished, or hide the error of a failed restore.
     context.warn(
       `${nameOf(workload)} had lost data on these volumes, and that could not be recorded (${(error as Error).message}). Copy the members' files before any of them restarts`,
     );

@@ -71,7 +71,7 @@ export async function recordOutgoing(
     isLeftOver,
   );
   const outgoing = {
-    ...(current && (await preserveLosses(context, current, incoming.id))),
+    ...(await preserveLosses(context, incoming, incoming.id)),
     ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
     ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
     objects: await liveCopiesOf(context, namespace, objects),
@@ -103,8 +103,8 @@ async function recordAgain(
   });
   const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
-  const losses = await preserveLosses(context, current, incoming.id);
-  const set = { ...outgoing, ...losses, workload, objects: [...latest.values()] };
+  const preserved = await preserveLosses(context, outgoing, incoming.id);
+  const set = { ...outgoing, ...preserved, workload, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
   const secret = secretOf(set);
   if (secret !== undefined) await putObject(context, namespace, secret);
