@@ -213,6 +213,8 @@ describe.skipIf(kubectl === undefined || !hasChromium)('perdure ui in Chromium',
 
   it('shows names and labels that an API server should have refused as text, live and saved', async () => {
     await scene.breakRollout();
+    await show(page, '/sets/shop/web');
+    await cause('ImagePullFailed');
     await scene.drain();
     const suffix = JSON.stringify(HOSTILE).slice(1, -1);
     const mock = await tabOnMock({

@@ -12,7 +12,7 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ term: 4, latestTerm: 5, lag: 8192, amount: 8192, unit: 'bytes', attempts: 3, soakMs: 10_000 },
   ...{ seconds: 3600, fact: 'link', source: 'old-db', leader: 'db-0', count: 1, examples: ['queue orders'] },
   ...{ identity: '7301', leaderIdentity: '7455', expected: '7455', position: 120, items: 0, highest: 900 },
-  ...{ claim: 'data-db-0', needed: 1, connected: 0, setting: 'synchronous_standby_names' },
+  ...{ claim: 'data-db-0', needed: 1, connected: 0, setting: 'synchronous_standby_names', unsynced: false },
   ...{ responding: 2, current: 2, voters: 4, quorum: 3, hasFollowers: true, automatic: true, overridden: false },
   ...{ image: 'postgres:16', format: '17', imageFormats: ['16'], members: ['db-0'], replicas: 3, directory: '/data' },
   ...{ profile: 'postgresql', revision: 'db-6f7d9c', user: 'admin', action: 'Evict' },
