@@ -13,7 +13,8 @@ export interface ServedKind {
   /** Store prefix of the collection: `apps/statefulsets/`. */
   readonly prefix: string;
   /**
-   * How every stored object's JSON begins: `{"kind":"Pod","apiVersion":"v1",`. The items in a list response omit it.
+   * The prefix of every stored object's JSON, such as `{"kind":"Pod","apiVersion":"v1",`. The items in a list response
+   * omit these two fields.
    */
   readonly head: string;
   /** The version of this kind in which objects are stored. For the storage version itself, `kind.stored === kind`. */

@@ -95,8 +95,8 @@ export const systemClock: Clock = {
     return { cancel: () => clearTimeout(handle) };
   },
   defer: (callback) => {
-    // Call `setImmediate` before queueing the callback. During a simulation, `setImmediate` is replaced by a function
-    // that throws. A callback that was already queued would then have no `serve` call to run it.
+    // Call `setImmediate` first, because a simulation replaces it with a function that throws. In the opposite order,
+    // the exception would leave the callback in `deferred` with no `serve` call scheduled to run it.
     setImmediate(serve);
     deferred.push(callback);
   },

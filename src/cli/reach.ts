@@ -100,7 +100,7 @@ export function flagsOf(options: ReachOptions, reached: Reached): Required<Clust
   };
 }
 
-/** The data directory that one of the kubeconfigs belongs to. */
+/** If one of `kubeconfigs` is the kubeconfig in a Perdure data directory, returns that directory. */
 function dataDirOf(kubeconfigs: readonly string[]): string | undefined {
   const own = kubeconfigs.find((path) => basename(path) === 'kubeconfig' && existsSync(join(dirname(path), MARK)));
   return own && resolve(dirname(own));

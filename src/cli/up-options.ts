@@ -125,7 +125,7 @@ const ANY_TIME: ReadonlySet<string> = new Set([
 /** Whether an option of `up` applies only at startup. */
 export const isStartOption = (option: Option): boolean => !ANY_TIME.has(option.attributeName());
 
-/** The given flags that apply only at startup. */
+/** Returns the startup-only flags that the user passed on the command line. */
 export function startOptionsGiven(command: Command): string[] {
   return command.options
     .filter(isStartOption)

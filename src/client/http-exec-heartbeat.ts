@@ -3,7 +3,10 @@ import type { WebSocket } from 'ws';
 import type { Clock, Timer } from '../base/clock.ts';
 import { timedOut } from './http-deadline.ts';
 
-/** The same interval as kubectl. Pings also keep load balancers from closing the connection of a command without output. */
+/**
+ * The ping interval, as in kubectl. Pings also keep load balancers from closing the connection while the command prints
+ * nothing.
+ */
 const PING_MS = 5000;
 /** An upper bound on the size of a pong, including framing. */
 const PONG_BYTES = 256;

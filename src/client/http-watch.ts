@@ -17,7 +17,8 @@ const PERIOD_MS = 30_000;
 const GRACE_MS = 15_000;
 /**
  * The duration of the first request if the caller gave no resourceVersion. The server then starts by sending all
- * existing objects, and the watch cannot be resumed until a bookmark arrives. The longer period leaves time for that.
+ * existing objects, and the watch cannot be resumed until a bookmark arrives. This period is longer than PERIOD_MS, so
+ * that the objects and the bookmark can arrive before the request ends.
  */
 const FIRST_PERIOD_MS = 300_000;
 const MAX_LINE_LENGTH = 64 * 1024 * 1024;

@@ -97,7 +97,10 @@ export function fileOf(
   };
 }
 
-/** The PEM text in `KEY-data`, or in the file that `KEY` names. */
+/**
+ * Reads PEM text for a field such as `client-key`: inline from `client-key-data`, or from the file that `client-key`
+ * names.
+ */
 export async function pemOf(
   section: Section,
   key: string,

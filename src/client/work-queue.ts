@@ -98,7 +98,10 @@ export class WorkQueue {
     this.#delayed.set(key, { at, timer });
   }
 
-  /** Adds the key after a delay that starts at 5 ms and doubles with each call, up to 1000 s. `forget` resets it. */
+  /**
+   * Adds the key after a delay that doubles with each call for that key, from `baseDelayMs` up to `maxDelayMs`.
+   * `forget` resets the delay.
+   */
   addRateLimited(key: string): void {
     const failures = this.#failures.get(key) ?? 0;
     this.#failures.set(key, failures + 1);

@@ -114,7 +114,10 @@ export class DataDirectory {
     return whole ? (state as RunningState) : null;
   }
 
-  /** Whether the last process was started in another container and has not recorded a shutdown. */
+  /**
+   * Whether the last Perdure process to use this directory started in another container and has not removed its lock
+   * file.
+   */
   isElsewhere(): boolean {
     const container = this.last()?.container;
     return container !== undefined && container !== processNamespace() && this.read('lock') !== null;

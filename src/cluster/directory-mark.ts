@@ -57,7 +57,7 @@ export function admitDirectory(path: string): void {
  * Writes the marker file in `path`. Returns the directory's location and the cluster's instance ID. Host networks and
  * cgroups are named after that ID.
  *
- * The directory may have been moved or copied since the last start. The previous marker normally shows where it was.
+ * The existing marker records the directory's previous location, which reveals a move or copy since the last start.
  * Perdure's first release wrote no marker, so the caller also passes the last known path as `dataDir`.
  */
 export function markDirectory(path: string, dataDir: string | null): Place {

@@ -19,7 +19,7 @@ export function defaultMatch(match: Json): void {
   match.objectSelector ??= {};
 }
 
-/** Validates a required list in which `*` must be the only entry if it is present. */
+/** Checks that a list is not empty and does not combine `*` with other entries. Returns false if the list is empty. */
 function validateAlone(
   values: readonly string[] | undefined,
   what: string,

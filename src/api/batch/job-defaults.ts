@@ -5,8 +5,9 @@ import { defaultTemplate } from '../shared/pod-defaults.ts';
 const MAX_INT32 = 2147483647;
 
 /**
- * The label maps that `inheritLabels` copied from a pod template. Upstream shares one map between such a Job and its
- * template, so the generated labels appear on both. Labels that the client set stay unchanged, even if they are equal.
+ * The `metadata.labels` maps that `inheritLabels` copied from a Job's pod template. In upstream, such a Job shares one
+ * map with its template, so labels generated for the template also appear on the Job. `generateSelector` uses this set
+ * to do the same. If the client set the Job's labels, they stay unchanged, even if they equal the template's labels.
  */
 const inheritedLabels = new WeakSet<object>();
 

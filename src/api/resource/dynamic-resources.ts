@@ -152,8 +152,9 @@ export const resourceSlice = defineKind({
   update: {
     prepare(draft, old, context) {
       stampTaints(draft, context);
-      // The order matters. A ResourceSlice's generation is computed before the fields of disabled feature gates are
-      // dropped, so setting such a field increments the generation. In other kinds, a dropped field has no such effect.
+      // Compute the generation before dropping the fields of disabled feature gates. Setting such a field on a
+      // ResourceSlice must increment the generation, even though the field is not stored. Other kinds do not count a
+      // dropped field as a change.
       carryGeneration(draft, old);
       dropGatedFields(SLICE_GATES, context.gates, draft, old);
     },

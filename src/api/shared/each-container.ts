@@ -3,7 +3,7 @@ import type { Json } from './json.ts';
 
 const LISTS = ['initContainers', 'containers', 'ephemeralContainers'] as const;
 
-/** Visits every container of a pod spec at `field`, with its path. */
+/** Calls `visit` with each container and that container's field path. `field` is the path of the pod spec. */
 export function eachContainer(spec: Json, field: string, visit: (container: Json, at: string) => void): void {
   for (const list of LISTS) if (spec[list]) eachItem(spec[list], `${field}.${list}`, visit);
 }

@@ -23,7 +23,7 @@ interface Mapping {
   readonly what: string;
 }
 
-/** The file paths that one source writes, and the source's description for warnings. */
+/** Returns the paths of the files that a volume source creates, and the text that names the source in warnings. */
 function mappingOf(source: Json): Mapping | null {
   const { configMap, secret, downwardAPI, serviceAccountToken, clusterTrustBundle } = source;
   if (configMap?.items !== undefined) {

@@ -19,8 +19,8 @@ interface Requirements {
 }
 
 /**
- * Checks requests and limits against a LimitRange's minimum or maximum, and returns the violations. `needed` selects
- * the mandatory value. With `request`, for example, a missing request is a violation, but a missing limit is not.
+ * Checks requests and limits against a LimitRange's minimum or maximum, and returns the violations. `needed` says
+ * whether the request or the limit must be set. The other value is checked only if it is set.
  */
 function boundViolations(
   amounts: Requirements,

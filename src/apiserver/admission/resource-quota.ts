@@ -67,9 +67,9 @@ function checkMentioned(quota: KubeObject, attributes: Attributes): void {
 function charged(quota: KubeObject, requested: Usage, attributes: Attributes): Usage | null {
   const hard: Usage = quota.status?.hard ?? quota.spec?.hard ?? {};
   const used: Usage = quota.status?.used ?? {};
-  // Record usage even for a new limit that is only in `spec.hard`. Such a limit is not enforced until the quota
-  // controller has counted the existing objects and written `status.hard`. But this write races with that count, and
-  // might be missing from it.
+  // A limit that was just added to `spec.hard` is not enforced until the quota controller has counted the existing
+  // objects and copied the limit to `status.hard`. Record usage for such a limit anyway, because the controller may be
+  // counting right now and miss the object being admitted.
   const names = Object.keys(requested)
     .filter((name) => hard[name] !== undefined || quota.spec?.hard?.[name] !== undefined)
     .sort();

@@ -54,8 +54,9 @@ export class VersionReader {
   trust(object: KubeObject): void {
     // Let `read` return this object unchanged, because it was just written under the current schema.
     //
-    // The exception is an object that lacks the schema's default status. That happens because a write to the main
-    // resource drops the status after defaulting. `read` must then add the default again, as upstream does.
+    // Make an exception if the schema has a default status but the object has no status. A write to the main resource
+    // can produce such an object, because the status is dropped after defaulting. `read` must then apply the default
+    // again, as upstream does.
     const statusDefault = this.#schemas.get(this.#apiVersion)?.properties?.status?.default;
     if (object.status !== undefined || statusDefault === undefined) this.#known.set(object, object);
   }

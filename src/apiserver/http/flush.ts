@@ -5,10 +5,10 @@ export interface Flushable {
 }
 
 /**
- * A threshold for the number of watchers that have events waiting. Up to the threshold, a write request's events are
- * sent before its response. Above the threshold, the response is sent first.
+ * If at most this many watchers have events waiting, the watch events of an API write are sent before the response to
+ * that write. With more watchers, the response is sent first.
  *
- * Sending events first helps operators, which may repeat a write that is still missing from their informer cache.
+ * Sending events first is preferred, because an operator may repeat a write that its informer cache does not show yet.
  */
 const FEW = 32;
 /**

@@ -230,8 +230,8 @@ export class ResourceHandler {
     const bytes = await readBody(exchange);
     const { deletion, dryRun } = await deleteOptions(bytes, exchange.headers['content-type'], query).catch(
       async (error: unknown) => {
-        // The delete options are invalid. An error in the list options or selectors takes precedence, so run a list
-        // only to let it throw that error.
+        // The delete options are invalid, but an error in the list options or selectors must be reported first. To
+        // detect such an error, run the list and discard its result.
         const { labelSelector, fieldSelector } = listQuery(query);
         checkListQuery(listQuery(query));
         await this.#resources.listConverted(kind, request.info.namespace, { labelSelector, fieldSelector });

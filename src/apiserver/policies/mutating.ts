@@ -120,7 +120,10 @@ function refuse({ kind, name, object }: Attributes, { policy, binding }: Bound<S
   });
 }
 
-/** The requests that this plugin has already seen. Admission runs again after a policy or webhook changes an object. */
+/**
+ * The requests that this plugin has already handled, used to detect a second pass. Admission runs again after a policy
+ * or webhook changes the object, and that pass applies only the policies with `reinvocationPolicy: IfNeeded`.
+ */
 const seen = new WeakSet<Attributes>();
 
 /** Applies MutatingAdmissionPolicies (KEP-3962) in sequence. */

@@ -164,8 +164,9 @@ function cleanupOf(core: Core, call: Call, old: KubeObject): readonly string[] {
 }
 
 /**
- * Returns the grace period for this request in seconds. Returns null if the request neither starts nor shortens a grace
- * period.
+ * Returns the grace period, in seconds, that applies after this request. A repeated delete can shorten the period but
+ * not extend it. Returns null if the kind has no graceful deletion, or if the object is already terminating with a
+ * grace period of 0.
  */
 function graceOf(call: Call, old: KubeObject, deletion: Deletion): number | null {
   const grace = call.kind.stored.definition.graceSeconds;

@@ -38,9 +38,9 @@ export function validateChange(
   strategy.validate?.(object, stored, again, context);
   if (call.subresource === 'status') strategy.validate?.(stored, stored, inherited, context);
   else call.kind.stored.definition.create?.validate?.(stored, inherited, context);
-  // Ignore the errors that the stored object already has (`inherited`). An earlier release presumably allowed them.
-  // That does not follow for errors under `status`, because even this release can store a status that does not match
-  // the spec. Those errors therefore still count, unless the request updates the status subresource.
+  // Ignore the errors that the stored object already has (`inherited`), because an earlier release presumably allowed
+  // them. Errors under `status` may have another origin: even this release can store a status that does not match the
+  // spec. Ignore those errors only if the request updates the status subresource.
   const own = inherited.list.filter(({ field }) => call.subresource === 'status' || !field.startsWith('status.'));
   const place = ({ kind, field }: FieldError): string => `${kind} ${field}`;
   const [remaining, excused] = [new Set(again.list.map(place)), new Set(own.map(fieldErrorText))];

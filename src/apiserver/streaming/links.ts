@@ -42,7 +42,9 @@ export class Links {
     this.#hosts = new Set(hosts);
   }
 
-  /** Prefixes absolute paths on the same host with the proxy path. Other URLs are unchanged. */
+  /**
+   * Prepends the proxy path to a URL that is an absolute path or names the backend's host. Other URLs are unchanged.
+   */
   url(text: string): string {
     const [, host, path = ''] = /^(?:(?:https?:)?\/\/([^/?#]*))?(\/[\s\S]*)?$/i.exec(text) ?? [text, 'elsewhere'];
     if (path === '' && host === undefined) return text;

@@ -152,7 +152,7 @@ export class UsageMeter {
           total.memoryBytes += container.memoryBytes;
           return [{ name: container.name, usage: quantities({ cpuNanos, memoryBytes: container.memoryBytes }) }];
         });
-        // Skip a pod with unmeasured containers, whose usage would appear too low.
+        // Skip the pod if any of its containers was not measured, because the pod's total usage would be too low.
         if (used.length < containers.length) continue;
         const labels = labelsOf(`${storePrefix('', 'pods')}${namespace}/${name}`);
         const metadata = { name, namespace, creationTimestamp: time, ...labels };

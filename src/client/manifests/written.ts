@@ -55,7 +55,10 @@ function isEveryClusters({ kind, metadata: { name, namespace, uid } }: KubeObjec
   );
 }
 
-/** Whether this is a PV that was bound in the source cluster. Its claim gets a new volume in this cluster. */
+/**
+ * Whether the object is a PV that was bound in the cluster it was exported from. Such a PV is not applied, and its PVC
+ * gets a new volume instead.
+ */
 const isTaken = ({ kind, metadata, spec }: KubeObject): boolean =>
   kind === 'PersistentVolume' && metadata.uid !== undefined && spec?.claimRef?.uid !== undefined;
 
