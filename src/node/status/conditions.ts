@@ -127,7 +127,8 @@ export function podConditions(input: ConditionInput): Condition[] {
   }
   if (input.disruption !== undefined) add('DisruptionTarget', { status: 'True', ...input.disruption });
   const containers = containersReady(input);
-  // The kubelet reports a terminal phase only after it has stopped the sandbox, so clients never see both.
+  // Never report a ready sandbox in a terminal phase, because the kubelet stops the sandbox before it reports such a
+  // phase.
   const terminal = input.phase === 'Succeeded' || input.phase === 'Failed';
   add('PodReadyToStartContainers', { status: input.sandboxReady && !terminal ? 'True' : 'False' });
   add('Initialized', initialized(input));

@@ -5,7 +5,7 @@ import REQUEST from './request.sh?raw' with { type: 'text' };
 
 const TIMEOUT_MS = 90_000;
 
-/** An account, and the two passwords that a script tries or exchanges. */
+/** An account with its old and new password. A script tests both, or changes the password from one to the other. */
 interface Request {
   readonly user: string;
   readonly isAdmin: boolean;
@@ -13,7 +13,7 @@ interface Request {
   readonly new: string;
 }
 
-/** Runs an engine's scripts in a member's container. Passwords are masked in the error if they fail. */
+/** Runs an engine's scripts in a member's container. If a script fails, passwords are masked in the error. */
 export function runScripts(
   session: Session,
   peer: Peer,

@@ -179,8 +179,9 @@ export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationC
 }
 
 /**
- * Whether a member has lost one of the claims that replaced these volumes. A claim that the StatefulSet has recreated
- * has the same name, but does not list the old claim among its former UIDs.
+ * Whether a claim that replaced one of a member's kept volumes has since been deleted. Comparing names is not enough,
+ * because the StatefulSet recreates a deleted claim. Only the real replacement lists the old claim's UID among its
+ * former UIDs.
  */
 export async function isReplacementGone(
   context: Context,

@@ -26,9 +26,9 @@ interface Surroundings {
 }
 
 /**
- * Whether a restore can see the namespace in the metadata store's host name, such as `shop` in `zookeeper.shop`. That is
- * true if the database's setting in the manifests has this host name once variables are expanded. It is false if the
- * namespace comes from the image, or from a placeholder that a script replaces.
+ * Whether the namespace in the metadata store's host name, such as `shop` in `zookeeper.shop`, comes from the
+ * manifests, where a restore can find it. True if the database's configuration contains the host name once variables
+ * are expanded. False if the namespace comes from the image, or from a placeholder that a script replaces.
  */
 function isRewritable(service: string | undefined, { manifests, namespace, namesPeers }: Surroundings): boolean {
   const settings = settingsOf(manifests, namespace, namespace).filter(({ written }) => namesPeers?.(written));

@@ -1,5 +1,5 @@
-// Most databases store their passwords with their data. After a return to older data, a Secret that has changed in the
-// meantime no longer matches.
+// Most databases store their passwords with their data, so restoring older data also restores the old passwords. A
+// Secret that has changed in the meantime then no longer matches.
 
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { SECRETS } from '../../client/resources.ts';
@@ -57,8 +57,8 @@ export function warnOfRejectedPasswords(context: Context, { set, profile }: Work
 }
 
 /**
- * Warns about a database's Secrets that were written after `since`, the time of the data that it returns to. `restored`
- * names the Secrets that return with the data.
+ * Warns about Secrets that are newer than the restored data, which dates from `since`. The Secrets named in `restored`
+ * are skipped, because they are restored together with the data.
  */
 export function warnOfNewerSecrets(
   context: Context,

@@ -1,5 +1,6 @@
-// Without a DataPolicy, only a change's journal records which data the leader had. A failed change saves that history
-// in a ConfigMap, so that the next command still notices a leader that came back without its data.
+// A workload's history records which data its leader had, so that Perdure notices if the leader restarts without that
+// data. Normally the DataPolicy stores the history. Without a policy, it exists only in the journal of a day-two
+// change, such as a resize. If that change fails, it saves the history in a ConfigMap for the next command.
 
 import { parsedObject } from '../../base/json.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';
@@ -51,8 +52,9 @@ export async function forgetHistory({ client }: Context, set: SetName): Promise<
 }
 
 /**
- * The history that the workload's DataPolicy, or else a failed change, has recorded. Null if it is unknown, because the
- * user may not read DataPolicies. For a workload without a UID, it covers every earlier workload of that name.
+ * Reads the workload's history from its DataPolicy, or else from the ConfigMap that a failed change saved. Returns null
+ * if the user has no permission to read DataPolicies. If `workload` has no UID, the result covers every earlier
+ * workload of that name.
  */
 export async function historyOf(context: Context, workload: KubeObject): Promise<History | null> {
   if (isDeployment(workload)) return [];
@@ -66,7 +68,10 @@ export async function historyOf(context: Context, workload: KubeObject): Promise
   return history.filter(({ setUid }) => workload.metadata.uid === undefined || setUid === lastingUid(workload));
 }
 
-/** The records of a loss, including an accepted loss whose data other members may still have. */
+/**
+ * The history entries that record a data loss. A loss that the user has accepted still counts if followers may have the
+ * lost data (`survivors`).
+ */
 export const lossesIn = (history: History): History => history.filter(({ lost, survivors }) => lost ?? survivors);
 
 /** Adds the losses of a deleted workload to the history of `workload`, which has replaced it on the same volumes. */

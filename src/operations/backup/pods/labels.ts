@@ -44,9 +44,9 @@ function ownSelectors({ spec }: StatefulSet): readonly LabelMatcher[] {
  */
 export function helperLabels(workload: StatefulSet, live: readonly LabelMatcher[] | null): readonly Labels[] {
   const member = workload.spec.template.metadata?.labels ?? {};
-  // Ignore selectors that match a pod without labels. No choice of labels avoids an empty selector. To avoid a negative
-  // one, such as `app NotIn (db)`, the helper would need the workload's label, which could get it adopted. It could
-  // also lose traffic that a NetworkPolicy allows to every pod except the database.
+  // Ignore selectors that match a pod without labels. An empty selector matches whatever labels the helper has. To
+  // avoid a negative selector, such as `app NotIn (db)`, the helper would need `app=db`. With that label, the helper
+  // could be adopted by the workload, or be blocked by a NetworkPolicy that allows every pod except the database.
   const selectors = [...ownSelectors(workload), ...(live ?? [])].filter((each) => !each.matches({}));
   const used = selectors.filter((each) => each.matches(member)).flatMap(({ requirements }) => requirements);
   const keys = Object.keys(member).filter((key) => !isOwnerMark(key) && !INJECTS.test(key));

@@ -148,9 +148,9 @@ export function compareContents(
 }
 
 /**
- * Turns a failed comparison into `unknown`. Use it only for a backup that is known to be complete, whose missing rows
- * were probably deleted by clients. The comparison still fails if less than half of the `expected` amount
- * was `found`, because the database may not have loaded the data at all.
+ * Turns a failed comparison into `unknown`. Use it only if the backup is known to be complete, so that any missing rows
+ * were probably deleted by clients after the restore. The comparison still fails if less than half of the `expected`
+ * amount was `found`, because the database may not have loaded the data at all.
  */
 export function allowingDeletions(outcome: Outcome, found: number, expected: number): Outcome {
   if (outcome.result !== 'failed' || found === 0 || found * 2 < expected) return outcome;

@@ -124,7 +124,7 @@ export class Execution {
     const { target, journal, ownsNamespace } = this.#run;
     const context = uncancellable(this.#run.context);
     if (journal.state.created.length > 0) this.#announce(CLEAN_UP);
-    // After an in-place restore, clean up only pods. Keep the Services and configuration for the next attempt.
+    // If an in-place restore fails, delete only its pods. Keep the Services and configuration for the next attempt.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
     // If the replaced data was backed up (the safety copy), keep the journal, so that the next run can find that

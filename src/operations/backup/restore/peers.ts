@@ -75,7 +75,8 @@ export function sharedPeers(
   const inSource = new RegExp(String.raw`\w\.${namespacePattern(from, objects)}(?=\.svc\b|[: ]\d|["']?$| -p )`);
   const isOutside = (line: string): boolean =>
     line.search(HOST_ADDRESS) >= 0 || [...line.matchAll(SERVICE_DOMAIN)].some(([, namespace]) => namespace !== to);
-  // If a Service has the namespace's name, `$POD.$SERVICE` would look like an address in the source once it is expanded.
+  // If a Service and the source's namespace are both named `shop`, `$POD.$SERVICE` expands to `db-0.shop`, which looks
+  // like an address in that namespace. In that case, search expanded lines for `.shop.svc` instead.
   const isAmbiguous = objects.some(({ kind, metadata }) => kind === 'Service' && metadata.name === from);
   const stray = settings.filter(
     ({ line, written }) =>
@@ -102,7 +103,7 @@ async function suppliedSecrets(
   return (await Promise.all(found)).flatMap((secret) => (secret ? withUsedKeys(secret, set) : []));
 }
 
-/** Removes the keys of a Secret that the workload cannot see. Those may be the settings of its clients. */
+/** Reduces a Secret to the keys that the workload can read. The other keys may be meant for the database's clients. */
 function withUsedKeys(secret: KubeObject, set: StatefulSet): KubeObject {
   const { name = '' } = secret.metadata;
   const keys = new Set<string>();
@@ -123,7 +124,8 @@ export async function linksToSource(
   namesPeers: ((line: string) => boolean) | undefined,
   move: Move & Parameters<typeof setApart>[1],
 ): Promise<readonly string[]> {
-  // A restore of several workloads assigns each shared ConfigMap or Secret to only one of them. Read those here too.
+  // If several workloads share a ConfigMap or Secret, it is restored with only one of them, and may be missing from
+  // `objects`. So search the other workloads' objects too.
   const others = setApart(
     (move.peers ?? []).filter((each) => !isWorkload(each)),
     move,

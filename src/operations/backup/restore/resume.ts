@@ -68,7 +68,7 @@ export function decideOnSwap(
     // Do not resume if the old workload has kept running. What the swap recorded about it may then be out of date.
     const isServing = current !== null && current.spec.replicas !== 0;
     if (isCurrent && incoming.isUnused && !isServing) return { resumes: true };
-    // Undo a restore's swap, even if its volumes may have served. Finish any other swap.
+    // If a restore began the swap, undo it, even if pods may have used the restored volumes. Finish any other swap.
     return { resumes: false, back: incoming.isUnused || outgoing.id === kept?.id ? outgoing : incoming };
   }
   // No swap is in progress. If the workload exists, resume only within TRUSTED_MS. After that, the restored data has

@@ -43,7 +43,8 @@ async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>) {
   const destination = await openDestination({ store: stored.store, keyFile });
   const named = await freeName(context, stored.store, `${target.set.metadata.name}-before-restore`);
   const withSecrets = target.objects.some(({ kind }) => kind === 'Secret');
-  // The copy may become the only one, so `isSafetyCopy` makes movers read back even what earlier backups uploaded.
+  // This backup may become the only copy of the data. `isSafetyCopy` therefore makes the mover pods read all of it
+  // back, including data that restic reuses from earlier backups.
   const options = { moverImage, pendingTimeoutMs, withSecrets, isSafetyCopy: true };
   const copy = await save({ destination, ...named, options });
   if (!hasPassed(copy)) throw new Error('it could not be read back');

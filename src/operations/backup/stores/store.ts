@@ -54,8 +54,9 @@ export interface Repository {
   tagsOf(name: string, file: string): readonly string[];
   has(snapshot: string): Promise<boolean>;
   /**
-   * The snapshots that movers wrote for the last finished backup that has one with this restic host name. They passed
-   * their read-back. Uses the listing that was read before the current backup began.
+   * Finds the latest finished backup that has a snapshot with this restic host name, and returns all snapshots that its
+   * mover pods wrote. Those snapshots have already been verified by reading them back. The search uses the listing from
+   * before the current backup began.
    */
   lastFinishedSnapshots(host: string): readonly string[];
   /** Reads and checks all data of a snapshot. */

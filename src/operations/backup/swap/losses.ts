@@ -16,8 +16,9 @@ async function markKeptVolumes(context: Context, { namespace, workload }: Place,
 }
 
 /**
- * Reads the losses of a workload that is about to be replaced, or that the user has deleted. If it may have lost data,
- * marks its kept volumes, which may still hold that data. The volume set `incomingId` is not marked.
+ * Reads the recorded data losses of a workload that is about to be replaced, or that the user has deleted. If data may
+ * have been lost, the workload's kept volumes may still hold it. All its volume sets except `incomingId` are then
+ * marked, so that releasing them needs --force.
  */
 export async function preserveLosses(
   context: Context,
@@ -28,7 +29,7 @@ export async function preserveLosses(
   const current = await liveVersionOf(context, namespace, workload);
   const subject = current ?? { ...workload, metadata: { namespace, name: nameOf(workload) } };
   let whyUnknown = 'you may not read DataPolicies';
-  // A damaged or forbidden record must not block a restore. The history then counts as unknown.
+  // If the history is damaged or reading it is forbidden, treat it as unknown instead of failing the restore.
   const history = await historyOf(context, subject).catch((error: Error) => {
     whyUnknown = error.message;
     return error instanceof OperationError ? null : unlessForbidden(error);
@@ -48,7 +49,10 @@ export async function preserveLosses(
   return { ...(mayHaveMore && { mayHaveMore }), ...(history && { losses: lossesIn(history) }) };
 }
 
-/** Records the losses again after a return to the old data. Does nothing until the workload has been recreated. */
+/**
+ * Adds `losses` back to the workload's history after its old data has been put back. Does nothing if the workload has
+ * not been recreated yet.
+ */
 export async function recordLossesOf(
   context: Context,
   { namespace, workload, losses = [] }: Place & Pick<VolumeSet, 'losses'>,

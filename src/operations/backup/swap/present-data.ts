@@ -18,8 +18,8 @@ import { setsIn, updateSet, type VolumeSet } from './volume-set.ts';
 const unchecked = (why: string): string => `could not be checked for data loss (${shortened(why)})`;
 
 /**
- * Returns a phrase about the workload if its members report a sign of lost data, or do not respond. `earlier` is the
- * data that its leaders are known to have had.
+ * Checks whether the members report a sign of lost data, or do not respond. If so, returns a phrase to follow the
+ * workload's name, such as "has an empty leader". `earlier` describes the data that the leaders are known to have had.
  */
 export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readonly KnownData[]): string | undefined {
   const silent = data.members.find((each) => !responds(each));
@@ -27,7 +27,7 @@ export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readon
   if (data.members.length === 0 || data.absent?.length) return unchecked('a member is not running');
   const [diverged] = data.members.flatMap((each) => whyDiverged(each, data) ?? []);
   const sign = whySplit(data) ?? diverged ?? whyDataLost(withHistory(data, earlier, [set]));
-  // The advice about a DataPolicy does not apply to a release.
+  // Strip the message's advice about a DataPolicy, which does not apply when the user is releasing kept volumes.
   if (sign !== null) return `may have lost data (${sign.message.replace(`. ${RESTORE_OR_ACCEPT}`, '')})`;
   const leaders = data.members.filter(({ role }) => role === 'leader');
   if (leaders.length === 0 && !data.verdicts && data.members.some(({ role }) => role === 'follower'))
@@ -37,8 +37,8 @@ export function doubtAbout(set: StatefulSet, data: SetDataFacts, earlier: readon
 }
 
 /**
- * Queries the members, and judges them against the `history` and against the data recorded with the `kept` volumes. A
- * workload without a profile raises no doubt.
+ * Queries the members, and looks for data loss by comparing their reports with `history` and `kept.laterData`. Returns
+ * undefined if there is no sign of a loss, or if the workload has no profile.
  */
 export async function whyDataInDoubt(
   context: Context,
@@ -58,7 +58,10 @@ export async function whyDataInDoubt(
   }
 }
 
-/** Records the leaders' data with the workload's kept volumes, so that a release can tell whether it was lost since. */
+/**
+ * Records which data the leaders have now, as `laterData` in the workload's kept volume sets. Before `releaseVolumes`
+ * deletes the kept volumes, it can then check that the database has not lost data in the meantime.
+ */
 export async function recordLaterData(context: Context, { set, profile }: Workload): Promise<void> {
   if (profile === undefined) return;
   try {

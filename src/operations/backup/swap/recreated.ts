@@ -15,8 +15,9 @@ const lastingSpec = ({ spec }: KubeObject): object => ({
 });
 
 /**
- * Saves the manifest of a workload that was recreated with another spec during the swap. That spec may suit either
- * volume set, so it replaces neither recorded spec. It gets a separate key in the outgoing set's ConfigMap.
+ * Saves the manifest of a workload that was recreated with a different spec during the swap. It is unknown which of the
+ * two volume sets the new spec was meant for, so both keep their recorded specs. The manifest is stored under a
+ * separate key in the outgoing set's ConfigMap.
  */
 export async function saveIfRecreated(
   context: Context,

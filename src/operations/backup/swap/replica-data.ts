@@ -1,4 +1,5 @@
-// A swap stops every member. Some data on a replica does not survive a restart, so keeping the volumes does not keep it.
+// Finds data that a replica would discard when it restarts. A swap stops every member, so such data is lost even though
+// the old volumes are kept.
 import type { Context } from '../../base/context.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
 import { isDisconnected, whySplit, whyUnique } from '../../members/health.ts';
@@ -24,7 +25,10 @@ function doubtAbout(report: MemberFacts): string | undefined {
   return whyUnique(report)?.message;
 }
 
-/** Other signs that the members' data differs. They only cause warnings, because a broken database must remain restorable. */
+/**
+ * Lists signs that the members' data differs. Unlike `whyRestartLoses`, these cause only warnings, because a broken
+ * database must remain restorable.
+ */
 export function replicaWarnings(data: SetDataFacts): readonly string[] {
   const split = whySplit(data);
   return [

@@ -94,7 +94,7 @@ async function recordAgain(
   if (current === null || current.metadata.uid !== outgoing.workloadUid) return outgoing;
   const claims = (await displacedBy(context, incoming)).map(({ claim }) => nameOf(claim));
   await checkSwappable(context, namespace, current, claims);
-  // Keep the recorded values of what `stopWorkload` changes.
+  // The earlier attempt may have changed these two fields in `stopWorkload`, so keep their recorded values.
   const { replicas, persistentVolumeClaimRetentionPolicy } = recorded.spec;
   const workload = detached({
     ...current,
@@ -269,14 +269,16 @@ export async function useSet(
   if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
   else {
     if (unfinished !== undefined) outgoing = await recordAgain(context, { outgoing, incoming }, objects);
-    // After an unfinished restore, the live configuration is the backup's, unless someone has recreated the workload.
+    // Save any configuration that was edited during the unfinished swap. Skip this if the outgoing volumes are unused
+    // and the workload has not been recreated: the live configuration is then what a restore wrote from its backup.
     const mayBeEdited = !outgoing.isUnused || (await liveVersionOf(context, namespace, workload)) !== null;
     if (unfinished !== undefined && mayBeEdited) await saveChangedConfiguration(context, { outgoing, incoming });
-    // Clear `isUnused`, so that `releaseSet` below keeps the volumes. Save that first, because the swap rebinds them,
-    // and a later run could no longer tell that they were in service.
+    // If pods may have written to the outgoing volumes, clear `isUnused` so that they are not deleted below. Do this
+    // before the swap rebinds the volumes, because a later run could then no longer tell that they were in service.
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
-    // In an automatic undo, the user has not chosen to give up what clients wrote in the meantime.
+    // Clients may have written to the outgoing volumes. In an automatic undo, the user has not agreed to lose those
+    // writes, so set `mayHaveMore` to protect the volumes from being released.
     if (isUndo && !outgoing.isUnused) outgoing = await updateSet(context, { ...outgoing, mayHaveMore: true });
     outgoing = await swapVolumes(context, { outgoing, incoming });
     const started = incoming.workloadUid === undefined ? [] : [workload];

@@ -15,7 +15,10 @@ import { liveVersionOf, nameOf } from './objects.ts';
 import { typed } from './stop.ts';
 import type { VolumeSet } from './volume-set.ts';
 
-/** Returns a reason unless the member is known to keep its data on claims, as far as its profile can tell. */
+/**
+ * Explains why the member may have data outside its claims. Returns undefined if every check that its profile supports
+ * passes.
+ */
 async function whyNotOnClaims(
   context: Context,
   set: StatefulSet,
@@ -48,7 +51,7 @@ async function whyNotOnClaims(
 
 async function findVolatileData(context: Context, kept: VolumeSet): Promise<string | undefined> {
   const current = await liveVersionOf(context, kept.namespace, kept.workload);
-  // A workload that never left the kept volumes is not stopped.
+  // If the workload still runs on the kept volumes, it will not be stopped, so no data is at risk.
   if (current === null || current.metadata.uid === kept.workloadUid) return undefined;
   const set = typed(current);
   const pods = runningPods(set, await podsIn(context, kept.namespace)).filter(({ status }) =>
@@ -60,7 +63,7 @@ async function findVolatileData(context: Context, kept: VolumeSet): Promise<stri
   const data = await clusterAccess(context, set, given).facts();
   const detected = data.profile === given.name ? undefined : PROFILES.find(({ name }) => name === data.profile);
   const profile = detected ? { ...detected, connection: given.connection } : given;
-  // A member that neither reports a role nor is Ready counts as down, and must not block the way back.
+  // Skip members that are down (no role and not Ready), because they must not block the return to the kept volumes.
   const up = pods
     .map((pod) => ({ pod, facts: data.members.find(({ name }) => name === nameOf(pod)) }))
     .filter(({ pod, facts }) => facts?.role != null || isReady(pod));
