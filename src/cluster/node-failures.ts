@@ -11,7 +11,7 @@ interface NodeFailuresOptions {
   readonly recorder: EventRecorder;
   /** Starts the agent of a built-in node. Resolves once the node is registered. */
   readonly launch: (name: string) => Promise<unknown>;
-  /** Replaces `manager.powerOff` for real nodes, and resolves with a description for the event. */
+  /** Replaces `manager.powerOff` for real nodes. Resolves with a message to record in a Node event. */
   readonly cutPower?: (name: string) => Promise<string>;
   readonly onError: (node: string, error: unknown) => void;
 }

@@ -128,7 +128,7 @@ export class Zone {
     this.#changed(namespace, name);
   }
 
-  /** Calls the listener with the namespace after every change. Returns a function that removes the listener. */
+  /** After every change, calls the listener with the affected namespace. Returns a function that unsubscribes. */
   onChange(listener: (namespace: string) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -180,8 +180,8 @@ export class Database {
   }
 
   /**
-   * Stops tracking StatefulSets that were wrongly taken for part of the database. A set is dropped if none of its pods
-   * appears in `facts`. Call this only with a `look()` at a healthy database, so that no real member is missing.
+   * Stops tracking StatefulSets that turn out not to belong to the database, because none of their pods appears in
+   * `facts`. The facts must have been collected while the database was healthy, or a real member could be missing.
    */
   keepOnly({ facts }: Look): void {
     const reports = (set: StatefulSet): boolean =>

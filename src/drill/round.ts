@@ -128,8 +128,8 @@ async function verify(scene: Scene, recovered: Look | undefined, before: Establi
     const previous = result?.check.lost.length;
     result = checkData(history.writes, readings, readAtMs, before);
     const { differences, unreadable, lost } = result.check;
-    // If values are missing, read again until their number stops changing. They may not be lost: in some databases, a
-    // write becomes readable only after a delay.
+    // A missing value is not necessarily lost: in some databases, a write becomes readable only after a delay. So read
+    // again until the number of missing values stops changing.
     const isSettled = differences.length + unreadable.length === 0 && (lost.length === 0 || lost.length === previous);
     return isSettled ? undefined : true;
   });

@@ -178,8 +178,8 @@ export class WriteLoop {
       const { outcome } = await this.#using(attachment, client.command(value), (process) => {
         const ended = () =>
           process.ended.then((error) => (error === null ? ACKNOWLEDGED : unknown(shortened(error, 300))));
-        // Cap the timeout at twice its initial value. The longer timeouts in `#write` serve to limit leaked
-        // connections. This client leaks none, because each write has its own process.
+        // `#write` keeps doubling its timeout to limit leaked connections. This client leaks none, because each write
+        // has its own process, so let the timeout double only once.
         this.#writeTimeouts = Math.min(this.#writeTimeouts, 1);
         return this.#write(process, ended, value);
       });

@@ -52,8 +52,8 @@ function startOf(pid: number): number {
 }
 
 /**
- * Returns this process's start time, which distinguishes it from a later process with the same PID. After this call,
- * other processes can pass the value to `isThere` and `requestStop`.
+ * Returns this process's start time, which distinguishes it from a later process with the same PID. Other processes
+ * pass the value to `isThere` and `requestStop`. On Windows, this call also opens the pipe that those functions use.
  */
 export function ownStartTicks(): number {
   if (!isWindows) return startOf(process.pid);

@@ -388,9 +388,8 @@ class Agent implements NodeAgent {
   /**
    * Rereads the Node from the API server, and repeats a failed admission if the Node has changed.
    *
-   * This handles a race. The scheduler can see a Node change, such as a new label, and bind a pod before the agent sees
-   * that change. With its stale Node, the agent would reject the pod, and then the pod that a controller creates to
-   * replace it.
+   * The scheduler can see a Node change, such as a new label, and bind a pod before the agent sees that change. Without
+   * the reread, the agent would reject both that pod and its replacement because of the stale Node.
    */
   async #retryAdmission(worker: PodWorker, known: KubeObject, rejection: Refusal): Promise<void> {
     const node = await this.#registration.reread();

@@ -55,8 +55,8 @@ export class Heartbeats {
   }
 
   /**
-   * Renews the node's Lease now and then periodically, calling `tick` each period. Returns a function that stops the
-   * renewals.
+   * Renews the node's Lease immediately, and once per period after that. Also calls `tick` each period. Returns a
+   * function that stops the renewals.
    */
   add(client: Client, node: KubeObject, terms: LeaseTerms, tick: () => void): () => void {
     const name = node.metadata.name ?? '';

@@ -48,7 +48,7 @@ export function wildcardPortsIn(table: string, protocol: 'tcp' | 'udp'): number[
     .map(([, port]) => Number.parseInt(port!, 16));
 }
 
-/** The first ID after all ranges in text of the format of subuid(5). */
+/** Returns the first ID above all ranges in `text`, which has the format of /etc/subuid (subuid(5)). */
 export const firstFreeIdIn = (text: string): number =>
   Math.max(
     100_000,

@@ -43,8 +43,8 @@ export async function linkToEtcd(etcd: string, timeoutMs = TIMEOUT_MS): Promise<
 }
 
 /**
- * Watches the etcd stub, and rejects if it exits and does not come back. The stored objects are then gone, so the
- * caller shuts the API server down. It cannot leave that to the parent process, which may have died too.
+ * Rejects if the etcd stub exits and does not come back. The stored objects are then gone, so the API server must shut
+ * itself down. The parent process cannot be relied on to stop the server, because the parent may have died too.
  */
 export async function followEtcd(etcd: string, link: Link, timeoutMs = TIMEOUT_MS): Promise<never> {
   for (let current = link; ; current = await linkToEtcd(etcd, timeoutMs)) await current.ended;

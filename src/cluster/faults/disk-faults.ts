@@ -90,8 +90,8 @@ export async function slowDisks(host: FaultHost, scope: Scope, iops: number, att
   });
   /** Applies the IOPS limit to the pod's containers, and returns the cgroup of one of them. */
   const limit = async (pod: RunningPod): Promise<string | undefined> => {
-    // Look up the volumes' devices again whenever the containers' PIDs change. The restart may have been caused by a
-    // power cut, which can move a volume to a new loop device.
+    // New PIDs mean that the containers restarted, possibly after a power cut. A power cut can move a volume to a new
+    // loop device, so look up the devices again whenever the PIDs change.
     const key = pod.containers.map(({ pid }) => pid).join();
     const devices = seen.get(key) ?? (await Promise.all(volumesOf(host, [pod]).map((volume) => volume.device())));
     if (healed || key === '' || devices.length === 0) return undefined;

@@ -52,7 +52,7 @@ export class Volume {
     return helper;
   }
 
-  /** Starts a process that makes synced writes to an unlinked file on request. */
+  /** Starts a process for test writes. When `write` is called, the process makes synced writes to an unlinked file. */
   async writer(): Promise<Writer> {
     const helper = this.#run('write');
     await helper.line();

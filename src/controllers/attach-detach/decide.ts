@@ -14,7 +14,10 @@ interface VolumeView {
   readonly wanted: ReadonlyMap<string, readonly Pod[]>;
   readonly attachments: readonly VolumeAttachment[];
   readonly node: (name: string) => Node | undefined;
-  /** Returns when the node's pods stopped needing the volume. If it returns undefined, the wait starts now. */
+  /**
+   * Returns the time at which the node's pods stopped needing the volume. The force-detach timeout counts from that
+   * time, or from now if the result is undefined.
+   */
   readonly unwantedSince: (node: string) => number | undefined;
 }
 

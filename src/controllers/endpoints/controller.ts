@@ -78,8 +78,8 @@ export function createEndpointsController({ client, informers, clock, hooks }: C
   });
   endpoints.on({
     add: (created) => {
-      // Clean up managed Endpoints that have no Service. The Service was deleted before the Endpoints reached the
-      // cache, or while the controller was not running.
+      // Clean up managed Endpoints that have no Service. They are left behind if the Service was deleted before the
+      // Endpoints reached the cache, or while the controller was not running.
       if (created.metadata.labels?.[MANAGED_BY] !== undefined && services.byKey(keyOf(created)) === undefined)
         later(keyOf(created));
     },

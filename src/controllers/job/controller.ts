@@ -252,8 +252,8 @@ class JobController {
   }
 
   /**
-   * Returns how long a status write may be delayed. Only a write that changes nothing but `status.ready` is delayed.
-   * That often saves the write, because short-lived pods finish before it is due.
+   * Returns how long a status write may be delayed. A write is delayed only if `status.ready` is its sole change.
+   * Short-lived pods often finish during the delay, which makes the write unnecessary.
    */
   #mayWaitMs({ metadata: { uid = '' }, status: before }: Job, status: JobStatus, now: number): number {
     const { ready } = status;

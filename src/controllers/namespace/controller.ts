@@ -96,7 +96,10 @@ function ignoreGone(error: unknown): void {
   if (!isStatus(error, 'NotFound')) throw error;
 }
 
-/** Deletes pods first, and other resources once no pod is left. As upstream, it goes on if deleting pods fails. */
+/**
+ * Deletes pods first, and other resources once no pod is left. If deleting the pods fails with an error, the other
+ * resources are deleted anyway, as in upstream.
+ */
 async function deleteContent(client: Client, catalog: ResourceCatalog, namespace: string): Promise<Remaining> {
   const entries = catalog
     .list()

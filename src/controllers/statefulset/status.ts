@@ -59,7 +59,7 @@ export function completeRollingUpdate(set: StatefulSet, status: StatefulSetStatu
     : status;
 }
 
-/** Whether the status needs a write. collisionCount is ignored, and conditions are compared only if the set has them enabled. */
+/** Whether the status needs a write. collisionCount is ignored. */
 export function statusDiffers(set: StatefulSet, next: StatefulSetStatus): boolean {
   const old = set.status ?? {};
   return (

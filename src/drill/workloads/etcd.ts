@@ -46,7 +46,8 @@ export const etcd: Workload = {
     const endpoint = own.find((flag) => flag.startsWith('--endpoints='));
     const scheme =
       endpoint?.includes('https:') || own.some((flag) => /^--(ca)?cert=|^--insecure/.test(flag)) ? 'https' : 'http';
-    // Inside a member that sets its endpoint through the environment, do not pass --endpoints.
+    // etcdctl rejects a flag that is also set as a variable. So omit --endpoints inside a member whose environment
+    // already sets the endpoint.
     const flags = [
       ...own.filter((flag) => flag !== endpoint),
       ...(isBeside && endpoint === undefined ? [] : [`--endpoints=${scheme}://${host}:${port}`]),

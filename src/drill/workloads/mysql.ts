@@ -136,8 +136,8 @@ function workload(flavor: Flavor): Workload {
         SLOW,
       );
       const settings = variablesIn(output.replace(/^(\w+)\t/gm, '@$1='));
-      // If neither plugin is loaded, report semi-sync as "not installed". Otherwise its variable would be missing, and
-      // the rule that recommends semisynchronous replication would be skipped.
+      // If neither the semi-sync plugin nor Group Replication is loaded, report semi-sync as "not installed". Without a
+      // value for this setting, the rule that recommends semisynchronous replication would be skipped.
       const hasPlugin = Object.keys(settings).some((name) => /^(rpl_semi_sync|group_replication)_/.test(name));
       return hasPlugin ? settings : { ...settings, rpl_semi_sync_source_enabled: 'not installed' };
     },

@@ -37,7 +37,7 @@ const CLIENT = `unset VALKEYCLI_AUTH
 [ -z "\${tls:-}" ] || set -- "$@" --tls \${tls_ca:+--cacert "$tls_ca"} \${tls_cert:+--cert "$tls_cert"} \${tls_key:+--key "$tls_key"} \${PERDURE_TLS_INSECURE:+--insecure}
 "$client" -h "$PERDURE_HOST" -p "$PERDURE_PORT" \${login:+--user "$login"} "$@" 2>&1`;
 
-/** The server rejects a command with these errors before it runs it. */
+/** These errors prove that a write was refused, because the server returns them without running the command. */
 const REFUSAL = /^(READONLY|NOREPLICAS|MISCONF|OOM|LOADING|MASTERDOWN|CLUSTERDOWN|NOAUTH|NOPERM)\b/;
 const DISCONNECTED = /^(Error:|Could not connect)/;
 

@@ -16,7 +16,7 @@ export interface Endpoint {
   readonly hosts: readonly string[];
   /** True if the client runs inside `member`. Such a client must write to that member only. */
   readonly isBeside: boolean;
-  /** The member that the client runs in. A client in a separate pod uses this member's settings instead. */
+  /** The member that the client runs in. If the client runs in a separate pod, the member whose settings it uses. */
   readonly member: Peer;
   readonly login: Login;
 }

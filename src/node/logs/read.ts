@@ -13,8 +13,8 @@ interface LogSource {
   readonly path: string;
   readonly now: number;
   /**
-   * Registers a callback for the container's exit, and returns an unsubscribe function. The callback runs at once if
-   * the container has already exited. This field is null if the container is not running.
+   * Registers a callback for the container's exit, and returns an unsubscribe function. This field is null if the
+   * container was not running when the log was requested. If the container has exited since, the callback runs at once.
    */
   readonly onEnd: ((ended: () => void) => () => void) | null;
 }

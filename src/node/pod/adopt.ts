@@ -32,8 +32,8 @@ export function adoptContainers(host: PodHost, worker: PodState, states: readonl
     record.resources = resourcesOf(worker, record);
     if (newest.phase === 'running') watchContainer(host, worker, record);
   }
-  // The runtime may know only some of the pod's containers, so rebuild the other records from the pod status. This
-  // happens if the previous agent exited while it was still restarting containers after a power loss.
+  // If the previous agent exited while restarting containers after a power loss, the runtime knows only some of the
+  // pod's containers. Rebuild the records of the others from the pod status.
   recallContainers(host, worker);
 }
 

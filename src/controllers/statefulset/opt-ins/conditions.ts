@@ -107,8 +107,8 @@ function ordinals(pods: readonly Pod[]): string {
  */
 export function conditionsDiffer(set: StatefulSet, next: readonly Condition[] | undefined): boolean {
   const old = set.status?.conditions ?? [];
-  // `next` is undefined if conditions are disabled for the set. Any that we wrote earlier must then be removed. Detect
-  // them by the Blocked condition, which no other controller writes.
+  // `next` is undefined if conditions are disabled for the set. Conditions that this controller wrote earlier must then
+  // be removed. A Blocked condition shows that some remain, because no other controller writes that type.
   if (next === undefined) return old.some(({ type }) => type === 'Blocked');
   return (
     old.length !== next.length ||

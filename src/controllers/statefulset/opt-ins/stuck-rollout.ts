@@ -23,9 +23,11 @@ export function isNeverReady(pod: Pod, lostReadiness: (pod: Pod) => boolean): bo
   if (ready === undefined) return true;
   if (isReady(pod) || lostReadiness(pod)) return false;
   const { startTime } = pod.status as { readonly startTime?: string };
-  // In its first report, the kubelet stamps the Ready condition and then startTime. If the condition has never changed,
-  // it is therefore 0 or 1 second older than startTime. If it is newer, the pod may have been Ready. If it is older
-  // than that, the clock jumped, and the timestamps prove nothing. A missing timestamp also gives false.
+  // In its first report, the kubelet stamps the Ready condition and then startTime. A condition that has never changed
+  // is therefore 0 or 1 second older than startTime. Every other case gives false:
+  // - If the condition is newer than startTime, the pod may have been Ready.
+  // - If the condition is more than 1 second older, the clock jumped, and the timestamps prove nothing.
+  // - A missing timestamp proves nothing either.
   const stampedBefore = parseTime(startTime) - parseTime(ready.lastTransitionTime);
   return stampedBefore >= 0 && stampedBefore <= 1000;
 }

@@ -340,7 +340,7 @@ export class ImageStore {
       mkdirSync(join(this.directory, 'work'), { recursive: true, mode: 0o700 });
       const path = join(this.directory, 'layers', layer);
       renameSync(path, gone);
-      // Restore the layer if another process started using it in the meantime.
+      // Undo the rename if another process has started using the layer since the check above.
       if (wanted().has(layer)) {
         renameSync(gone, path);
         continue;

@@ -33,8 +33,7 @@ export function ownersOfImplied(layers: readonly LayerFolders[]): FolderOwner[] 
       if (!info.isDirectory()) break;
       if (layer.implied.has(path)) continue;
       const [uid, gid] = layer.owners === null ? [info.uid, info.gid] : (layer.owners.get(path) ?? ROOT);
-      // No correction is needed if the entry is in the top layer, because the overlay shows that layer's owner and
-      // mode.
+      // This layer specifies the directory's owner and mode. If it is the top layer, the overlay already shows them.
       if (at > 0) found.push({ path, mode: info.mode & 0o7777, uid, gid });
       break;
     }
