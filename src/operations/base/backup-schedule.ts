@@ -94,8 +94,9 @@ export interface ScheduleStatus {
    * The requests that have already triggered a backup, so that they do not trigger another:
    * - `annotation` is the last value of `RUN_NOW_ANNOTATION`.
    * - `rollout` is the revision of the last rollout that waited for a backup.
-   * - `scope` is the target and store that the results describe, and `scopeChangedAt` is when they last changed. They
-   *   are kept here because no release's CRD prunes the fields of this object.
+   *
+   * `scope` is the backup target and store that this status describes, and `scopeChangedAt` is when either last
+   * changed. These two fields are inside `handled` because every release's CRD preserves unknown fields here.
    */
   readonly handled?: {
     readonly annotation?: string;

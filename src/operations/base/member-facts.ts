@@ -131,8 +131,8 @@ export interface KnownData {
    * - `leader` combines the leader's name, term and identity.
    * - `run` is the leader's `MemberFacts.run`. It reveals a restart, which may bring the data back.
    *
-   * New writes alone can also take the leader back to `position`. A later restart would then look like a recovery. To
-   * keep the loss on record, `recordAfter` in members/history.ts removes `run` at that point.
+   * If the leader reaches `position` again without a restart, new writes are merely hiding the loss. `recordAfter` in
+   * members/history.ts then removes `run`, so that a later restart is not mistaken for a recovery.
    */
   readonly lost?: Reason & { readonly leader: string; readonly run?: string };
 }

@@ -1,4 +1,5 @@
-// Carries what a change has learned about the leader's data over to the next change, if this one fails.
+// A change keeps a history of the leader's data (its identity and log position) to detect data loss. If the change
+// fails, the history is saved for the next change.
 import { forgetHistory, lossAdvice, recordsLoss, saveHistory } from '../backup/saved-history.ts';
 import type { Run } from './change.ts';
 import { whyNotBack } from './gate/judge.ts';
@@ -16,7 +17,10 @@ export async function keepLoss(run: Run): Promise<void> {
   if (recordsLoss(run.journal.state.memory?.history)) await keepMemory(run);
 }
 
-/** Forgets the data that a member had as leader. Call it when the user has chosen to give the member older data. */
+/**
+ * Removes the history entries that were recorded while this member was the leader. Call it when the user has chosen to
+ * give the member older data.
+ */
 export async function forgetDataOf({ context, options, journal }: Run, name: string): Promise<void> {
   const { memory } = journal.state;
   const history = (memory?.history ?? []).filter(({ member }) => member !== name);

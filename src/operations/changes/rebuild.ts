@@ -54,8 +54,9 @@ const ANSWERED = [
 ];
 
 /**
- * Whether the member may still be syncing after the rebuild that replaced the `kept` volumes. Nothing records the end of
- * a sync that outlasted its command, so an old rebuild counts only if the member has never been Ready since.
+ * Whether the member may still be syncing after the rebuild that replaced the `kept` volumes. If a sync finishes after
+ * the command has exited, nothing records that. So assume that it is still running if the rebuild was recent, or if the
+ * member has not been Ready since the rebuild.
  */
 function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: RebuildOptions, now: number): boolean {
   if (!kept.isRebuilt || kept.member !== name || kept.isOutdated) return false;

@@ -48,8 +48,9 @@ export interface RecreateOptions extends ChangeOptions {
 const isOnDelete = ({ spec }: KubeObject): boolean => spec.updateStrategy?.type === 'OnDelete';
 
 /**
- * Switches a manifest to `OnDelete` while its pods are updated. The changed strategy also tells a later run that the
- * update is unfinished. A manifest that already uses `OnDelete` gets an annotation for that instead.
+ * Returns the manifest with the `OnDelete` strategy, for use while the pods are updated. The changed strategy also
+ * tells a later run that the update is unfinished. If the manifest already uses `OnDelete`, an annotation marks the
+ * update as unfinished instead.
  */
 function held(manifest: KubeObject): KubeObject {
   const { metadata, spec } = manifest;
@@ -155,7 +156,8 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   ];
   const pods = await planPods(run, view, wanted);
   const isHeld = pods.steps.length > 0;
-  // If an earlier run has restarted all members, it may have failed because the last one did not come back.
+  // Check the members' health even if the manifest is already applied. An earlier run may have restarted all members,
+  // and then failed because the last member did not come back.
   const isApplied = fields.length === 0 && deepEqual(set.spec.template, wanted.spec.template);
   const checks = isApplied && !isHeld ? snapshot.facts.members.map(steadyCheck) : [];
   const change = (live: KubeObject): KubeObject => {

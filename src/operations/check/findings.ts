@@ -26,7 +26,10 @@ export const INFRASTRUCTURE_CAUSES: ReadonlySet<string> = new Set([
   'node-pressure',
 ]);
 
-/** Causes that an autoscaler or an operator may resolve, by scaling or by moving pods itself. */
+/**
+ * Causes that get a caveat if an autoscaler or an operator manages the StatefulSet. Such a controller may resolve the
+ * problem by scaling the set or moving its pods.
+ */
 const MANAGED_CAUSES: ReadonlySet<string> = new Set(['budget-zero']);
 
 /** Maps the severities of `why` to those of `check`. A wait resolves by itself, so it is not reported. */

@@ -8,8 +8,8 @@ const RELIST_MS = 5000;
 
 /**
  * Runs `work`, and returns the pods that exist afterwards. `newUsersOf` returns the pods that mounted a claim and are
- * not in `before`, even if they have since completed or been deleted. Without permission to watch pods, they are
- * polled, which misses a pod that is created and deleted between two polls.
+ * not in `before`, even if they have since completed or been deleted. If the user may not watch pods, this function
+ * polls instead, and misses any pod that is created and deleted between two polls.
  */
 export async function observingPods(
   { client, clock }: Context,

@@ -5,11 +5,13 @@ import type { Mover } from './mover.ts';
 import type { Session } from './session.ts';
 
 /**
- * Proves that the repository holds the data of new snapshots.
+ * Proves that the restic repository holds the data of the new snapshots.
  *
- * Reading the new packs is not enough. restic does not upload a blob that the repository already has, and that blob may
- * come from a run that failed, was killed or is still going. So count the blobs that the new snapshots have and the
- * proven ones lack. Unless this run uploaded exactly that many, read the whole snapshots too.
+ * Reading the newly uploaded packs is not enough, because restic reuses blobs that the repository already has. A reused
+ * blob may be unverified: it may come from a run that failed, was killed or is still going.
+ *
+ * To detect such reuse, count the blobs that are in the new snapshots but in no previously verified snapshot. If the
+ * count differs from the number of blobs that this run uploaded, read the new snapshots in full.
  */
 export async function readSnapshotsBack(
   { context, provenSnapshots, trustsEarlierBackups }: Session,

@@ -26,7 +26,8 @@ export function crashed({ pod }: Member): boolean {
  */
 export function crashingFollowers({ ordered, members, replicas, outdated }: SetFacts): readonly Member[] {
   if (ordered) return [];
-  // If the first member runs an older revision, an updated follower more likely crashes because of its new template.
+  // Ignore updated followers if the first member is still on an older revision and is not crashing. The new template is
+  // then the more likely cause of their crashes.
   const isFirstOld = outdated.some((each) => each === members[0] && !crashed(each));
   const followers = members.slice(1).filter((each) => crashed(each) && (!isFirstOld || outdated.includes(each)));
   return followers.length < (replicas - 1) / 2 ? [] : followers;

@@ -25,7 +25,7 @@ export const isSamePath = (a: string, b: string): boolean => canonical(a) === ca
 
 export const overlaps = (a: string, b: string): boolean => isWithin(a, b) || isWithin(b, a);
 
-/** The mount that holds a path: the mount with the longest mount path that contains it. */
+/** Finds the mount that contains `path`. If mounts are nested, returns the innermost one. */
 export const mountHolding = (path: string, { volumeMounts = [] }: Container): Mount | undefined =>
   volumeMounts
     .filter(({ mountPath }) => isWithin(path, mountPath))

@@ -28,7 +28,7 @@ type Shortage =
   /** The kubelet's figures are missing or inconclusive, but a container that writes to the claim reports that it has no space. */
   | { readonly kind: 'logged'; readonly pod: string; readonly container: string; readonly line: string };
 
-/** The containers of a pod that can write to the claim, with its mount path in each. */
+/** Lists the pod's writable mounts of a claim. Each entry has the container and the mount path. */
 function writersOf(pod: Pod, claim: string) {
   const volumes = (pod.spec.volumes ?? []).filter(
     (volume) => claimOfVolume(pod, volume) === claim && volume.persistentVolumeClaim?.readOnly !== true,

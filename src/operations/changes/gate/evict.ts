@@ -27,7 +27,7 @@ const RETRY_MS = 1000;
 const PASSING = ['PreparingToStop', 'SwitchoverPending', 'ActionInProgress', 'ChangingTooFast'];
 
 export interface Gate {
-  /** Only a repair has its own judge. Default: `judgeRestart`. */
+  /** Decides whether the member may stop. Default: `judgeRestart`. Set only by changes that repair a member. */
   readonly judge?: Judge;
   /**
    * If a DataPolicy refuses the eviction with one of these reason codes, the change overrides the refusal. List only
@@ -70,7 +70,10 @@ function evict(
   );
 }
 
-/** Returns a message if the member with the DataPolicy's permit cannot start, and so will not release it. */
+/**
+ * A DataPolicy lets one member be disrupted at a time, and names it in `status.permit`. Returns a message if that
+ * member cannot start, because it then keeps the permit indefinitely.
+ */
 function whyPermitIsStuck({ snapshot }: View): string | null {
   const holder = allMembers(snapshot).find(({ name }) => name === snapshot.status.permit?.member);
   const why = holder && whyStuck(holder, snapshot.now);

@@ -28,7 +28,8 @@ function byState(member: Member, snapshot: PolicySnapshot, intent: Intent): Side
   const { set, updateRevision } = snapshot.facts;
   const isOutdated = intent.set === undefined && revisionLabel(pod!) !== updateRevision;
   const [has, gets] = [imageOf(member, snapshot), dataImage(set, snapshot)];
-  // A server that is down has no state to lose. The restart gate decides whether a silent server really is down.
+  // Skip `sideEffectOf` for a server that does not respond: if it is down, it has no state to lose. The safety checks
+  // before the restart decide whether it really is down.
   const report = reportOf(name, snapshot);
   const effect = report && responds(report) ? sideEffectOf(pod!, snapshot, intent.set ?? set) : null;
   return {

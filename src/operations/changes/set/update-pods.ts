@@ -56,7 +56,10 @@ export async function restoreStrategy(run: Run, wanted: KubeObject): Promise<voi
   await restoreManagers(context, namespace, detached(before));
 }
 
-/** Adds the steps that remove a second leader. They assume `OnDelete`, under which editing the template restarts no pod. */
+/**
+ * Extends an error message with advice on demoting a second leader. The advice assumes the `OnDelete` strategy, under
+ * which editing the template restarts no pod.
+ */
 const withSplitAdvice = ({ message }: Error, { options: { name, namespace } }: Run): OperationError =>
   new OperationError(
     `${message}. Save any writes that only the second leader has, and make it a replica again. If the pod template made it a leader, correct that with "kubectl edit sts/${name} -n ${namespace}", and delete its pod. Then run the command again with the old manifest`,

@@ -187,7 +187,8 @@ export async function planRollout(
     snapshot,
   );
   checkTemplate(run, view, target);
-  // An earlier run may have failed on one of these members. Do not give its image to the others.
+  // Check the members that already have the new image. An earlier run may have failed because one of them reported the
+  // wrong version. In that case, the remaining members must not get the image.
   for (const member of members.filter((each) => !stale.includes(each))) {
     const why = whyOtherVersion(member.name, snapshot, target);
     if (why !== null) refuse(why);

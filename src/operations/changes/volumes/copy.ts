@@ -131,8 +131,8 @@ export const digestOf = (side: Side, ofContents: boolean): Promise<string> =>
   side.mover.text(command(side, 'digest', ofContents ? 'contents' : 'listing'));
 
 /**
- * Copies the rest of a volume that nothing writes to, and returns its digest.
- * @throws OperationError unless both volumes are then equal
+ * Runs the final copy pass, and returns the volume's digest. Call it only once all writes to the source have stopped.
+ * @throws OperationError if the source and the copy still differ
  */
 export async function finishCopy(context: Context, copy: Copy, comparesContents: boolean): Promise<string> {
   await pass(context, copy, 'exact');

@@ -1,5 +1,6 @@
-// A member can start on its new volumes after the command that swapped them has given up. This file records the
-// evidence that it has not, so that a later command knows whether the old volumes lack any writes.
+// A command that swaps a member's volumes may give up before the member is Ready. The member can still start later, and
+// accept writes that its old volumes lack. This file records which pod had not become Ready, so that a later command
+// can tell whether such writes are possible.
 import { parseTime } from '../../../base/time.ts';
 import { updateSet, type VolumeSet } from '../../backup/swap/volume-set.ts';
 import { conditionOf } from '../../base/facts/pod-facts.ts';
@@ -7,7 +8,7 @@ import type { Pod } from '../../base/observed.ts';
 import type { Run } from '../change.ts';
 import { podNamed } from '../gate/hold.ts';
 
-/** API timestamps have whole seconds, so two in the same status update can differ by this much. */
+/** The API stores whole seconds, so two timestamps from the same status update can differ by this much. */
 const ROUNDING_MS = 1000;
 
 function wasNeverReady(pod: Pod): boolean {
@@ -16,7 +17,7 @@ function wasNeverReady(pod: Pod): boolean {
   return status === 'False' && parseTime(lastTransitionTime) - parseTime(pod.status.startTime) <= ROUNDING_MS;
 }
 
-/** Records the member's pod with its old volumes, if that pod has not become Ready. */
+/** If the member's pod has never been Ready, stores the pod's UID in `kept`, the record of the old volumes. */
 export async function recordUnreadyPod(run: Run, kept: VolumeSet): Promise<void> {
   const pod = await podNamed(run, kept.member!);
   if (pod !== null && wasNeverReady(pod)) await updateSet(run.context, { ...kept, unreadyPod: pod.metadata.uid });

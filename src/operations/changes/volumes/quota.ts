@@ -28,7 +28,8 @@ function whyExceeded({ metadata, status }: KubeObject, demands: readonly Demand[
 }
 
 /**
- * Checks the combined demands against the quotas, because a dry run checks only one request at a time.
+ * Checks that the additional claims and storage in `demands` together fit the namespace's ResourceQuotas. A dry run
+ * cannot show that, because it checks only one request at a time.
  * @throws OperationError
  */
 export async function checkQuota({ context, options: { namespace } }: Run, demands: readonly Demand[]): Promise<void> {

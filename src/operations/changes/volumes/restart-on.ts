@@ -81,7 +81,8 @@ export async function restartOnVolumes(
       });
       throw new OperationError(`${error.message}, instead of copying the data. It has its old volumes again`);
     }
-    // If this fails, `volumes use` assumes that the member may have served.
+    // It is safe to ignore an error here. Without the record, `perdure volumes use` assumes that the member may have
+    // accepted writes on its new volumes.
     await recordUnreadyPod(run, kept).catch(() => {});
     run.context.warn(
       `${member} has its new volumes. The old ones are kept as ${setName(kept)}; to go back: ${commandFor('use', kept)}`,

@@ -86,9 +86,9 @@ function verdictsOf(node: Node, component: readonly Node[], pods: number, leavin
   const others = synced.filter((each) => each !== node);
   const voters = component[0]?.server?.size ?? null;
   const members = Math.max(pods, voters ?? 0);
-  // If the primary component has at most half of the pods, a member outside it may hold transactions that it lacks.
-  // Sequence numbers can hide this. Suppose that only the outside member has transaction 101. The component gives its
-  // own next transaction the number 101 too, and both sides then look equal.
+  // If the primary component has at most half of the pods, an outside member may hold transactions that the component
+  // lacks. Comparing sequence numbers cannot rule that out. Suppose that only the outside member has transaction 101.
+  // The component gives its own next transaction the number 101 too, and both sides then look equal.
   const leftOut = state === 'non-Primary' && (voters ?? 0) <= pods / 2 ? galera.GaleraLeftOut({}) : null;
   const unsynced = synced.includes(node) ? null : (leftOut ?? galera.GaleraMemberState({ state }));
   const needed =

@@ -73,7 +73,7 @@ function ownFacts(answer: Answer): Report {
 }
 
 /**
- * Reports which data a member holds (`identity`), whether it accepts writes, and whether it has the only copy of any.
+ * Reports a member's data identity, whether it accepts writes, and whether it holds writes that no other member has.
  * The identity is the replica set's ID. It is null for a standalone server, and for an arbiter, which has no data.
  */
 function safetyFacts({ state, config, lock, lockError = 'no answer' }: Answer, set: ReplicaSet | Reason): Report {

@@ -138,9 +138,11 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
 }
 
 /**
- * Returns false if a replica appears to be ahead of the primary. Only such a replica gets a `mayLeave` verdict.
- * `sampleAll` then queries again to rule out a race: a write may have been replicated between our query of the primary
- * and our query of the replica. A lagging replica needs no retry here, because the policy engine queries it again.
+ * Returns false if a replica appears to be ahead of the primary, which makes `sampleAll` query again. The retry rules
+ * out a race: a write may have been replicated between our query of the primary and our query of the replica. A lagging
+ * replica needs no retry here, because the policy engine queries it again.
+ *
+ * The test uses `mayLeave`, because `replicationReports` sets that verdict only for a replica that is ahead.
  */
 const isLevel = (samples: readonly Sample[]): boolean =>
   Object.values(replicationReports(samples, true)).every(({ mayLeave }) => mayLeave === undefined);

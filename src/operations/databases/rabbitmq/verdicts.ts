@@ -23,9 +23,9 @@ export function whyUnhealthy(broker: Broker, cluster: Cluster): Reason | undefin
   if (broker.maintenance) return why.InMaintenance({});
   for (const group of replicated(broker.node, cluster)) {
     const replica = replicaOn(broker.node, group)!;
-    // Two cases do not make this node unhealthy: a new replica that is still catching up and does not vote yet, and a
-    // replica whose Raft group has no leader. The second case excludes the state `recover`, in which the replica is
-    // still replaying its own log.
+    // A replica that is out of sync makes its node unhealthy, with two exceptions:
+    // - The replica is new, so it is still catching up and does not vote yet.
+    // - Its Raft group has no leader, and the replica is not replaying its own log (state `recover`).
     if (replica.voter === false || isInSync(replica, cluster)) continue;
     if (!group.replicas.some(({ state }) => state === 'leader') && replica.state !== 'recover') continue;
     return replica.state === 'follower'

@@ -48,7 +48,8 @@ export async function count(access: RestoreAccess<Index>): Promise<readonly Coun
     if (failure && access.isTest) throw failure;
     const tables = servedBy(access.index.nodes[position]!, position, await access.text(member, nodetool('tablestats')));
     if (failure === undefined) return tables;
-    // Unlike a restore test, a real restore only warns, because other replicas may have intact copies of the rows.
+    // A failed verification ends a restore test (see above). A real restore only warns, because other replicas may have
+    // intact copies of the rows.
     access.warn(`nodetool verify failed on ${member}, so some data may be unreadable: ${failure.message}`);
     return tables.map(([name = '']) => [name, '-', '0', 'unread']);
   };

@@ -26,7 +26,7 @@ export const clusterSettings = (api: Api): Promise<Settings> =>
 export const overrideRestrictions = (api: Api): Promise<unknown> =>
   api.call('PUT', '_cluster/settings', { transient: UNRESTRICTED });
 
-/** Removes both the override and the restored restrictions. */
+/** Clears the transient settings from `overrideRestrictions`, and the persistent restrictions from the snapshot. */
 export async function resetRestrictions(api: Api, warn: (text: string) => void): Promise<void> {
   const { persistent } = await clusterSettings(api);
   const unset = Object.fromEntries(Object.keys(UNRESTRICTED).map((name) => [name, null]));

@@ -47,8 +47,8 @@ function valueIn(text: string, kind: string, column = 0): string {
 }
 
 /**
- * Returns the start of the log file at which archiving must resume. Each file's header lists the GTIDs of all earlier
- * files. If those are all archived, the earlier files can be skipped. The newest file with such a header is chosen.
+ * Returns the position at which archiving must resume: the start of the newest log file whose predecessors are fully
+ * archived. Each file's header lists the GTIDs of all earlier files, so only the headers need to be read.
  */
 async function findStart(
   flavor: Flavor,

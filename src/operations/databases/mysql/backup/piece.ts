@@ -10,9 +10,9 @@ interface LogFile {
 }
 
 /**
- * The events that cannot be replayed, by event type. `pieceOf` selects transactions by GTID, but these events may lack
- * an ordinary GTID. It therefore rejects them anywhere in the new part of the logs, even outside a selected
- * transaction.
+ * The events that cannot be replayed, by event type. They may lack an ordinary GTID, so selecting transactions by GTID
+ * could silently skip them. `pieceOf` therefore throws if one appears anywhere in the new part of the logs, even
+ * outside a selected transaction.
  */
 const UNREPLAYABLE: Readonly<Record<number, string>> = {
   26: 'an incident, which means that changes were not logged',

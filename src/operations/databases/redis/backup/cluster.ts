@@ -67,8 +67,8 @@ async function countShard(access: ClusterAccess, shard: number, member: string, 
 }
 
 /**
- * Finds what the backup omits, such as ACL users, on the masters after the first. save-cluster.ts already reports the
- * first master's omissions, so those are not repeated.
+ * Finds what the backup omits, such as ACL users. The first master's omissions are excluded from the result, because
+ * save-cluster.ts already reports them.
  */
 async function missingOnOthers(access: ClusterAccess, masters: readonly Node[]) {
   const surveys = await Promise.all(masters.map(({ name }) => access.text(name, redisBackup.survey!)));

@@ -84,13 +84,16 @@ function spareIn({ nodes }: Cluster): Node | undefined {
   });
 }
 
-/** Makes a shard independent of its leaving members. */
+/**
+ * Plans the next step for a shard that is losing members. If too few members would remain, the shard gets a spare
+ * member as a replica, or else its slots move to other shards.
+ */
 function secure(master: Node, cluster: Cluster): Move | undefined {
   const { nodes } = cluster;
   const remaining = remainingIn(master, nodes);
-  // A leaving replica needs a replacement, unless the cluster normally runs without replicas. A cluster with exactly
-  // one replica counts as such. That is the state near the end of a scale-down: once the leaving master's last slot is
-  // gone, Redis turns it into a replica.
+  // A leaving replica needs a replacement, unless the cluster normally runs without replicas. Even such a cluster has
+  // one replica near the end of a scale-down, because Redis turns the leaving master into a replica once its last slot
+  // is gone. So a cluster with exactly one replica counts as unreplicated.
   const replicas = master.view.filter(({ masterId }) => masterId !== null);
   const isUnreplicated = !master.leaving && replicas.length === 1 && mastersIn(nodes).length >= MIN_MASTERS;
   if (remaining.length < Math.max(isUnreplicated ? 1 : 2, master.minReplicas + 1)) {
