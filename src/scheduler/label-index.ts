@@ -26,8 +26,8 @@ export class LabelIndex {
   }
 
   /**
-   * Narrows down a search by labels. Only the rarest label is looked up, so the caller must check the others. If
-   * `labels` is empty, all pods in the namespace are returned.
+   * Returns the pods that might have all of `labels`. Only the rarest label is looked up, so the caller must check the
+   * other labels. If `labels` is empty, all pods in the namespace are returned.
    */
   with(namespace: string, labels: Readonly<Record<string, string>>): ReadonlySet<PodInfo> {
     let rarest = this.#buckets.get(namespace);

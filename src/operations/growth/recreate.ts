@@ -23,7 +23,10 @@ const TIMEOUT_MS = 2 * 60_000;
 /** `home` is the controller's namespace. */
 export type GrowthContext = Context & { readonly home: string };
 
-/** The command of each unfinished recreation, by `namespace/name`. */
+/**
+ * Lists the StatefulSets whose recreation is unfinished. Maps each `namespace/name` to the `perdure resize` command
+ * that finishes the recreation.
+ */
 export async function unfinished({ client, home }: GrowthContext): Promise<ReadonlyMap<string, string>> {
   const notes = await client
     .get<KubeObject>({ ...CONFIG_MAPS, namespace: home }, RECREATING)

@@ -143,7 +143,7 @@ function examinedIn(data: SetDataFacts): readonly string[] {
   ];
 }
 
-/** Judges a database by what its members report. A member may be up to `maxLag` behind. */
+/** Judges a database by its members' reports. Replication lag of up to `maxLag` is not a problem. */
 export function assessData(data: SetDataFacts, maxLag = 0): DataAssessment {
   const { members, absent = [], notChecked = [] } = data;
   const problems = [

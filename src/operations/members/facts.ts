@@ -45,8 +45,8 @@ export function notCheckedBy(profile: DataProfile, members: readonly MemberFacts
 
 function appliesTo(name: SafetyFact, { role, learner }: Report, { votes, verdicts }: DataProfile): boolean {
   if (verdicts === true && name !== 'link' && name !== 'commit') return true;
-  // Unless the database uses a quorum, its leader need not report the data that only it has. The log positions already
-  // show what the followers lack, and such a leader is never removed.
+  // `soleCopies` lists the data that no other member has. A leader must report this fact only in a quorum-based
+  // database. In other databases, the leader is never removed, and the log positions show what the followers lack.
   if (name === 'soleCopies') return role !== 'leader' || votes;
   if (name === 'link') return role !== 'leader';
   return (name !== 'writes' && name !== 'commit') || (role !== 'follower' && learner !== true);

@@ -122,7 +122,7 @@ export function withHistory(
   return history.length === 0 ? data : { ...data, history };
 }
 
-/** Accepts a recorded data loss, by restarting the affected history from the leader's present data. */
+/** Accepts a recorded data loss. The leader's current data becomes the baseline for detecting later losses. */
 export function withLossAccepted(
   data: SetDataFacts,
   stored: readonly KnownData[],

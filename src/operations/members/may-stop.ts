@@ -33,7 +33,7 @@ interface Needed {
   readonly why: Reason;
 }
 
-/** Why the leader could not commit without a member, during its restart or after its removal. */
+/** Returns a reason if restarting or removing the member `name` could leave the leader unable to commit writes. */
 export function whyCommitsNeed(name: string, data: SetDataFacts, purpose: 'restart' | 'removal'): Reason | null {
   const leader = leaderOf(data.members.find((each) => each.name === name) ?? {}, data);
   if (leader?.commit === undefined || leader.name === name) return null;
@@ -192,7 +192,7 @@ function onlyCopies(data: SetDataFacts, maxLag: number): readonly Needed[] {
   return (leader === undefined ? members : [leader]).flatMap((member): Needed[] => {
     const { received, name } = member;
     const others = members.filter((other) => other !== member);
-    // Skip a member of an older term. The failover has already discarded any writes that the other members lack.
+    // Skip a member of an older term. Any writes that only this member has were already discarded by the failover.
     if (received === null || isEmpty(member) || (member.term ?? 0) < newestTerm(others)) return [];
     // Logs of different terms diverge at an unknown point, so a log of an older term does not count as a copy.
     const isCopy = (other: MemberFacts): boolean =>

@@ -26,7 +26,7 @@ async function sendHttp({ port, path, post }: NonNullable<Request['http']>, to: 
   return JSON.parse(await session.exec(to, shell([CREDENTIALS, HTTPS], ...args)));
 }
 
-/** The response to a request of a DataProfile: text for `exec`, otherwise JSON. */
+/** Sends a DataProfile's request to a member. Returns text for an `exec` request, and otherwise parsed JSON. */
 export async function send({ http, sql, exec }: Request, to: Peer, session: Session): Promise<unknown> {
   if (http !== undefined) return sendHttp(http, to, session);
   const answer = await session.exec(to, sql === undefined ? (exec?.command ?? []) : psql(sql));

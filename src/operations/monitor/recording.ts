@@ -19,7 +19,7 @@ export interface HistoryStore {
   replace(lines: readonly string[]): void;
 }
 
-/** A value holds from its time until the next sample. Null: the series has no value. */
+/** The value of a series from `atMs` until the next sample. Null means that the series has no value in that time. */
 export interface Sample<T = unknown> {
   readonly atMs: number;
   readonly value: T | null;

@@ -19,7 +19,7 @@ export interface Reports {
 
 const MAX_TEXT = 400;
 
-/** Drops unknown values, and masks secrets in what a database wrote. */
+/** Drops unknown values, and masks secrets in the text that the database returned. */
 function known(fields: object, quote: (text: string) => string): MemberReport {
   const entries = Object.entries(fields)
     .filter(([, value]) => value !== null && value !== undefined)

@@ -169,7 +169,7 @@ export interface Topology {
 export interface Checks {
   readonly findings: readonly CheckFinding[];
   readonly checked: number;
-  /** The number of StatefulSets that were not checked because the limit was reached. */
+  /** The number of StatefulSets that were skipped, because the view checks at most `MAX_SETS` (views/checks.ts). */
   readonly unchecked: number;
   readonly ignored: number;
   readonly unreadable: readonly string[];
@@ -213,7 +213,7 @@ export interface SetBackups extends SetName {
 }
 
 export interface Backups {
-  /** Why the records cannot be read. Nothing is known about backups then. */
+  /** Why the cluster's backup records cannot be read. If this field is set, nothing is known about backups. */
   readonly unreadable?: string | undefined;
   readonly sets: readonly SetBackups[];
   readonly more: number;

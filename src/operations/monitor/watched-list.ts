@@ -31,7 +31,7 @@ export interface ListSpec {
 }
 
 interface ListHandlers {
-  /** `other` is the previous version in an update. */
+  /** Called when an object is added, updated or deleted. For an update, `other` is the previous version. */
   onObject(object: KubeObject, other?: KubeObject): void;
   /** Called when the list's state changes. If `replaced` is true, any object may have changed too. */
   onState(replaced: boolean): void;

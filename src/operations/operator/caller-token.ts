@@ -52,7 +52,7 @@ export class CallerTokens {
     this.#read = readConfiguration;
   }
 
-  /** Accepts the tokens of this configuration, and the earlier ones for a grace period. */
+  /** Starts accepting the tokens in this webhook configuration. Older tokens stay valid for up to GRACE_MS. */
   learn(configuration: KubeObject): void {
     const now = this.#clock.monotonic();
     for (const [token, expiry] of this.#accepted) {

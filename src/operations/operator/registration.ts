@@ -20,7 +20,7 @@ import { resync } from './resync.ts';
 
 interface RegistrationOptions extends KeysOptions {
   readonly useKeys: (serving: { readonly certificate: string; readonly key: string }) => void;
-  /** Receives the ValidatingWebhookConfiguration after each pass. */
+  /** Receives the ValidatingWebhookConfiguration each time `keepRegistered` has reconciled it. */
   readonly useConfiguration: (configuration: KubeObject) => void;
 }
 

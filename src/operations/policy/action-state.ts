@@ -90,8 +90,8 @@ function advance(action: ActionStatus, permit: Permit | undefined, snapshot: Pol
     }
     case 'cancelDrain': {
       if (action.done === true) return undefined;
-      // The member may be scaled away again while its drain is being undone. A new drain expects a full member, so let
-      // the undo finish first, unless it is stuck.
+      // The member may be scaled away again while its drain is being undone. A new drain expects the member to have
+      // fully rejoined the database. So let `cancelDrain` finish first, unless that action is stuck.
       const isStuck = pod === null || action.blocked === true || action.error !== undefined;
       return !stays && isStuck ? then('drain') : action;
     }

@@ -127,7 +127,7 @@ export class DataPolicies {
     this.#queue.start();
   }
 
-  /** Names the webhook configurations that do not exist. They appear in each policy's status, and affect no decision. */
+  /** Records which webhook configurations are missing. Each policy's status shows them, but no decision uses them. */
   setMissingWebhooks(missing: readonly string[]): void {
     if (missing.join() === this.#missingWebhooks?.join()) return;
     this.#missingWebhooks = missing;
@@ -237,8 +237,8 @@ export class DataPolicies {
   }
 
   /**
-   * The time left in an interval that began with the last query. Rounded down, so that a fraction of a millisecond
-   * causes no requeue.
+   * Returns how long it is until the policy's last query is `intervalMs` old. The result is rounded down, so that a
+   * fraction of a millisecond causes no requeue.
    */
   #remaining(key: string, intervalMs: number): number {
     const { at = Number.NEGATIVE_INFINITY } = this.#queries.get(key) ?? {};
@@ -294,7 +294,8 @@ const hasNewSpec = ({ metadata: { generation = 0 }, status: { observedGeneration
 
 /**
  * Whether an update to a policy needs a reconciliation. Most status changes are the controller's own writes, and are
- * ignored. The admission webhook also writes `status.permit` and `status.action`, so a change to their pod UID counts.
+ * ignored. The exception is a change of the pod UID in `status.permit` or `status.action`, because the admission
+ * webhook writes those fields too.
  */
 const needsReconcile = (policy: DataPolicy, before: DataPolicy): boolean =>
   policy.metadata.generation !== before.metadata.generation ||

@@ -82,8 +82,8 @@ function whyNotProvenDown(pod: Pod, report: MemberFacts | undefined, snapshot: P
 }
 
 /**
- * What a member would lose in a restart. If the `set` argument is given, the new pod is assumed to use its template.
- * Otherwise the new pod is assumed to have the current pod's spec.
+ * Describes what a member would lose in a restart. The new pod is assumed to use the pod template of `set`, or the
+ * current pod's spec if `set` is omitted.
  */
 export function sideEffectOf(pod: Pod, snapshot: PolicySnapshot, set?: StatefulSet): Reason | null {
   const { facts, profile } = snapshot;

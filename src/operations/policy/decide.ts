@@ -59,8 +59,9 @@ export function decide(snapshot: PolicySnapshot): Decision {
     ? { ...nextStep({ ...snapshot, override: undefined }, state, base), overrideUsed }
     : nextStep(snapshot, state, base);
   const decision = withAcceptedData(withSafePartition(withWayOut(next, state, snapshot), snapshot), snapshot);
-  // Keep waiting for the members that were already down when the user overrode the gates. The current permit lists them
-  // in `beside`, so copy that list to the next permit. If the decision has no permit, create one for them.
+  // A user may override the gates while other members are down. The permit then lists those members in `beside`, and
+  // the policy must keep waiting for them to recover. So copy that list to the decision's permit. If the decision has
+  // no permit, create one for those members.
   const [first, ...others] = state.permit?.beside ?? [];
   if (first === undefined) return decision;
   const { permit } = decision;

@@ -15,9 +15,10 @@ const countsOf = (snapshot: PolicySnapshot) =>
   });
 
 /**
- * Returns the members that still count the deleted member as a voter. A member has forgotten it if either holds:
- * - It reports no more voters than there are pods.
- * - It reports fewer voters than `before` the deletion. This test is needed if some voters run outside the StatefulSet.
+ * Returns the members that still count the deleted member as a voter. `before` is the voter count before the deletion.
+ * A remaining member is up to date if its voter count is either:
+ * - at most the number of pods, or
+ * - less than `before`. This second test is needed if some voters run outside the StatefulSet.
  */
 function remembering(before: number, snapshot: PolicySnapshot) {
   const pods = snapshot.facts.members.length + snapshot.facts.condemned.length;

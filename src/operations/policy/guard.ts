@@ -33,7 +33,7 @@ export interface GuardedWrite {
   readonly force: boolean;
 }
 
-/** Retries after a conflict with another writer of the policy. */
+/** The maximum number of attempts to judge a request, if writing the policy keeps failing with a Conflict. */
 const MAX_TRIES = 5;
 /**
  * The minimum interval between writes of `status.action.wantedAt`. While a client retries an eviction, the guard renews
@@ -176,7 +176,10 @@ export class Guard {
     return storeStatus(this.#options.client, policy, next, overrideUsed);
   }
 
-  /** Stores the action for the controller to run, or marks it as still wanted. */
+  /**
+   * Stores an action for the policy controller to run. If the action is already stored, renews its `wantedAt`
+   * timestamp, so that the action does not expire.
+   */
   async #prepare({ policy, snapshot }: PolicyTarget, action: ActionStatus): Promise<void> {
     const { status = {} } = policy;
     const now = this.#options.clock.now();

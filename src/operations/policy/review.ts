@@ -60,7 +60,7 @@ const unlessGone = (error: unknown): null => {
   throw error;
 };
 
-/** Answers a validating review. Throws if it cannot decide, which leaves the decision to the webhook's `failurePolicy`. */
+/** Answers a validating review. Throws if it cannot decide, and operator/webhook-server.ts then denies the request. */
 export async function answerReview(review: Review, guard: Guard, client: Client): Promise<Answer> {
   const { apiVersion, kind, request } = review;
   const answer = (refusal?: Refusal): Answer => ({

@@ -47,7 +47,7 @@ function labelsOf({ set }: SetFacts): Readonly<Record<string, string>> {
   return { ...Object.fromEntries(labels), ...selector?.matchLabels };
 }
 
-/** The labels that the pods of all the policy's StatefulSets have. */
+/** The selector labels that all of the policy's StatefulSets have in common. */
 function selectorOf({ snapshot }: PolicyTarget): Readonly<Record<string, string>> {
   const all = governedSets(snapshot).map(labelsOf);
   return Object.fromEntries(Object.entries(all[0]!).filter(([key, value]) => all.every((each) => each[key] === value)));

@@ -147,8 +147,8 @@ export function judgeWithoutQuery(
   // Allow the stop if the StatefulSet is being deleted or the database is scaled to 0. All members then stop together,
   // and their volumes remain.
   if (facts.set.metadata.deletionTimestamp !== undefined || isStopped(snapshot)) return ALLOWED;
-  // This forced deletion has already been admitted. kube-apiserver runs admission twice for a forced deletion: before
-  // it marks the pod, and again before it removes the pod.
+  // kube-apiserver runs admission twice for a forced deletion: before it sets the pod's grace period to 0, and again
+  // before it removes the pod. A grace period of 0 therefore means that the deletion has already been admitted.
   if (pod.metadata.deletionGracePeriodSeconds === 0) return ALLOWED;
   if (override === name) return { ...allowedWithPermit(pod, snapshot, 'LetGo'), overrideUsed: true };
   const { permit } = status;

@@ -73,7 +73,7 @@ export async function storeDecision(
 
 const MAX_TRIES = 5;
 
-/** Stores the result of a step, unless the action has been replaced in the meantime. */
+/** Stores the result of one step of `action`, unless the status holds a different action by now. */
 export async function storeAction(
   client: Client,
   { metadata: { namespace = '', name = '' } }: DataPolicy,

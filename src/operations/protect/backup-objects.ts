@@ -99,8 +99,9 @@ export function backupObjects(
 }
 
 /**
- * Rebuilds the supporting objects for a schedule that `protect` created earlier, and appends the schedule. If the user
- * has since changed its ServiceAccount or test namespace, only the store's claim is rebuilt.
+ * Takes a schedule that `protect` created earlier, and returns the objects that its Jobs need, followed by the schedule
+ * itself. If the user has since changed the schedule's ServiceAccount or test namespace, the result has only the
+ * store's claim and the schedule.
  */
 export function objectsAround(
   set: StatefulSet,

@@ -15,7 +15,7 @@ export interface Verdict {
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-/** Returns since when the schedule has had its present target and store. */
+/** Returns when the schedule's target or store last changed, or else when the schedule was created. */
 const startOf = ({ metadata }: BackupSchedule, { handled }: ScheduleStatus): string | undefined =>
   handled?.scopeChangedAt ?? metadata.creationTimestamp;
 

@@ -140,7 +140,8 @@ export class BackupSchedules {
     if (run === undefined) return undefined;
     const state = await jobStateOf(client, namespace, run.job);
     if (state.is !== 'missing' || run.created) return state;
-    // Wait until the status records the edit. If the edit were undone first, this Job would count for the old scope.
+    // If the user has changed the target or store, create no Job until the status records that change. Otherwise, if
+    // the user quickly reverted the change, the Job's result would be credited to the original target and store.
     if (hasScopeChanged(schedule)) return state;
     const image = schedule.spec.image ?? jobImage;
     if (image === undefined)

@@ -117,7 +117,8 @@ function settle(draft: Draft, task: Task, job: JobState | undefined): void {
   if (active === undefined || job === undefined || (job.is === 'missing' && !active.created)) return;
   const hasEnded = job.is !== 'running';
   draft.change(task, hasEnded ? { active: undefined, lastJob: active.job } : { active: { ...active, created: true } });
-  // An outdated run is still counted, because the next Job's name depends on the counts.
+  // A run is `outdated` if the schedule's target or store changed while it was active. Discard its result, but still
+  // count the run, because the next Job's name contains the run number.
   if (hasEnded && active.outdated) draft.count(task, job.is === 'succeeded' ? 'succeeded' : 'failed');
   else if (job.is === 'succeeded') recordSuccess(draft, task, active, job);
   else if (hasEnded) recordFailure(draft, task, active, job);

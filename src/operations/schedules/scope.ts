@@ -11,6 +11,7 @@ export function scopeOf(schedule: BackupSchedule): string {
 export function hasScopeChanged(schedule: BackupSchedule): boolean {
   const { handled, tasks, observedGeneration } = schedule.status ?? {};
   if (handled?.scope !== undefined) return handled.scope !== scopeOf(schedule);
-  // Earlier releases recorded no scope, so any edit that they have not seen may have changed it.
+  // A status from an earlier Perdure release records no scope. In that case, assume that the scope has changed if the
+  // spec was edited after the status was written.
   return tasks !== undefined && observedGeneration !== schedule.metadata.generation;
 }

@@ -184,8 +184,9 @@ function containerEvidence(subject: Subject, pod: Pod, world: World): readonly E
     const logs = (world.observed.logs ?? []).filter(
       (log) => log.namespace === subject.namespace && log.pod === subject.name && log.container === container,
     );
-    // Show only the run that just ended, because a crashing container logs the same error each time. There is a race:
-    // the container may have restarted after the pod was listed. Its current log may then be empty, so show both logs.
+    // A crashing container logs the same error each time, so normally show only the log of the run that just ended. But
+    // that log may be empty if the container restarted after the pod was listed. In that case, show both the current
+    // and the previous log.
     const latest = terminated && logs.find((log) => !log.previous && 'text' in log && log.text.trim() !== '');
     return [...items, ...(latest ? [latest] : logs).map((log) => logEvidence(subject, log, world))];
   });

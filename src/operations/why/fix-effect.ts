@@ -86,7 +86,7 @@ function effectOf({ commands, data: declared }: Fix, world: World): DataEffect {
 
 const LOOK_FIRST = 'before you risk data, see which pods and claims there are, and back up what you need';
 
-/** Whether `withDataEffects` added this fix in front of the others. */
+/** Whether a fix is the read-only step (`LOOK_FIRST`) that `withDataEffects` puts before fixes that can lose data. */
 export const isPrecaution = ({ does }: Fix): boolean => does === LOOK_FIRST;
 
 /**

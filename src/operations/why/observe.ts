@@ -161,8 +161,8 @@ async function operatorLeases(client: Client): Promise<readonly Lease[]> {
 }
 
 /**
- * Lists extra objects that tell the checks about backups and settings, such as CronJobs and ConfigMaps. A failed list
- * is reported only for CronJobs and BackupSchedules.
+ * Lists extra objects, such as CronJobs and ConfigMaps, in which `check` looks for backups and settings. A failed list
+ * request is reported only for CronJobs and BackupSchedules.
  */
 export async function listForChecks(client: Client, namespace: string): Promise<Pick<Observed, 'beside' | 'unseen'>> {
   const list = (resource: ResourceId) =>

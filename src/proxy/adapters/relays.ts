@@ -72,8 +72,8 @@ export class Relays {
   }
 
   /**
-   * Returns the flows that the network must drop for each open connection that crosses the barrier. The flows cover
-   * both legs of the connection: between client and proxy, and between proxy and endpoint.
+   * Finds the open connections that cross the barrier, and returns the flows to drop for each of them. The flows cover
+   * both legs of a connection: between client and proxy, and between proxy and endpoint.
    */
   crossing(barrier: Barrier): Flow[][] {
     return [...this.#open].flatMap(({ client, upstream, endpoint }) => {

@@ -28,7 +28,7 @@ export interface ImageSource {
   readonly push?: string | undefined;
   /** With `push`: an image to copy restic from. */
   readonly resticImage?: string | undefined;
-  /** The registry of `push` has no TLS. */
+  /** With `push`: connect to the registry without TLS. */
   readonly plainHttp?: boolean | undefined;
 }
 

@@ -98,7 +98,10 @@ export function snapshotOf(scene: Scene, action: keyof typeof ACTIONS = 'evict')
   return withAnswers({ spec, status, facts, profile, override, now: NOW }, data, NOW);
 }
 
-/** `yes` if the policy takes a step towards the disruption, else the reason why it does not. */
+/**
+ * Returns `yes` if the policy allows the action or starts to prepare for it, for example with a switchover. Otherwise
+ * returns the code of the reason why the policy refuses or waits.
+ */
 export function outcomeOf(
   scene: Scene,
   action: keyof typeof ACTIONS,

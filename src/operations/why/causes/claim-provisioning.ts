@@ -11,8 +11,9 @@ import { describeFix, restartPerdure } from '../fixes.ts';
 /** A working provisioner creates the volume or reports an error within this time. */
 const STUCK_AFTER_MS = 60_000;
 /**
- * Perdure's own provisioner creates a volume within this time. A StorageClass may name a third-party provisioner. If
- * its claim waits any longer, we assume that the name was not passed to `perdure up --alias-provisioner`.
+ * Perdure's own provisioner creates a volume within this time. It also serves the third-party provisioner names that
+ * were passed to `perdure up --alias-provisioner`. If a claim waits longer for a third-party provisioner, we assume
+ * that the alias is missing.
  */
 const PERDURE_STUCK_AFTER_MS = 3000;
 

@@ -49,7 +49,7 @@ function destinationsOf(pod: Pod, mentions: ReadonlySet<string>, world: World) {
   const set = setOf(pod, world);
   const services = world.observed.services.filter(({ metadata }) => metadata.namespace === pod.metadata.namespace);
   const members = set === undefined ? [] : setFacts(set, world).members;
-  // Check one other member on behalf of all peers. If it has no pod yet, assume that it will get this pod's labels.
+  // Check just one peer, as a sample. If that peer has no pod yet, assume that it will have the same labels as `pod`.
   const peer = members
     .filter((member) => member.pod !== pod)
     .map((member) => ({ name: member.name, pod: member.pod }))[0];

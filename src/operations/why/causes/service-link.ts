@@ -8,9 +8,9 @@ import type { World } from '../../base/world.ts';
 import { patchCommand, templateFix } from '../fixes.ts';
 
 /**
- * Matches connection errors, which are not evidence for this cause. `isImplicated` searches a crash log for a Service's
- * address, as a sign that the program misread a variable such as `DB_PORT=tcp://10.0.0.1:5432`. But any client may log
- * that address when it cannot connect.
+ * `isImplicated` searches a crash log for a Service's address, as a sign that the program misread a variable such as
+ * `DB_PORT=tcp://10.0.0.1:5432`. But any client may log that address when it cannot connect, so lines that match this
+ * pattern are ignored.
  */
 const CONNECTION_ERROR = /refused|timed? ?out|unreachable|no route|reset by peer/i;
 
@@ -36,7 +36,8 @@ function isImplicated(
 ): boolean {
   const lines = output.filter((line) => !CONNECTION_ERROR.test(line));
   if (lines.some((line) => line.includes(value) || line.split(/\W+/).includes(variable))) return true;
-  // Some programs read every variable that starts with the program's name, and complain only about a "port".
+  // Some programs read every variable that starts with their own name, and then complain about a "port" without naming
+  // the variable. So also blame a Service that is named like the image, if the log ends with a mention of a port.
   const program = image.replace(/^.*\//, '').replace(/[:@].*$/, '');
   return program.split('-').includes(service) && lines.slice(-3).some((line) => /\bport\b/i.test(line));
 }

@@ -153,7 +153,10 @@ const load: Driver['load'] = async ({ index, member, feed, text }) => {
   await text(onFiles(FINISH, '{epoch}', '{id}'), { epoch: epochOf(BigInt(index.zxid)), id });
 };
 
-/** Reads a restored member's configuration. This needs no quorum, which a wrongly configured copy may never reach. */
+/**
+ * Throws if a restored member's configuration lists a server that is not a restored pod. The check does not wait for a
+ * quorum, because a wrongly configured ensemble may never form one.
+ */
 async function refuseOutsiders({ set: { metadata }, text, until }: ClusterAccess, member: string): Promise<void> {
   let configuration = '';
   const isRead = async (): Promise<boolean> => {

@@ -16,7 +16,7 @@ export const inOrder = (kind: 'snapshot' | 'log', files: readonly string[]): rea
 /** Selects the two newest snapshots. The newest may be unfinished, and a restored server then loads the other. */
 export const snapshotsIn = (files: readonly string[]): readonly string[] => inOrder('snapshot', files).slice(-2);
 
-/** The logs that have this transaction and all later ones. */
+/** Selects the log files that are needed to replay the transactions from `zxid` onwards. */
 export function logsFrom(zxid: bigint, files: readonly string[]): readonly string[] {
   const logs = inOrder('log', files);
   return logs.slice(
