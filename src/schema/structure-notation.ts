@@ -54,7 +54,7 @@ const SCALARS: Readonly<Record<string, readonly [Scalar, string]>> = {
 
 interface Options {
   readonly list: string | undefined;
-  /** The field's override of whether its type is atomic. Undefined if the field has no override. */
+  /** True if the field is declared atomic, false if granular. If undefined, the field's type decides. */
   readonly atomic: boolean | undefined;
 }
 

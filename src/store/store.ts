@@ -153,7 +153,10 @@ export interface BackendState {
   /** Highest revision ever committed. */
   readonly revision: number;
   readonly entries: Iterable<BackendEntry>;
-  /** Every write after revision `oldest`, in order. Without it, watches cannot replay writes from before the load. */
+  /**
+   * Every write after revision `oldest`, in order. If a backend omits this field, watches cannot replay writes from
+   * before the store was opened.
+   */
   readonly history?: { readonly oldest: number; readonly events: readonly BackendEvent[] };
 }
 

@@ -28,8 +28,8 @@ const SLICE_MS = 5;
  */
 const LEAP_MS = 2;
 /**
- * How far a sped-up clock may fall behind, in real milliseconds. It falls behind when the process cannot run events
- * fast enough. It later makes up for this much of the delay, and no more.
+ * A sped-up clock falls behind when the process cannot run events fast enough. The clock later catches up by at most
+ * this many real milliseconds.
  */
 const MOST_BEHIND_MS = 50;
 /**

@@ -57,7 +57,7 @@ export class Traffic {
       return out;
     };
     // The API server normally calls the returned `end` when the request's handler finishes. If the server dies, the
-    // handler never finishes, so end the request when it is closed as well.
+    // handler never finishes, so also call `end` when the exchange closes.
     exchange.onClose(end);
     return end;
   };

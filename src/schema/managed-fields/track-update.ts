@@ -80,7 +80,7 @@ export function ownableChanges(
   return { changed: ownable(changed), removed: ownable(removed) };
 }
 
-/** Removes the changed and removed paths from an entry; returns null if it becomes empty. */
+/** Returns the entry without the paths that a write changed or removed, or null if no paths remain. */
 export function released(entry: ManagedFieldsEntry, { changed, removed }: Comparison): ManagedFieldsEntry | null {
   let set = fieldsOf(entry);
   if (changed !== null) set = difference(set, changed);

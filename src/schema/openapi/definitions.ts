@@ -97,7 +97,10 @@ export class Definitions {
     if (definition.scale !== undefined) this.add(SCALE, structOf(SCALE));
   }
 
-  /** The apiVersion, kind and metadata properties. `metadata` is the name of the metadata definition. */
+  /**
+   * Builds the apiVersion, kind and metadata properties of the definition `name`. The `metadata` argument names the
+   * definition of the metadata's type: ObjectMeta or ListMeta.
+   */
   private headOf(name: string, metadata: string): JsonRecord {
     const words = (field: string): { description?: string } => described(this.descriptions, name, field);
     const reference = referenceTo(metadata, this.version);

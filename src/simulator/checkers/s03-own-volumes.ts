@@ -91,7 +91,10 @@ class OwnVolumes implements Checker {
     }
   }
 
-  /** A PVC must be bound to a volume whose claimRef has its UID, not that of an earlier PVC with the same name. */
+  /**
+   * Checks a newly bound PVC. The volume's claimRef must have this PVC's UID, not the UID of an earlier PVC with the
+   * same name.
+   */
   #claimBound({ event }: WriteEntry): void {
     const { history, evaluated, violated } = this.#context;
     const claim = event.entry.value;

@@ -82,8 +82,8 @@ export const S13: CheckerDefinition = {
         if (decision === null) return;
         const uid = options?.preconditions?.uid;
         const versions = history.versions(podKey(namespace, name));
-        // Deleting a pod that was created in the same pass needs no UID precondition, because the controller does not
-        // know that UID yet.
+        // If one pass creates a pod and then deletes it, the delete needs no UID precondition, because the controller
+        // does not know the new pod's UID yet.
         const fresh = versions.some(
           ({ object, revision }, at) =>
             object !== null && revision > decision.pass.storeRevision && versions[at - 1]?.object == null,

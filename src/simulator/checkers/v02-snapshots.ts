@@ -77,7 +77,10 @@ class Snapshots implements Checker {
       violated(`${described(snapshot)} holds ${cut.base || 'nothing'}, which is not a state of ${claim}`);
   }
 
-  /** Checks that, in the steady state, every possible snapshot has been taken and every deletion has completed. */
+  /**
+   * Checks that, in the steady state, every requested snapshot is ready unless it cannot be taken, and that every
+   * deletion has completed.
+   */
   settled(): void {
     const { history, evaluated, violated } = this.#context;
     for (const claim of history.all(CLAIMS.slice(0, -1)).values()) {

@@ -26,7 +26,7 @@ interface Victim {
   readonly pod: KubeObject;
   readonly atMs: number;
   readonly spared: boolean;
-  /** UIDs of the pods on the victim's node when it was chosen. */
+  /** UIDs of the pods that were on the victim's node when the scheduler chose the victim. */
   readonly present: readonly string[];
   /**
    * True if the node may have looked fuller to the scheduler than it does in the API. This happens when a deleted pod

@@ -39,7 +39,8 @@ class SurplusClaims implements Checker {
     if (indexOf(set, ordinal) >= 0 || choice(set, 'whenScaled') !== 'Delete') return;
     for (const claimName of claimNames(set, ordinal).values()) {
       const key = claimKey(target.namespace ?? '', claimName);
-      // The controller is not at fault if the PVC was created or changed after it read its cache.
+      // Skip a PVC that may have been missing from the controller's cache. The controller cannot set the owner of a PVC
+      // that it has not seen.
       const seen = decision.states('persistentvolumeclaims', key);
       const claim = history.now(key);
       if (claim === null || seen.includes(null) || this.#hasOtherOwner(set, pod, claim)) continue;

@@ -88,7 +88,7 @@ export class DurabilityOracle {
     }
   }
 
-  /** Records that the store failed to open, although the disk had only faults that it must tolerate. */
+  /** Reports a breach when the store fails to open. The store must tolerate every disk fault that the run injects. */
   unusable(error: Error): void {
     this.#breach(`the store does not open: ${error.message}`);
   }

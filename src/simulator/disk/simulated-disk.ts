@@ -153,7 +153,10 @@ export class SimulatedDisk {
     this.#cache = grown;
   }
 
-  /** Copies a sector's current content. Most writes append, so never-written sectors share one empty buffer. */
+  /**
+   * Copies a sector's current content. For a sector that was never written, returns a shared empty buffer instead. That
+   * saves most of the copying, because most writes append.
+   */
   #copy(sector: number): Buffer {
     if (sector * SECTOR_BYTES >= this.#sizeBytes) return EMPTY;
     return Buffer.from(this.#cache.subarray(sector * SECTOR_BYTES, (sector + 1) * SECTOR_BYTES));

@@ -43,7 +43,7 @@ export interface Pass {
   readonly requeueAfterMs: number | null;
 }
 
-/** Runs the decision functions on a world, combined as in the controller. */
+/** Computes one reconcile of `world` by calling the decision functions as the controller does. */
 export function passOf(world: World, { decide, decideMembership }: Decisions): Pass {
   const { setting, slots } = world;
   const set = setObject(setting, world.current, world.statusCurrentReplicas);

@@ -199,7 +199,7 @@ export class NetworkClient implements Client {
     });
   }
 
-  /** Simulates the request path. */
+  /** Sends a request to the server over the simulated network, which may delay, lose, refuse or duplicate it. */
   #send<T>(
     call: Call,
     carryOut: (client: Client) => Promise<T>,
@@ -241,7 +241,7 @@ export class NetworkClient implements Client {
     });
   }
 
-  /** Simulates the response path. The response is lost if the server dies first. */
+  /** Sends the response back over the simulated network. The response is lost if the server dies first. */
   #answer<T>(call: Call, answer: Promise<T>, resolve: (value: T) => void, reject: (error: Error) => void): void {
     const { program, link, server } = this.#o;
     const { clock, random } = program;

@@ -120,8 +120,8 @@ function hasUnboundClaim(world: World, pod: KubeObject): boolean {
 }
 
 /**
- * Whether a set with `whenScaled: Delete` is missing a pod. The controller waits for the old PVC to be deleted before
- * it creates the pod again. But that deletion does not trigger a reconcile, so `repair` has to.
+ * Whether a set with `whenScaled: Delete` is missing a pod. The controller recreates the pod only after the pod's old
+ * PVC is deleted. That deletion does not trigger a reconcile, so `repair` must trigger one.
  */
 function lacksMember(world: World, set: KubeObject): boolean {
   if (set.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return false;

@@ -156,8 +156,8 @@ const MAX_ROUNDS = 60;
 
 /**
  * Simulates the user's repairs after faults end. The user unpauses the policy and ensures at least three members. If a
- * member disappeared before its data was moved away (drained), the policy keeps waiting for the drain, so the user
- * overrides it.
+ * member disappeared before its data was moved away (drained), the policy keeps waiting for the drain. The user then
+ * ends that wait with an override.
  */
 export async function repairSharded(world: World): Promise<void> {
   const { sharded, client, clock } = world;

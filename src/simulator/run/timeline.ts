@@ -70,7 +70,10 @@ const CHANGES: Readonly<Record<string, Describe>> = {
 
 type Facts = Readonly<Record<string, unknown>>;
 
-/** Returns `created …`, `gone`, or the changed facts. Returns null if no fact changed. */
+/**
+ * Describes a write for the timeline: `created …`, `gone`, or the fields that changed. Only the fields that `factsOf`
+ * extracts are compared. Returns null if none of them changed.
+ */
 function differences(event: StoreEvent<KubeObject>, factsOf: (object: KubeObject) => Facts): string | null {
   if (event.type === 'delete') return 'gone';
   const now = factsOf(event.entry.value);

@@ -83,7 +83,7 @@ export class VirtualClock implements Clock {
     this.#deferred.push(callback);
   }
 
-  /** Milliseconds since the epoch of the next event; Infinity when there is none. */
+  /** The time of the next event, in milliseconds since the epoch. Infinity if no event is scheduled. */
   get next(): number {
     return this.#start + this.#nextUs() / 1000;
   }

@@ -134,7 +134,10 @@ class WhatIf {
     };
   }
 
-  /** Waits for the nodes to be usable and for existing objects to settle, and then sets the time origin. */
+  /**
+   * Waits for the nodes to be usable and for existing objects to settle. Then sets the time origin, from which all
+   * times in the report are measured.
+   */
   async #begin(): Promise<void> {
     const { clock, history, journal } = this.#world;
     journal.on((entry) => {

@@ -55,9 +55,9 @@ interface WorldOptions {
   /** Third-party provisioner names that the built-in provisioner also handles. */
   readonly provisionerAliases?: readonly string[];
   /**
-   * If true, the API server serves every kind instead of the subset that seeded runs need. Volumes that were
-   * provisioned outside the simulation are also assumed to exist. Use this to simulate a user's cluster. Default:
-   * false.
+   * Set this to simulate a user's cluster. Generic controllers, such as the garbage collector, then watch every kind
+   * instead of the subset that seeded runs need. Volumes that were provisioned outside the simulation are assumed to
+   * exist. Default: false.
    */
   readonly everyKind?: boolean;
   /** Whether the API server tracks managedFields. Default: true. */

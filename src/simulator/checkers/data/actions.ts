@@ -59,8 +59,8 @@ export const A3: CheckerDefinition = {
     return {
       on(entry) {
         if (entry.kind === 'write' && entry.event.key.startsWith('apps/statefulsets/')) {
-          // Record the last time at which each member was surplus (ordinal >= `spec.replicas`). The old spec applied
-          // until this write, so the members that it made surplus get the current time.
+          // Record when each member was last surplus (ordinal >= `spec.replicas`). Use the previous spec, because a
+          // member that was surplus under that spec stayed surplus until now.
           const { metadata, spec } = entry.event.previous?.value ?? entry.event.entry.value;
           for (let at = spec.replicas; at < 10; at++) surplusAtMs.set(`${metadata.name}-${at}`, clock.monotonic());
         }

@@ -71,7 +71,7 @@ export const finishedIsReplaced: Invariant = {
     ),
 };
 
-/** L1: a Pending pod that the pass reaches has its PVCs ensured, even if it is terminating. */
+/** L1: if the pass reaches a Pending pod, even a terminating one, it creates the pod's missing PVCs. */
 export const pendingGetsClaims: Invariant = {
   id: 'L1',
   name: 'pending-gets-claims',

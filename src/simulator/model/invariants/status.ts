@@ -34,7 +34,10 @@ export const statusCounts: Invariant = {
   },
 };
 
-/** S12: the written status passes API validation: no counter is negative or exceeds its total. */
+/**
+ * S12: the written status passes API validation. No counter is negative or exceeds `replicas`, and `availableReplicas`
+ * does not exceed `readyReplicas`.
+ */
 export const statusBounds: Invariant = {
   id: 'S12',
   name: 'status-bounds',

@@ -23,7 +23,7 @@ const RARE = 4;
 export async function runScene(world: World, seed: number): Promise<void> {
   const random = new SeededRandom(seed).fork('scene');
   const themes = themesOf(seed);
-  // Few seeds enable the theme that a scene needs. When this seed does, favor that scene.
+  // A scene that needs a theme can run with only a few seeds, so favor it when this seed has that theme.
   const scene = random.weighted(
     SCENES.map((one) => [one, one.fits === undefined ? 1 : one.fits(themes) ? RARE : 0] as const),
   );

@@ -58,7 +58,10 @@ export function machineOf(node: KubeObject, taken: Taken | undefined): WorldNode
   };
 }
 
-/** Converts a volume to the simulator's driver, which attaches, detaches and deletes it as the original driver would. */
+/**
+ * Copies a PersistentVolume, replacing its driver with the simulator's. The simulator then attaches, detaches and
+ * deletes the volume as the original driver would.
+ */
 export function volumeOf(volume: KubeObject, uids: Uids): KubeObject {
   const { spec, ...rest } = fresh(volume);
   const { annotations = {} } = rest.metadata;

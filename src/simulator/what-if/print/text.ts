@@ -181,8 +181,8 @@ function dataBlock(report: Report, { width, paint }: TextOptions): string {
 }
 
 /**
- * Returns the state to draw in one character cell, which stands for a period of time. That is the state that lasted
- * longest in the period, except that every other state takes precedence over `ready`.
+ * Returns the state to draw in one character cell, which stands for a period of time. Picks the longest-lasting state
+ * other than `ready`, and falls back to `ready`. States shorter than LEAST_SHARE of the period are ignored.
  */
 function cellState(line: MemberLine, fromMs: number, toMs: number): MemberState {
   const shares = new Map<MemberState, number>();
