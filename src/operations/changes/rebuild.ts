@@ -54,9 +54,9 @@ const ANSWERED = [
 ];
 
 /**
- * Whether the member may still be syncing after the rebuild that replaced the `kept` volumes. If a sync finishes after
- * the command has exited, nothing records that. So assume that it is still running if the rebuild was recent, or if the
- * member has not been Ready since the rebuild.
+ * Whether the member may still be syncing after an earlier rebuild, whose old volumes are `kept`. A sync can outlast
+ * its command, so its end is not always recorded. The sync counts as unfinished if the rebuild was recent, or if the
+ * member has not been Ready since.
  */
 function maySync(kept: VolumeSet, { name, pod }: Member, { claims = [] }: RebuildOptions, now: number): boolean {
   if (!kept.isRebuilt || kept.member !== name || kept.isOutdated) return false;

@@ -21,9 +21,9 @@ export function knownPorts(pod: Pod, world: World): readonly number[] {
     (spec.ports ?? []).map(({ containerPort }) => containerPort),
   );
   const database = roleOf(asSet(pod, world), world);
-  // `peerPorts` are the ports on which members connect to each other. In a leader-follower database, clients use the
-  // same port, so we know it even if the pod declares none. A quorum-based database usually has a separate client port,
-  // so its `peerPorts` alone would be an incomplete list.
+  // If the pod declares no ports, only `peerPorts` (the replication ports) are known. That list is complete for a
+  // leader-follower database without sidecars, because its clients use the replication port too. A quorum-based
+  // database usually has a separate client port, so its ports count as unknown.
   const isClientPort = database?.hasLeader === true && !database.votes && pod.spec.containers.length === 1;
   return declared.length > 0 || isClientPort ? [...declared, ...(database?.peerPorts ?? [])] : [];
 }
