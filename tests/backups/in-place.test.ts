@@ -123,6 +123,22 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     await expect(shop.run(['volumes', 'release', keptVolumes])).rejects.toThrow('may have lost data');
   });
 
+  it('keeps the old volumes if the user has recreated the workload, but not if Perdure has', async (test) => {
+    const shop = await install('recreated', test);
+    await shop.save();
+    const restore = async () => (await shop.restore(['--no-safety-copy'])).keptVolumes;
+    const release = (name) => shop.digest().then(() => shop.run(['volumes', 'release', name]));
+    const [first, second] = [await restore(), await restore()];
+    expect((await release(first)).deleted).toHaveLength(1);
+    const { spec } = await shop.api.get(shop.in(STATEFUL_SETS), 'db');
+    await shop.kube.ok(['delete', 'sts/db', '--cascade=orphan']);
+    await shop.api.create(shop.in(STATEFUL_SETS), { metadata: { name: 'db' }, spec });
+    await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    await expect(release(second)).rejects.toThrow('deleted and recreated');
+    await restore();
+    await expect(release(second)).rejects.toThrow('deleted and recreated');
+  });
+
   it.for(['killed', 'volatile'])('remembers a data loss when it returns to the safety copy: %s', async (kind, test) => {
     const shop = await install(kind, test);
     await shop.save();

@@ -53,7 +53,7 @@ function whyIncomparable(member: MemberFacts, data: SetDataFacts): Reason | null
     const ids = { identity: shortened(identity.value.id), leaderIdentity: shortened(expected.value.id) };
     // A restarted Redis replica has a different stream ID from its leader until it has synced. `unsynced` makes the
     // message suggest a sync. Never set that flag if the leader is empty, because a sync would wipe the replica.
-    const hasSource = reference.role === 'leader' && !isEmpty(reference);
+    const hasSource = reference === leaderOf(member, data) && !isEmpty(reference);
     const unsynced = hasSource && identity.value.of === 'stream' && link?.known && !link.value.receiving;
     return trouble.IdentityDiffers({ member: name, leader, ...ids, ...(unsynced && { unsynced }) });
   }

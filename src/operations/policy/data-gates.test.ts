@@ -245,10 +245,11 @@ it('counts what a connected follower has applied as received', () => {
 it.each([
   ['stream', DOWN, {}, true],
   ['stream', {}, {}, false],
-  ['stream', DOWN, { identity: { empty: true } }, false],
-  ['stream', DOWN, { role: 'follower' }, false],
+  ['stream', DOWN, { 0: { identity: { empty: true } } }, false],
+  ['stream', DOWN, { 0: { role: 'follower' } }, false],
+  ['stream', DOWN, { 1: { role: 'leader' } }, false],
   [undefined, DOWN, {}, false],
-])('wording: a sync may settle an identity of %s with %j and leader %j: %s', (of, link, leader, expected) => {
-  const { data } = snapshotOf({ reports: { 0: leader, 2: { ...link, identity: { id: 'b', of } } } });
+])('wording: a sync may settle an identity of %s with %j and others %j: %s', (of, link, others, expected) => {
+  const { data } = snapshotOf({ reports: { ...others, 2: { ...link, identity: { id: 'b', of } } } });
   expect(whyDiverged(data.members[2], data).message.includes('once it has synced')).toBe(expected);
 });

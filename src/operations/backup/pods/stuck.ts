@@ -1,3 +1,4 @@
+import { STARTING } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 
 /**
@@ -16,7 +17,7 @@ export interface PodState {
  * they wait for a peer. The third restart comes about 30 s after the first start.
  */
 const CRASH_LOOP_RESTARTS = 3;
-const ORDINARY_WAITS = ['ContainerCreating', 'PodInitializing', 'CrashLoopBackOff'];
+const ORDINARY_WAITS = [...STARTING, 'CrashLoopBackOff'];
 
 /** An event about a pod or one of its claims. */
 export interface PodEvent {

@@ -41,6 +41,7 @@ export class Execution {
   readonly #run: Run;
   readonly #steps: Step[];
   #hasBegun = false;
+  #hasRecordedLosses = false;
   /** The names of the steps that have begun. */
   readonly #begun = new Set<string>();
   #sweep: (() => Promise<void>) | undefined;
@@ -104,7 +105,7 @@ export class Execution {
   async #recordLosses(): Promise<void> {
     const { context, target, stored, losses: given } = this.#run;
     const losses = stored.address === this.safetyCopy ? (this.losses ?? given) : given;
-    await recordLossesOf(uncancellable(context), { ...placeOf(target), losses });
+    this.#hasRecordedLosses ||= await recordLossesOf(uncancellable(context), { ...placeOf(target), losses });
   }
 
   /** Whether clients may have written to the restored workload. If so, a failed restore does not delete it. */

@@ -1,6 +1,7 @@
 // Looks for signs that a running database has lost data, even if no DataPolicy or change has recorded a loss.
 
 import type { Context } from '../../base/context.ts';
+import { ordinalIn } from '../../base/facts/owner.ts';
 import type { KnownData, SetDataFacts } from '../../base/member-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { lastingUid } from '../../base/set-identity.ts';
@@ -46,6 +47,7 @@ export async function whyDataInDoubt(
   kept: VolumeSet,
   history: readonly KnownData[],
 ): Promise<string | undefined> {
+  if (hasHistoryGap(kept, set)) return unchecked('it was deleted and recreated, which resets its history');
   try {
     const { profile } = await workloadOf(context, set);
     if (profile === undefined) return undefined;
@@ -70,7 +72,7 @@ export async function recordLaterData(context: Context, { set, profile }: Worklo
       throw new Error('no member reports it');
     const { history: laterData } = withHistory(data, [], [set]);
     for (const kept of laterData ? await setsIn(context, set.metadata.namespace) : [])
-      if (nameOf(kept.workload) === nameOf(set) && laterDataOf(kept, set) === undefined)
+      if (nameOf(kept.workload) === nameOf(set) && laterDataOf(kept, set) === undefined && !hasHistoryGap(kept, set))
         await updateSet(context, { ...kept, laterData });
   } catch (error) {
     context.signal.throwIfAborted();
@@ -83,3 +85,9 @@ export async function recordLaterData(context: Context, { set, profile }: Worklo
 /** Returns `laterData`, unless it describes an earlier StatefulSet of the same name. */
 const laterDataOf = ({ laterData }: VolumeSet, set: StatefulSet): VolumeSet['laterData'] =>
   laterData?.some(({ setUid }) => setUid === lastingUid(set)) ? laterData : undefined;
+
+/** Whether the StatefulSet that `laterData` describes was deleted without a check of its history for data loss. */
+const hasHistoryGap = ({ laterData = [], checkedUid }: VolumeSet, set: StatefulSet): boolean =>
+  laterData.some(
+    ({ member, setUid }) => ordinalIn(set, member) >= 0 && setUid !== lastingUid(set) && setUid !== checkedUid,
+  );

@@ -48,6 +48,8 @@ export interface VolumeSet {
   readonly isOutdated?: boolean;
   /** The data that the leaders had when the workload, or `member`, was first healthy on other volumes. */
   readonly laterData?: readonly KnownData[] | undefined;
+  /** The UID of the workload that `laterData` describes, if a later restore or swap found no loss in its history. */
+  readonly checkedUid?: string | undefined;
   /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
   readonly unreadyPod?: string | undefined;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */

@@ -74,8 +74,11 @@ export const wordsOf = ({ command = [], args = [], env = [] }: Container): reado
   ...env.map(({ value = '' }) => value),
 ];
 
+/** Waiting reasons during a normal start. */
+export const STARTING: readonly string[] = ['ContainerCreating', 'PodInitializing'];
+
 /** The reason why one of the pod's containers cannot start, such as `ImagePullBackOff`. */
 export const startFailureOf = (pod: Pod): string | undefined =>
   containersOf(pod)
     .flatMap(({ status }) => status?.state?.waiting?.reason ?? [])
-    .find((reason) => !['ContainerCreating', 'PodInitializing'].includes(reason));
+    .find((reason) => !STARTING.includes(reason));

@@ -1,23 +1,26 @@
 import { parseTime } from '../../../base/time.ts';
 import type { Pod } from '../observed.ts';
 import type { World } from '../world.ts';
-import { conditionOf, containersOf, isDone, isReady, isTerminating, revisionLabel, unreadyFor } from './pod-facts.ts';
+import {
+  conditionOf,
+  containersOf,
+  isDone,
+  isReady,
+  isTerminating,
+  revisionLabel,
+  startFailureOf,
+  unreadyFor,
+} from './pod-facts.ts';
 import { isRolling } from './rollout.ts';
 import type { SetFacts } from './set-facts.ts';
 
 /** A rollout counts as stuck once its new pod has been not Ready for this long. */
 const STUCK_AFTER_MS = 60_000;
 
-/** Waiting reasons during a normal start. */
-const STARTING: readonly string[] = ['ContainerCreating', 'PodInitializing'];
-
 /** A container cannot start or has already exited, so waiting will not help. */
-function hasFailed(pod: Pod): boolean {
-  return containersOf(pod).some(({ status, init }) => {
-    const reason = status?.state?.waiting?.reason;
-    return (reason !== undefined && !STARTING.includes(reason)) || (!init && (status?.restartCount ?? 0) > 0);
-  });
-}
+const hasFailed = (pod: Pod): boolean =>
+  startFailureOf(pod) !== undefined ||
+  containersOf(pod).some(({ status, init }) => !init && (status?.restartCount ?? 0) > 0);
 
 const unready = (pod: Pod): boolean => !isReady(pod) && !isTerminating(pod) && !isDone(pod);
 

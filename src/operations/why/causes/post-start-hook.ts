@@ -1,5 +1,5 @@
 import { cause } from '../../base/cause.ts';
-import { type ContainerView, containersOf } from '../../base/facts/pod-facts.ts';
+import { type ContainerView, containersOf, STARTING } from '../../base/facts/pod-facts.ts';
 import { isLive } from '../../base/facts/pod-gates.ts';
 import { probeHandler } from '../../base/facts/probes.ts';
 import { containerEvent, failedPostStart } from '../../base/facts/start-failures.ts';
@@ -38,7 +38,7 @@ function problemOf(pod: Pod, { spec, status }: ContainerView, world: World): Rea
   }
   // Detect a hanging hook by the container's Started event. While a postStart hook runs, the kubelet still reports the
   // container as waiting, although the container has started.
-  if (postStart === undefined || !['ContainerCreating', 'PodInitializing'].includes(waiting?.reason ?? '')) return null;
+  if (postStart === undefined || !STARTING.includes(waiting?.reason ?? '')) return null;
   const runningMs = world.now - (containerEvent(pod, spec.name, 'Started', world)?.at ?? world.now);
   if (runningMs < STUCK_AFTER_MS) return null;
   return reason(
