@@ -1,13 +1,13 @@
 // Arguments and flags shared by the commands that change a running StatefulSet.
 import type { Command } from 'commander';
 import { durationOf, withMoverOptions } from './backup-options.ts';
-import { withCommon } from './common.ts';
+import { withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 
 export const SET = 'sts/NAME';
 
 export const withShared = (command: Command): Command =>
-  withCommon(command)
+  withAccept(withCommon(command))
     .option('--dry-run', 'print the steps, the downtime and the risks, and change nothing')
     .option('-y, --yes', 'do not ask for confirmation on a terminal')
     .option(

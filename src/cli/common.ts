@@ -109,3 +109,10 @@ export async function waitForExit(pid: number, timeoutMs: number): Promise<boole
     await new Promise((done) => setTimeout(done, 25));
   }
 }
+
+export const withAccept = (command: Command): Command =>
+  command.option(
+    '--accept <risk>',
+    'go ahead despite the risk that a refusal names; may be repeated',
+    (ids: string, before: readonly string[] = []) => [...before, ...ids.split(',')],
+  );

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import type { RestoreOptions } from '../operations/index.ts';
 import { reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
-import { volumeLayoutOption, withCommon } from './common.ts';
+import { volumeLayoutOption, withAccept, withCommon } from './common.ts';
 import { UserError } from './output.ts';
 import type { ReachOptions } from './reach.ts';
 
@@ -59,7 +59,7 @@ export function registerRestore(program: Command): void {
     )
     .option('--source-is-gone', 'restore although the copy shares something with its source, such as a lock in etcd')
     .option('--key-file <file>', 'the secret age key of an encrypted backup');
-  withSharedOptions(command).action((backup: string, options: Options) =>
+  withSharedOptions(withAccept(command)).action((backup: string, options: Options) =>
     (options.path ?? options.to) === undefined ? run(backup, options, command) : extractPath(backup, options),
   );
 }

@@ -36,6 +36,7 @@ export { type SwitchoverOptions, switchover } from './changes/switchover.ts';
 export { type UpgradeOptions, type UpgradeResult, upgrade } from './changes/upgrade.ts';
 export { useVolumes } from './changes/use-volumes.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
+export type { RiskId } from './custody/risks.ts';
 export { type ExplainOptions, explain } from './explain.ts';
 export type * from './monitor/index.ts';
 export { Monitor } from './monitor/index.ts';

@@ -133,6 +133,7 @@ describe('architecture', () => {
       'why',
       'check',
       'monitor',
+      'custody',
       'backup',
       'changes',
       'growth',

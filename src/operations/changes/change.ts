@@ -1,4 +1,5 @@
 // What all changes to a running StatefulSet have in common.
+
 import type { KubeObject } from '../../schema/object.ts';
 import type { Journal, JournalState } from '../backup/journal.ts';
 import type { Permission } from '../backup/permissions.ts';
@@ -8,8 +9,9 @@ import { type Context, OperationError } from '../base/context.ts';
 import type { ActionStatus, Connection, PolicyStatus } from '../base/data-policy.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import { listed, shellQuote } from '../base/text.ts';
+import type { Acceptance } from '../custody/risks.ts';
 
-export interface ChangeOptions {
+export interface ChangeOptions extends Acceptance {
   readonly namespace: string;
   /** The StatefulSet's name. */
   readonly name: string;

@@ -4,6 +4,7 @@ import { commandFor, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts
 import type { OperationContext } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
+import { accepts } from '../custody/risks.ts';
 import { leadersOf } from '../policy/snapshot.ts';
 import {
   type ChangeOptions,
@@ -80,7 +81,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
     const risks = syncing === undefined ? [] : [`to start over, first go back: ${commandFor('use', syncing)}`];
     return { steps: [{ name: 'sync', description, run: (within) => untilHealthy(within, name) }], risks };
   }
-  const { claims: chosen = [], discard = false } = options;
+  const { claims: chosen = [] } = options;
+  const discard = accepts(options, 'replica-data');
   const templates =
     chosen.length === 0
       ? templatesOf(view, undefined)
@@ -118,10 +120,10 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
 
 /** Gives a replica an empty volume and lets it sync, once another member is proved to hold the data. @throws OperationError */
 export function rebuild(options: RebuildOptions, context: OperationContext): Promise<ChangeResult> {
-  const { name, member, claims, discard } = options;
+  const { name, member, claims } = options;
   const command = commandLine(`rebuild pod/${/^\d+$/.test(member) ? `${name}-${member}` : member}`, options, {
     claim: claims?.join(),
-    discard,
+    discard: accepts(options, 'replica-data'),
   });
   return runChange(context, options, {
     operation: 'rebuild',

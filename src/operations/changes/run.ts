@@ -11,6 +11,7 @@ import { deniedAmong, permissions } from '../backup/permissions.ts';
 import { readHistory } from '../backup/saved-history.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../base/context.ts';
 import { shortened } from '../base/text.ts';
+import { checkAcceptance } from '../custody/risks.ts';
 import {
   type ChangeOptions,
   type ChangePlan,
@@ -154,6 +155,7 @@ export async function runChange(
   options: ChangeOptions,
   change: Change,
 ): Promise<ChangeResult> {
+  checkAcceptance(options);
   const context = contextOf(given);
   const { namespace, name, dryRun = false } = options;
   const { operation, command } = change;

@@ -4,6 +4,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
+import { type Acceptance, accepts, checkAcceptance } from '../../custody/risks.ts';
 import { backupsIn } from '../catalog.ts';
 import { isMarked } from '../created.ts';
 import { abandonedJournal, type FoundJournal, type JournalKey, journalName } from '../journal.ts';
@@ -33,7 +34,7 @@ import { loadingSteps, type Step, startingSteps } from './steps.ts';
 import { firstMember } from './storage.ts';
 import { checkSetAside, type Target, type TargetOptions, targetOf } from './target.ts';
 
-export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOptions {
+export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOptions, Acceptance {
   /** The namespace to restore into. Default: the namespace that the backup came from. */
   readonly namespace?: string | undefined;
   /** Restores one member into a temporary namespace, checks it, and deletes it. */
@@ -93,6 +94,7 @@ export const journalKey = ({ namespace, set }: Target): JournalKey => ({
 });
 
 export async function requestOf({ clock, random, warn }: Context, options: RestoreOptions): Promise<Request> {
+  checkAcceptance(options);
   const startedAt = rfc3339Micro(clock.now());
   const test = options.test === true || options.testIn !== undefined;
   if (test && options.verify === false) throw new OperationError('a restore test always verifies. Omit --no-verify');
@@ -190,7 +192,8 @@ async function startOf(
     ? checkInPlace(context, target, backup, swaps, isLeftOver)
     : checkPlace(context, target, isLeftOver));
   await checkSecrets(context, target);
-  if (target.inPlace && !options.discard && undoes === undefined) await checkReplicaData(context, target);
+  if (target.inPlace && !accepts(options, 'replica-data') && undoes === undefined)
+    await checkReplicaData(context, target);
   if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {

@@ -1,6 +1,8 @@
 // What a restore in place changes or endangers, besides the data that the user asked to replace.
+
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
+import { flagFor } from '../../custody/risks.ts';
 import type { Backup } from '../format.ts';
 import { warnOfNewerSecrets } from '../passwords.ts';
 import { nameOf } from '../swap/objects.ts';
@@ -15,7 +17,7 @@ export async function checkReplicaData(context: Context, target: Target): Promis
   const why = set && (await examineReplicas(context, { set, profile: target.profile }));
   if (why)
     throw new OperationError(
-      `nothing was changed: ${why}. Undoing the restore would not bring that back. Save what you need, and then pass --discard`,
+      `nothing was changed: ${why}. Undoing the restore would not bring that back. Save what you need, and then pass ${flagFor('replica-data')}`,
     );
 }
 

@@ -8,6 +8,7 @@ import { OperationError, pause } from '../../base/context.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
+import { accepts } from '../../custody/risks.ts';
 import { refusalReason } from '../../policy/refusal.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { type Run, refuse, type Work } from '../change.ts';
@@ -41,7 +42,7 @@ export interface Gate {
 const usualJudge =
   ({ options }: Run): Judge =>
   (member, snapshot) => {
-    const why = options.trustRoles ? null : whyRolesMayRevert(snapshot);
+    const why = accepts(options, 'role-reset') ? null : whyRolesMayRevert(snapshot);
     return why === null ? judgeRestart(member, snapshot) : { kind: 'refused', why };
   };
 

@@ -2,6 +2,7 @@ import type { Member } from '../../base/facts/set-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
 import { type Reason, reasons } from '../../base/reason.ts';
 import { detail } from '../../base/text.ts';
+import { flagFor } from '../../custody/risks.ts';
 import { whyUnique } from '../../members/health.ts';
 import { isEmpty, leaderOf, newestTerm, whyDiverged } from '../../members/lineage.ts';
 import { whyCommitsNeed } from '../../members/may-stop.ts';
@@ -13,7 +14,7 @@ import { allMembers } from '../../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../../policy/snapshot.ts';
 import { type Judge, judgeRestart, verdictFrom, whyBusy, whyRolesMayRevert } from './judge.ts';
 
-const FORCE = 'To rebuild it anyway, pass --discard; its old volume is kept';
+const FORCE = `To rebuild it anyway, pass ${flagFor('replica-data')}; its old volume is kept`;
 
 const rebuilding = reasons({
   RebuildUnsupported: (p: { profile: string }) =>
@@ -22,7 +23,7 @@ const rebuilding = reasons({
     'an empty replica does not rejoin by itself with all data: it gets only what the binary logs still have. Seed it from a dump or a clone',
   RebuildOfLeader: (_: Record<string, never>) => 'it is the leader. Switch over first',
   RebuildOfSecondLeader: (_: Record<string, never>) =>
-    'it is one of several leaders. Save the writes that only it has, make it a replica again (in PostgreSQL, create standby.signal and restart it), and then pass --discard',
+    `it is one of several leaders. Save the writes that only it has, make it a replica again (in PostgreSQL, create standby.signal and restart it), and then pass ${flagFor('replica-data')}`,
   RebuildFromEmpty: (p: { leader: string }) => `the leader ${p.leader} is empty, so this member may have the only copy`,
   RebuildDiscards: (p: { cause: string }) => `it may have data that the leader lacks: ${p.cause}. ${FORCE}`,
   RebuildUnproven: (p: { leader: string }) =>

@@ -1,8 +1,10 @@
 // Whether a change may stop a member, by the rules of a DataPolicy.
+
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { YES } from '../../base/member-facts.ts';
 import { type Reason, reasons } from '../../base/reason.ts';
+import { flagFor } from '../../custody/risks.ts';
 import { neededMembers } from '../../members/may-stop.ts';
 import { backupGate } from '../../policy/backup-gate.ts';
 import { databaseGate, withoutProfile } from '../../policy/data-gates.ts';
@@ -22,7 +24,7 @@ const busy = reasons({
 
 const roles = reasons({
   RolesChangedByHand: (p: { leader: string; first: string }) =>
-    `${p.leader} leads instead of ${p.first}, and this set holds no elections, so a restart may bring the former roles back and leave two leaders. If the members keep their roles across a restart, pass --trust-roles`,
+    `${p.leader} leads instead of ${p.first}, and this set holds no elections, so a restart may bring the former roles back and leave two leaders. If the members keep their roles across a restart, pass ${flagFor('role-reset')}`,
 });
 
 /**

@@ -4,6 +4,7 @@ import { isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { shortened } from '../../base/text.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
 import { responds } from '../../members/verdicts.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
@@ -73,11 +74,11 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
 }
 
 const objectionTo = ({ dangers }: SideEffects): string | null =>
-  dangers.length === 0 ? null : `${dangers.join('; ')}. To go ahead anyway, pass --accept-risks`;
+  dangers.length === 0 ? null : `${dangers.join('; ')}. To go ahead anyway, pass ${flagFor('side-effects')}`;
 
 /**
  * Checks what else would happen if these members restarted, and returns the findings as risks to show in the plan.
- * @throws OperationError if a side effect is dangerous and the user has not passed --accept-risks
+ * @throws OperationError if a side effect is dangerous and the user has not accepted it
  */
 export async function checkSideEffects(
   run: Run,
@@ -87,13 +88,13 @@ export async function checkSideEffects(
 ): Promise<readonly string[]> {
   const found = await sideEffectsOf(run, view, members, intent);
   const objection = objectionTo(found);
-  if (objection !== null && !run.options.acceptRisks) refuse(objection);
+  if (objection !== null && !accepts(run.options, 'side-effects')) refuse(objection);
   return [...found.dangers, ...found.notes];
 }
 
 /** Waits until restarting a member has no dangerous side effect. The plan's own check may be hours old by now. */
 export async function untilNoSideEffects(run: Run, name: string, intent: Intent): Promise<void> {
-  if (run.options.acceptRisks) return;
+  if (accepts(run.options, 'side-effects')) return;
   await waitUntil(run, `${name} can restart safely`, async () => {
     const view = await look(run);
     return objectionTo(await sideEffectsOf(run, view, [memberIn(view, name)], intent));

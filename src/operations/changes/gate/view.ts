@@ -5,6 +5,7 @@ import { OperationError } from '../../base/context.ts';
 import { type DataPolicy, policySpec } from '../../base/data-policy.ts';
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { accepts } from '../../custody/risks.ts';
 import { memberTransport } from '../../members/index.ts';
 import { DatabaseClient } from '../../policy/database-client.ts';
 import type { Observation } from '../../policy/executor.ts';
@@ -83,7 +84,7 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
   const isLeaderless =
     members?.some(({ role }) => role === 'follower') && !members.some(({ role }) => role === 'leader');
   if (isLeaderless && status.members === undefined) return look(run, { member, query });
-  const allowDowntime = spec.allowDowntime || options.allowDowntime === true || allMembers(answered).length === 1;
+  const allowDowntime = spec.allowDowntime || accepts(options, 'downtime') || allMembers(answered).length === 1;
   return { ...target, snapshot: { ...answered, spec: { ...spec, allowDowntime } } };
 }
 

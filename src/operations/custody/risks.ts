@@ -1,0 +1,84 @@
+// The risks that a user can accept for one run, with `--accept ID`. Every refusal that can be overridden names one.
+import { OperationError } from '../base/context.ts';
+
+/** The options that accepted a risk before risks had IDs. They keep their meaning. */
+const FLAGS = {
+  allowDowntime: '--allow-downtime',
+  acceptRisks: '--accept-risks',
+  trustRoles: '--trust-roles',
+  allowUnmount: '--allow-unmount',
+  discard: '--discard',
+  force: '--force',
+} as const;
+
+interface Risk {
+  /** What may happen if the risk is accepted, for the manual. */
+  readonly harm: string;
+  /** The commands that refuse because of it. */
+  readonly commands: string;
+  readonly option?: keyof typeof FLAGS;
+}
+
+const RESTARTS = 'every change that restarts a member';
+
+export const RISKS = {
+  downtime: {
+    harm: 'A member stops although writes depend on it, such as the last synchronous replica. A disruption budget or DataPolicy still applies.',
+    commands: RESTARTS,
+    option: 'allowDowntime',
+  },
+  'side-effects': {
+    harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',
+    commands: RESTARTS,
+    option: 'acceptRisks',
+  },
+  'role-reset': {
+    harm: 'A restart may undo a manual failover, and leave two leaders.',
+    commands: RESTARTS,
+    option: 'trustRoles',
+  },
+  'unmounted-files': {
+    harm: 'Some files on claims are no longer mounted where they were.',
+    commands: '`recreate`',
+    option: 'allowUnmount',
+  },
+  'replica-data': {
+    harm: 'A replica loses data that the leader lacks.',
+    commands: '`rebuild`, `restore --in-place`, `volumes use`',
+    option: 'discard',
+  },
+  'later-writes': {
+    harm: 'Writes since the volumes were replaced leave service. They stay on kept volumes.',
+    commands: '`volumes use`',
+    option: 'discard',
+  },
+} as const satisfies Readonly<Record<string, Risk>>;
+
+export type RiskId = keyof typeof RISKS;
+
+export interface Acceptance {
+  /** The risks that the user accepts for this run. A refusal names the ID that overrides it. */
+  readonly accept?: readonly RiskId[] | undefined;
+}
+
+type Options = Acceptance & { readonly [Option in keyof typeof FLAGS]?: boolean | undefined };
+
+const optionOf = (id: RiskId): Risk['option'] => (RISKS[id] as Risk).option;
+
+export function accepts(options: Options, id: RiskId): boolean {
+  const option = optionOf(id);
+  return options.accept?.includes(id) === true || (option !== undefined && options[option] === true);
+}
+
+/** The words that tell the user how to accept a risk, such as `--accept downtime (or --allow-downtime)`. */
+export function flagFor(id: RiskId): string {
+  const option = optionOf(id);
+  return `--accept ${id}${option === undefined ? '' : ` (or ${FLAGS[option]})`}`;
+}
+
+/** @throws OperationError if an ID is unknown, so that a typing mistake is not taken for a refusal */
+export function checkAcceptance({ accept = [] }: Acceptance): void {
+  const unknown = accept.find((id) => !Object.hasOwn(RISKS, id));
+  if (unknown !== undefined)
+    throw new OperationError(`"${unknown}" is not a risk ID. Choose from: ${Object.keys(RISKS).join(', ')}`);
+}
