@@ -108,7 +108,7 @@ export function registerChanges(program: Command): void {
         'a file, a directory, or - for standard input; other kinds are ignored; may be repeated',
         (path: string, before: readonly string[] = []) => [...before, path],
       )
-      .option('--allow-unmount', 'accept that some files on claims are no longer mounted where they were'),
+      .option('--allow-unmount', 'accept that files on claims are unmounted, and that other files are deleted'),
   ).action(recreate);
   restarting(
     program

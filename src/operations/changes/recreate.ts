@@ -41,7 +41,10 @@ import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
 export interface RecreateOptions extends ChangeOptions {
   /** The desired StatefulSet. Its name and replica count are ignored. */
   readonly manifest: KubeObject;
-  /** Accepts that some data is no longer mounted at its current path. The claims are kept. */
+  /**
+   * Accepts that some files are no longer at their current path. Claims are kept, but files in an emptyDir or in a
+   * container are deleted.
+   */
   readonly allowUnmount?: boolean | undefined;
 }
 
@@ -75,7 +78,7 @@ function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmoun
   const paths = displacedPaths(typed(set), typed(wanted));
   if (paths.length > 0 && !allowUnmount)
     refuse(
-      `the members would no longer find their files at ${listed(paths)}. Keep the names and mounts of the volumeClaimTemplates, or pass --allow-unmount`,
+      `the members would no longer find their files at ${listed(paths)}. Keep the names and mounts of the volumes, or pass --allow-unmount`,
     );
   const next = { ...snapshot, facts: { ...snapshot.facts, set: typed(wanted) } };
   const [loss] = snapshot.facts.members.flatMap(({ pod }) => (pod && lossByTemplate(pod, next)) ?? []);
@@ -154,7 +157,7 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
     ...(await serviceRisks(run, set, wanted)),
     ...(replicas === set.spec.replicas ? [] : [`the replicas stay at ${set.spec.replicas}, not ${replicas}`]),
   ];
-  const pods = await planPods(run, view, wanted);
+  const pods = await planPods(run, view, wanted, options.allowUnmount === true);
   const isHeld = pods.steps.length > 0;
   // Check the members' health even if the manifest is already applied. An earlier run may have restarted all members,
   // and then failed because the last member did not come back.

@@ -20,7 +20,8 @@ function placeOf(path: string, container: Container, set: StatefulSet): string |
   return posix.join(mount.name, mount.subPath ?? mount.subPathExpr ?? '', posix.relative(mount.mountPath, path));
 }
 
-function configuredIn(container: Container, set: StatefulSet): readonly string[] {
+/** The data directories that a container's settings name. */
+export function configuredIn(container: Container, set: StatefulSet): readonly string[] {
   const database = databaseOf(set)?.database;
   const directories =
     database === undefined ? [] : directoriesOf(database, container, set, new World(NOTHING_OBSERVED, 0));

@@ -4,6 +4,7 @@ import { type Clock, sleep } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import type { ExecRequest, ExecStreams, PodExec } from '../../client/exec.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../client/resources.ts';
+import { isFindFile } from '../../operations/changes/set/find-file.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type RowsMember, runCommand } from './rows.ts';
 
@@ -65,6 +66,8 @@ export class SimulatedContainers implements PodExec {
   ): Promise<void> {
     await sleep(this.#clock, EXEC_MS);
     const member = await this.member(namespace, pod);
+    // A simulated container has no files outside its volumes.
+    if (isFindFile(command)) return;
     if (input === undefined) return void output?.write(runCommand(member, command[1], ''));
     const { words, data } = await readRequest(input);
     signal?.throwIfAborted();

@@ -2,10 +2,10 @@
 import { posix } from 'node:path';
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { templateNames, volumesOf } from '../../backup/proof/volumes.ts';
+import { kindOf, templateNames, volumesOf } from '../../backup/proof/volumes.ts';
 import { typed } from '../../backup/swap/stop.ts';
 import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../../base/data-policy.ts';
-import { mountHolding } from '../../base/facts/lasting.ts';
+import { type Mount, mountHolding } from '../../base/facts/lasting.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import { ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
@@ -73,26 +73,50 @@ export const lacksClaims = (pod: Pod, set: KubeObject): boolean =>
 export const hasOtherService = (pod: Pod, { spec }: KubeObject): boolean =>
   ((pod as unknown as KubeObject).spec.subdomain ?? '') !== (spec.serviceName ?? '');
 
-/** Returns where a container path is stored: the claim's name, followed by the path within the claim. */
+/** Directories that by convention hold only sockets, caches, logs, or files that are written at each start. */
+const TRANSIENT =
+  /(^|[/._-])(te?mp|scratch|run|shm|sockets?|caches?|logs?|etc|conf|config)([/._-]|$)|^\/(dev|proc|sys)\b/;
+
+export const isTransient = ({ mountPath, readOnly }: Mount): boolean => readOnly === true || TRANSIENT.test(mountPath);
+
+/** Pairs each container and sidecar with its successor, by name or else by position. A removed one has no mounts. */
+export function containerPairs(live: StatefulSet, wanted: StatefulSet): readonly (readonly [Container, Container])[] {
+  const [had, gets] = [live, wanted].map(({ spec }) => {
+    const { containers, initContainers = [] } = spec.template.spec;
+    return [...containers, ...initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always')];
+  }) as [Container[], Container[]];
+  return had.map((before, index) => [
+    before,
+    gets.find(({ name }) => name === before.name) ?? gets[index] ?? { ...before, volumeMounts: [] },
+  ]);
+}
+
+/** Names a volume that outlives its pod: a claim, or an external volume such as a hostPath or an NFS export. */
+function lastingName(mount: Mount, set: StatefulSet): string | undefined {
+  const volume = volumesOf(set, 'MEMBER').find(({ name }) => name === mount.name);
+  if (volume === undefined || kindOf(set, volume) !== 'external') return volume?.persistentVolumeClaim?.claimName;
+  if (isTransient(mount)) return undefined;
+  return volume.hostPath?.path ?? JSON.stringify({ ...volume, name: undefined });
+}
+
+/** Returns where a container path is stored: the volume's name, followed by the path within the volume. */
 function placeOf(path: string, container: Container, set: StatefulSet): string | undefined {
   const mount = mountHolding(path, container);
-  const claim = volumesOf(set, 'MEMBER').find(({ name }) => name === mount?.name)?.persistentVolumeClaim?.claimName;
+  const volume = mount && lastingName(mount, set);
   return (
-    mount && claim && posix.join(claim, mount.subPath ?? mount.subPathExpr ?? '', posix.relative(mount.mountPath, path))
+    mount &&
+    volume &&
+    posix.join(volume, mount.subPath ?? mount.subPathExpr ?? '', posix.relative(mount.mountPath, path))
   );
 }
 
-/** The container paths at which the members would no longer find their claims' files under the new manifest. */
+/** The container paths at which the members would no longer find their persistent files under the new manifest. */
 export function displacedPaths(live: StatefulSet, wanted: StatefulSet): readonly string[] {
   const found = new Set<string>();
-  const { containers } = wanted.spec.template.spec;
-  for (const [index, before] of live.spec.template.spec.containers.entries()) {
-    const after = containers.find(({ name }) => name === before.name) ??
-      containers[index] ?? { ...before, volumeMounts: [] };
+  for (const [before, after] of containerPairs(live, wanted))
     for (const { mountPath: path } of [...(before.volumeMounts ?? []), ...(after.volumeMounts ?? [])]) {
       const place = placeOf(path, before, live);
       if (place !== undefined && place !== placeOf(path, after, wanted)) found.add(path);
     }
-  }
   return [...found];
 }

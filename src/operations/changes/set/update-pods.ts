@@ -11,12 +11,13 @@ import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
 import { whySplit } from '../../members/health.ts';
-import { inSequence, type Run, type Step, type Work } from '../change.ts';
+import { inSequence, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { restartOrder } from '../gate/judge.ts';
 import { restart, SecondLeader } from '../gate/restart.ts';
-import { look, type View } from '../gate/view.ts';
+import { look, memberIn, type View } from '../gate/view.ts';
 import { hasOtherService, lacksClaims, RECREATING_ANNOTATION, restartingChanges } from './compare.ts';
+import { droppedFiles } from './dropped-files.ts';
 import { labelPatch, templateOfPod } from './pod-template.ts';
 import { setsOf } from './replace.ts';
 
@@ -65,11 +66,21 @@ const withSplitAdvice = ({ message }: Error, { options: { name, namespace } }: R
     `${message}. Save any writes that only the second leader has, and make it a replica again. If the pod template made it a leader, correct that with "kubectl edit sts/${name} -n ${namespace}", and delete its pod. Then run the command again with the old manifest`,
   );
 
+const KEEP_FILES = 'They are not on a claim. Copy those that you need, and pass --allow-unmount';
+
+/** Repeats the plan's check, because the member may have written files since then. */
+async function checkDropsNothing(run: Run, name: string, wanted: KubeObject): Promise<void> {
+  const view = await look(run);
+  const { pod } = memberIn(view, name);
+  const [dropped] = pod === null ? [] : await droppedFiles(run, view, pod, typed(wanted));
+  if (dropped !== undefined) throw new OperationError(`${dropped}. ${KEEP_FILES}`);
+}
+
 /**
  * Plans the restarts and label changes that bring the pods up to date. The steps run under the `OnDelete` update
  * strategy, so that the StatefulSet controller cannot restart pods without the safety checks.
  */
-export async function planPods(run: Run, view: View, wanted: KubeObject): Promise<Work> {
+export async function planPods(run: Run, view: View, wanted: KubeObject, allowUnmount: boolean): Promise<Work> {
   const { set, snapshot } = view;
   const { members, updateRevision } = snapshot.facts;
   const missing = new Map(
@@ -83,12 +94,19 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
   // If pods need new claims, restart them in ordinal order. The StatefulSet controller fails on the first pod that
   // lacks a claim, and creates no pod with a higher ordinal.
   const ordered = stale.some(({ pod }) => lacksClaims(pod!, wanted)) ? stale : restartOrder(stale, snapshot);
+  const dropped: string[] = [];
+  for (const { pod } of ordered) dropped.push(...(await droppedFiles(run, view, pod!, typed(wanted))));
+  if (dropped.length > 0 && !allowUnmount) refuse(`${dropped[0]}. ${KEEP_FILES}`);
+  const restartMember = async (within: Run, name: string): Promise<void> => {
+    if (!allowUnmount) await checkDropsNothing(within, name, wanted);
+    await restart(within, name, { set: typed(wanted) });
+  };
   const steps = ordered.map(
     (member): Step => ({
       name: 'restart',
       description: `restart ${member.name} for ${listed(missing.get(member)!, 3)}`,
       run: (within) =>
-        restart(within, member.name, { set: typed(wanted) }).catch((error: unknown) => {
+        restartMember(within, member.name).catch((error: unknown) => {
           within.context.warn(
             'the update strategy stays OnDelete, so that no other member restarts. Run the command again, with this manifest or the old one',
           );
@@ -109,5 +127,5 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       (snapshot.facts.onDelete && wanted.spec.updateStrategy?.type !== 'OnDelete');
     throw error instanceof OperationError && isSplit && isResumed ? withSplitAdvice(error, run) : error;
   });
-  return inSequence(stops, { steps });
+  return inSequence(stops, { steps, risks: dropped });
 }

@@ -1,0 +1,125 @@
+// What `recreate` refuses, on the real control plane with simulated nodes and time.
+
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { recreate } from '../../src/operations/index.ts';
+import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { intercepted } from '../rig/simulated/interrupt.ts';
+
+const namespace = 'default';
+const PODS = { ...resources.PODS, namespace };
+const SETS = { ...resources.STATEFUL_SETS, namespace };
+
+let cluster: TestCluster;
+/** The files in every container. */
+let files: string[];
+
+beforeEach(async () => {
+  cluster = await startCluster({ nodes: 2 });
+  files = [];
+});
+afterEach(() => cluster.stop());
+
+/** Each of `mounts` maps a path to a volume source, or to `claim` for a volumeClaimTemplate. */
+function workload({ mounts = {}, labels = { app: 'db' }, container = {}, pod = {}, ...spec } = {}) {
+  const all = Object.entries(mounts).map(([mountPath, source]) => ({
+    name: `v${mountPath.replaceAll('/', '-')}`,
+    mountPath,
+    source,
+  }));
+  const claim = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+  const volumeMounts = all.map(({ name, mountPath }) => ({ name, mountPath }));
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name: 'db' },
+    spec: {
+      serviceName: 'db',
+      replicas: 2,
+      selector: { matchLabels: labels },
+      volumeClaimTemplates: all.flatMap(({ name, source }) =>
+        source === 'claim' ? { metadata: { name }, spec: claim } : [],
+      ),
+      template: {
+        metadata: { labels },
+        spec: {
+          containers: [{ name: 'db', image: 'app:1', volumeMounts, ...container }],
+          volumes: all.flatMap(({ name, source }) => (source === 'claim' ? [] : { name, ...source })),
+          ...pod,
+        },
+      },
+      ...spec,
+    },
+  };
+}
+
+async function install(settings = {}) {
+  await cluster.apply(workload(settings));
+  await cluster.waitFor(SETS, 'db', ({ spec, status }) => status.readyReplicas === spec.replicas);
+}
+
+/** Answers as find-file.sh does. */
+const withFiles = intercepted(async (call, verb, [request, streams]) => {
+  if (verb !== 'exec') return call();
+  const [path, ...skipped] = request.command.slice(4);
+  const file = files.find((each) => each.startsWith(`${path}/`) && !skipped.some((at) => each.startsWith(`${at}/`)));
+  if (file === undefined) return undefined;
+  streams.output.write(file);
+  throw new Error('exit code 1');
+});
+
+const run = (settings, options = {}, members = withFiles) =>
+  cluster.operate((context) =>
+    recreate({ namespace, name: 'db', manifest: workload(settings), ...options }, members(context)),
+  );
+const plan = (settings, options = {}, members = withFiles) => run(settings, { dryRun: true, ...options }, members);
+
+const RESTART = { podManagementPolicy: 'Parallel', container: { env: [{ name: 'EDITION', value: '2' }] } };
+
+describe('files that are not on a claim', () => {
+  const emptyDir = { emptyDir: {} };
+  const hostPath = { hostPath: { path: '/srv/db' } };
+  const nfs = (path) => ({ nfs: { server: 'files', path } });
+
+  it.each([
+    ['an emptyDir becomes a claim', { '/data': emptyDir }, { '/data': 'claim' }],
+    ['a claim is mounted in an emptyDir', { '/data': emptyDir }, { '/data': emptyDir, '/data/a': 'claim' }],
+    ['a claim is mounted above an emptyDir', { '/data/a': emptyDir }, { '/data': 'claim' }],
+    ["a claim covers the container's files", {}, { '/data': 'claim' }],
+    ['an emptyDir is removed', { '/data': emptyDir }, {}],
+    ['an emptyDir stays', { '/data': emptyDir, '/other': 'claim' }, { '/data': emptyDir, '/other': 'claim' }],
+    ['a hostPath becomes a claim', { '/data': hostPath }, { '/data': 'claim' }],
+    ['the pod may leave its hostPath behind', { '/data': hostPath }, { '/data': hostPath }],
+    ['another export is mounted', { '/data': nfs('/a') }, { '/data': nfs('/b') }],
+  ])('are protected if %s', async (_, before, mounts) => {
+    await install({ mounts: before });
+    files = ['/data/a/file'];
+    await expect(plan({ ...RESTART, mounts })).rejects.toThrow(/nothing was changed.* at \/data.*--allow-unmount/);
+    await plan({ ...RESTART, mounts }, { allowUnmount: true });
+  });
+
+  it('do not block if they are temporary, on another volume, or stay in their pod', async () => {
+    const mounts = { '/tmp': emptyDir, '/var/cache/app': emptyDir, '/data': emptyDir, '/data/a': 'claim' };
+    await install({ mounts });
+    files = ['/tmp/file', '/var/cache/app/file', '/data/a/file'];
+    await plan({ mounts: { ...mounts, '/new': 'claim' } });
+    files.push('/data/file');
+    await plan({ mounts, podManagementPolicy: 'Parallel' });
+  });
+
+  it('are assumed to exist if they cannot be listed', async () => {
+    await install();
+    const noShell = intercepted((call, verb) => (verb === 'exec' ? Promise.reject(new Error('no sh')) : call()));
+    await expect(plan({ mounts: { '/data': 'claim' } }, {}, noShell)).rejects.toThrow('could not be listed: no sh');
+  });
+
+  it('are protected if they appear after the plan, also in the next run', async () => {
+    await install({ mounts: { '/data': emptyDir } });
+    const { uid } = (await cluster.client.get(PODS, 'db-0')).metadata;
+    const confirm = async () => files.push('/data/file') > 0;
+    const next = { mounts: { '/data': 'claim' } };
+    await expect(run(next, { confirm })).rejects.toThrow('such as /data/file');
+    await expect(run(next)).rejects.toThrow('such as /data/file');
+    expect((await cluster.client.get(PODS, 'db-0')).metadata.uid).toBe(uid);
+    expect((await run(next, { allowUnmount: true })).restarts).toHaveLength(2);
+  });
+});
