@@ -123,3 +123,68 @@ describe('files that are not on a claim', () => {
     expect((await run(next, { allowUnmount: true })).restarts).toHaveLength(2);
   });
 });
+
+describe('connections', () => {
+  const add = (apiVersion, kind, name, rest) => cluster.apply({ apiVersion, kind, metadata: { name }, ...rest });
+  const service = (name, selector, targetPort = 80) =>
+    add('v1', 'Service', name, { spec: { clusterIP: 'None', selector, ports: [{ port: 80, targetPort }] } });
+  const networkPolicy = (name, spec) => add('networking.k8s.io/v1', 'NetworkPolicy', name, { spec });
+  const RENAMED = { labels: { name: 'db' } };
+  const listening = (name, containerPort) => ({ container: { ports: [{ name, containerPort }] } });
+
+  it('through a Service are kept, unless the outage is accepted or the Service is updated first', async () => {
+    await install();
+    await service('db', { app: 'db' });
+    await service('unrelated', { app: 'db', component: 'proxy' });
+    await expect(plan(RENAMED)).rejects.toThrow('nothing was changed: Service db does not select the new labels');
+    expect((await plan(RENAMED, { allowDowntime: true })).downtime).toBe('all');
+    for (const name of ['db-0', 'db-1']) await cluster.client.patch(PODS, name, 'merge', { metadata: RENAMED });
+    await cluster.client.patch({ ...resources.SERVICES, namespace }, 'db', 'merge', {
+      spec: { selector: { app: null, name: 'db' } },
+    });
+    expect(await run(RENAMED)).toMatchObject({ downtime: 'none', risks: [] });
+  });
+
+  it.each([
+    ['sql', listening('tcp-sql', 80)],
+    [80, listening('sql', 81)],
+  ])('to the port %s are kept', async (targetPort, settings) => {
+    await install(listening('sql', 80));
+    await service('db', { app: 'db' }, targetPort);
+    await expect(plan({ ...settings, podManagementPolicy: 'Parallel' })).rejects.toThrow(`targets port ${targetPort}`);
+    await plan({ ...listening('sql', 80), podManagementPolicy: 'Parallel' });
+  });
+
+  const shop = { matchLabels: { 'kubernetes.io/metadata.name': 'shop' } };
+  const db = { matchLabels: { app: 'db' } };
+  it.each([
+    ['db-1', { podSelector: {}, ingress: [{ from: [{ podSelector: db }] }] }],
+    ['its clients', { podSelector: db, ingress: [{ from: [{ namespaceSelector: shop }] }] }],
+    ['DNS', { podSelector: db, egress: [{}] }],
+  ])('with %s that a NetworkPolicy allows are kept', async (peer, spec) => {
+    await install();
+    await networkPolicy('deny', { podSelector: {}, policyTypes: [spec.egress ? 'Egress' : 'Ingress'] });
+    await networkPolicy('allow', spec);
+    await expect(plan(RENAMED)).rejects.toThrow(`cut off from ${peer}`);
+    await plan({ labels: { app: 'db', name: 'db' } });
+  });
+
+  it.each([
+    ['a command', { container: { args: ['--replicaof', 'db-0.db'] } }],
+    ['a ConfigMap', { container: { envFrom: [{ configMapRef: { name: 'peers' } }] } }],
+  ])('by a DNS name in %s are kept', async (_, settings) => {
+    await add('v1', 'ConfigMap', 'peers', { data: { start: 'join\ndb-$i.db.default.svc' } });
+    await install(settings);
+    await service('headless', { app: 'db' });
+    for (const next of [settings, {}])
+      await expect(plan({ ...next, serviceName: 'headless' })).rejects.toThrow('loses that DNS name');
+    await plan({ ...settings, serviceName: 'headless' }, { acceptRisks: true });
+  });
+
+  it('by the name of the Service itself do not block a new serviceName', async () => {
+    const settings = { container: { args: ['--join', 'db.default.svc', 'db-0.db-peers'] } };
+    await install(settings);
+    await service('headless', { app: 'db' });
+    await plan({ ...settings, serviceName: 'headless' });
+  });
+});

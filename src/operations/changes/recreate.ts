@@ -1,13 +1,11 @@
 import { deepEqual } from '../../base/json.ts';
 import { compareQuantity } from '../../base/quantity.ts';
-import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isClaimOf } from '../backup/claims.ts';
 import { detached, nameOf } from '../backup/swap/objects.ts';
 import { claimsIn } from '../backup/swap/rebind.ts';
 import { typed } from '../backup/swap/stop.ts';
 import type { OperationContext } from '../base/context.ts';
-import { selects } from '../base/facts/selects.ts';
 import { listed } from '../base/text.ts';
 import { dataImage } from '../policy/snapshot.ts';
 import { lossByTemplate } from '../policy/template-loss.ts';
@@ -34,6 +32,7 @@ import {
   merged,
   RECREATING_ANNOTATION,
 } from './set/compare.ts';
+import { planConnections } from './set/plan-connections.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './set/replace.ts';
 import { planPods, restoreStrategy } from './set/update-pods.ts';
 import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
@@ -85,33 +84,6 @@ function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmoun
   if (loss !== undefined) refuse(loss.message);
 }
 
-async function serviceRisks(
-  { context, options: { namespace } }: Run,
-  set: KubeObject,
-  wanted: KubeObject,
-): Promise<readonly string[]> {
-  const { items: services } = await context.client.list<KubeObject>({ ...SERVICES, namespace });
-  const { serviceName } = wanted.spec;
-  const isRenamed = serviceName !== set.spec.serviceName;
-  const governs = (each: KubeObject): boolean =>
-    nameOf(each) === serviceName &&
-    each.spec.selector &&
-    selects({ matchLabels: each.spec.selector }, wanted.spec.template.metadata.labels);
-  if (isRenamed && serviceName && !services.some(governs))
-    refuse(`create the Service ${serviceName} first, with a selector for these pods`);
-  const [had, gets] = [set, wanted].map(({ spec }) => spec.template.metadata.labels);
-  const losing = services.filter(({ spec: { selector: matchLabels = {} } }) => {
-    const own = { matchLabels: Object.fromEntries(Object.entries<string>(matchLabels).filter(([key]) => key in had)) };
-    return selects(own, had) && !selects(own, gets);
-  });
-  return [
-    ...losing.map(
-      (each) => `Service ${nameOf(each)} does not select the new labels, and loses its endpoints until you update it`,
-    ),
-    ...(isRenamed ? ["each member's DNS name changes, which breaks whatever has stored the old one"] : []),
-  ];
-}
-
 /**
  * Plans to expand the claims whose new volumeClaimTemplate requests more storage. If the template requests less storage
  * or a different StorageClass, the plan only reports a risk. Either change would require copying the claim's data.
@@ -153,11 +125,10 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   if (obstacle !== undefined) refuse(obstacle);
   checkKeepsData(view, wanted, options.allowUnmount === true);
   const { replicas = set.spec.replicas } = options.manifest.spec;
-  const risks = [
-    ...(await serviceRisks(run, set, wanted)),
-    ...(replicas === set.spec.replicas ? [] : [`the replicas stay at ${set.spec.replicas}, not ${replicas}`]),
-  ];
+  const risks = replicas === set.spec.replicas ? [] : [`the replicas stay at ${set.spec.replicas}, not ${replicas}`];
   const pods = await planPods(run, view, wanted, options.allowUnmount === true);
+  const restarts = pods.steps.some(({ name }) => name === 'restart');
+  const connections = await planConnections(run, view, wanted, restarts);
   const isHeld = pods.steps.length > 0;
   // Check the members' health even if the manifest is already applied. An earlier run may have restarted all members,
   // and then failed because the last member did not come back.
@@ -176,6 +147,7 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   };
   return inSequence(
     await planClaims(run, view, wanted),
+    connections,
     { steps: checks },
     { steps: deepEqual(change(set).spec, set.spec) ? [] : [replace], risks, needs: await permissionsToReplace(run) },
     pods,
