@@ -120,7 +120,7 @@ describe('files that are not on a claim', () => {
     await expect(run(next, { confirm })).rejects.toThrow('such as /data/file');
     await expect(run(next)).rejects.toThrow('such as /data/file');
     expect((await cluster.client.get(PODS, 'db-0')).metadata.uid).toBe(uid);
-    expect((await run(next, { allowUnmount: true })).restarts).toHaveLength(2);
+    expect((await run(next, { accept: ['dropped-files'] })).restarts).toHaveLength(2);
   });
 });
 
@@ -129,6 +129,7 @@ describe('connections', () => {
   const service = (name, selector, targetPort = 80) =>
     add('v1', 'Service', name, { spec: { clusterIP: 'None', selector, ports: [{ port: 80, targetPort }] } });
   const networkPolicy = (name, spec) => add('networking.k8s.io/v1', 'NetworkPolicy', name, { spec });
+  const ACCEPTED = { accept: ['broken-connections'] };
   const RENAMED = { labels: { name: 'db' } };
   const listening = (name, containerPort) => ({ container: { ports: [{ name, containerPort }] } });
 
@@ -137,7 +138,7 @@ describe('connections', () => {
     await service('db', { app: 'db' });
     await service('unrelated', { app: 'db', component: 'proxy' });
     await expect(plan(RENAMED)).rejects.toThrow('nothing was changed: Service db does not select the new labels');
-    expect((await plan(RENAMED, { allowDowntime: true })).downtime).toBe('all');
+    expect((await plan(RENAMED, ACCEPTED)).downtime).toBe('all');
     for (const name of ['db-0', 'db-1']) await cluster.client.patch(PODS, name, 'merge', { metadata: RENAMED });
     await cluster.client.patch({ ...resources.SERVICES, namespace }, 'db', 'merge', {
       spec: { selector: { app: null, name: 'db' } },
@@ -178,7 +179,7 @@ describe('connections', () => {
     await service('headless', { app: 'db' });
     for (const next of [settings, {}])
       await expect(plan({ ...next, serviceName: 'headless' })).rejects.toThrow('loses that DNS name');
-    await plan({ ...settings, serviceName: 'headless' }, { acceptRisks: true });
+    await plan({ ...settings, serviceName: 'headless' }, ACCEPTED);
   });
 
   it('by the name of the Service itself do not block a new serviceName', async () => {

@@ -7,6 +7,7 @@ import { claimsIn } from '../backup/swap/rebind.ts';
 import { typed } from '../backup/swap/stop.ts';
 import type { OperationContext } from '../base/context.ts';
 import { listed } from '../base/text.ts';
+import { accepts, flagFor } from '../custody/risks.ts';
 import { dataImage } from '../policy/snapshot.ts';
 import { lossByTemplate } from '../policy/template-loss.ts';
 import {
@@ -77,7 +78,7 @@ function checkKeepsData({ set, snapshot }: View, wanted: KubeObject, allowUnmoun
   const paths = displacedPaths(typed(set), typed(wanted));
   if (paths.length > 0 && !allowUnmount)
     refuse(
-      `the members would no longer find their files at ${listed(paths)}. Keep the names and mounts of the volumes, or pass --allow-unmount`,
+      `the members would no longer find their files at ${listed(paths)}. Keep the names and mounts of the volumes, or pass ${flagFor('unmounted-files')}`,
     );
   const next = { ...snapshot, facts: { ...snapshot.facts, set: typed(wanted) } };
   const [loss] = snapshot.facts.members.flatMap(({ pod }) => (pod && lossByTemplate(pod, next)) ?? []);
@@ -123,12 +124,11 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   const busy = whyBusy(snapshot);
   const obstacle = whyNotReplaceable(set) ?? (busy?.reason === 'StatefulSetNotObserved' ? undefined : busy?.message);
   if (obstacle !== undefined) refuse(obstacle);
-  checkKeepsData(view, wanted, options.allowUnmount === true);
+  checkKeepsData(view, wanted, accepts(options, 'unmounted-files'));
   const { replicas = set.spec.replicas } = options.manifest.spec;
   const risks = replicas === set.spec.replicas ? [] : [`the replicas stay at ${set.spec.replicas}, not ${replicas}`];
-  const pods = await planPods(run, view, wanted, options.allowUnmount === true);
-  const restarts = pods.steps.some(({ name }) => name === 'restart');
-  const connections = await planConnections(run, view, wanted, restarts);
+  const pods = await planPods(run, view, wanted);
+  const connections = await planConnections(run, view, wanted);
   const isHeld = pods.steps.length > 0;
   // Check the members' health even if the manifest is already applied. An earlier run may have restarted all members,
   // and then failed because the last member did not come back.

@@ -42,6 +42,15 @@ export const RISKS = {
     commands: '`recreate`',
     option: 'allowUnmount',
   },
+  'dropped-files': {
+    harm: 'A restart deletes files that are not on a claim, such as those in an emptyDir.',
+    commands: '`recreate`',
+    option: 'allowUnmount',
+  },
+  'broken-connections': {
+    harm: 'Clients or other members can no longer reach a member through a Service, a NetworkPolicy or its DNS name.',
+    commands: '`recreate`',
+  },
   'replica-data': {
     harm: 'A replica loses data that the leader lacks.',
     commands: '`rebuild`, `restore --in-place`, `volumes use`',

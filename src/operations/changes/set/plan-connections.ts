@@ -8,6 +8,7 @@ import { isDone } from '../../base/facts/pod-facts.ts';
 import { referencesOf } from '../../base/facts/references.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { Pod } from '../../base/observed.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import { hasOtherService } from './compare.ts';
@@ -42,13 +43,7 @@ async function transitionOf(run: Run, view: View, pod: Pod, wanted: KubeObject):
   return { name: nameOf(pod), before, after };
 }
 
-async function planRoutes(
-  run: Run,
-  view: View,
-  wanted: KubeObject,
-  { services, others }: Surroundings,
-  restarts: boolean,
-): Promise<Work> {
+async function planRoutes(run: Run, view: View, wanted: KubeObject, { services, others }: Surroundings): Promise<Work> {
   const { context, options } = run;
   const members = await Promise.all(podsOf(view).map((pod) => transitionOf(run, view, pod, wanted)));
   const policies = await context.client
@@ -60,11 +55,9 @@ async function planRoutes(
   const isolated = whyIsolated(policies?.items ?? [], members, clients);
   const risks = [...brokenServices(services, members), ...(isolated ? [isolated] : [])];
   if (risks.length === 0) return NO_WORK;
-  // A restarted member that cannot reach the others never becomes healthy, so the outage would have no end.
-  const wouldStall = restarts && members.length > 1 && view.snapshot.profile !== undefined;
-  if (!options.allowDowntime || (wouldStall && !options.acceptRisks))
+  if (!accepts(options, 'broken-connections'))
     refuse(
-      `${risks.join('; ')}. First make these objects match both the present and the new pods, for example by adding the new labels with "kubectl label pods" and then updating the selectors. To accept the outage instead, pass --allow-downtime${wouldStall ? ' --accept-risks' : ''}`,
+      `${risks.join('; ')}. First make these objects match both the present and the new pods, for example by adding the new labels with "kubectl label pods" and then updating the selectors. To accept the outage instead, pass ${flagFor('broken-connections')}`,
     );
   return { steps: [], downtime: 'all', risks };
 }
@@ -115,9 +108,9 @@ async function planNames(run: Run, view: View, wanted: KubeObject, { services, o
   const isUndo = podsOf(view).some((pod) => !hasOtherService(pod, wanted)) && serviceName !== view.set.spec.serviceName;
   const { subdomain } = old.spec;
   const user = subdomain && !isUndo ? await userOfOldName(run, view, wanted, others, subdomain) : undefined;
-  if (user !== undefined && !run.options.acceptRisks)
+  if (user !== undefined && !accepts(run.options, 'broken-connections'))
     refuse(
-      `${user}, and a member loses that DNS name when it restarts with another serviceName. Keep serviceName ${subdomain}, or first switch to names that do not depend on it, such as a Service for each pod. To go ahead anyway, pass --accept-risks`,
+      `${user}, and a member loses that DNS name when it restarts with another serviceName. Keep serviceName ${subdomain}, or first switch to names that do not depend on it, such as a Service for each pod. To go ahead anyway, pass ${flagFor('broken-connections')}`,
     );
   const risk = "each member's DNS name changes, which breaks whatever has stored the old one";
   return { steps: [], risks: [user === undefined ? risk : `${risk}: ${user}`] };
@@ -127,12 +120,12 @@ async function planNames(run: Run, view: View, wanted: KubeObject, { services, o
  * Checks that clients and members still reach the members under the `wanted` manifest. The result has no steps.
  * @throws OperationError if a connection would break, and the user has not accepted that
  */
-export async function planConnections(run: Run, view: View, wanted: KubeObject, restarts: boolean): Promise<Work> {
+export async function planConnections(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const { client } = run.context;
   const { namespace } = run.options;
   const { items: services } = await client.list<KubeObject>({ ...SERVICES, namespace });
   const pods = (await client.list<KubeObject>({ ...PODS, namespace })).items as unknown as readonly Pod[];
   const members = podsOf(view).map(nameOf);
   const around = { services, others: pods.filter((pod) => !members.includes(nameOf(pod)) && !isDone(pod)) };
-  return inSequence(await planNames(run, view, wanted, around), await planRoutes(run, view, wanted, around, restarts));
+  return inSequence(await planNames(run, view, wanted, around), await planRoutes(run, view, wanted, around));
 }

@@ -10,6 +10,7 @@ import { OperationError } from '../../base/context.ts';
 import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
 import { whySplit } from '../../members/health.ts';
 import { inSequence, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
@@ -66,7 +67,7 @@ const withSplitAdvice = ({ message }: Error, { options: { name, namespace } }: R
     `${message}. Save any writes that only the second leader has, and make it a replica again. If the pod template made it a leader, correct that with "kubectl edit sts/${name} -n ${namespace}", and delete its pod. Then run the command again with the old manifest`,
   );
 
-const KEEP_FILES = 'They are not on a claim. Copy those that you need, and pass --allow-unmount';
+const KEEP_FILES = `They are not on a claim. Copy those that you need, and pass ${flagFor('dropped-files')}`;
 
 /** Repeats the plan's check, because the member may have written files since then. */
 async function checkDropsNothing(run: Run, name: string, wanted: KubeObject): Promise<void> {
@@ -80,7 +81,7 @@ async function checkDropsNothing(run: Run, name: string, wanted: KubeObject): Pr
  * Plans the restarts and label changes that bring the pods up to date. The steps run under the `OnDelete` update
  * strategy, so that the StatefulSet controller cannot restart pods without the safety checks.
  */
-export async function planPods(run: Run, view: View, wanted: KubeObject, allowUnmount: boolean): Promise<Work> {
+export async function planPods(run: Run, view: View, wanted: KubeObject): Promise<Work> {
   const { set, snapshot } = view;
   const { members, updateRevision } = snapshot.facts;
   const missing = new Map(
@@ -94,11 +95,12 @@ export async function planPods(run: Run, view: View, wanted: KubeObject, allowUn
   // If pods need new claims, restart them in ordinal order. The StatefulSet controller fails on the first pod that
   // lacks a claim, and creates no pod with a higher ordinal.
   const ordered = stale.some(({ pod }) => lacksClaims(pod!, wanted)) ? stale : restartOrder(stale, snapshot);
+  const mayDrop = accepts(run.options, 'dropped-files');
   const dropped: string[] = [];
   for (const { pod } of ordered) dropped.push(...(await droppedFiles(run, view, pod!, typed(wanted))));
-  if (dropped.length > 0 && !allowUnmount) refuse(`${dropped[0]}. ${KEEP_FILES}`);
+  if (dropped.length > 0 && !mayDrop) refuse(`${dropped[0]}. ${KEEP_FILES}`);
   const restartMember = async (within: Run, name: string): Promise<void> => {
-    if (!allowUnmount) await checkDropsNothing(within, name, wanted);
+    if (!mayDrop) await checkDropsNothing(within, name, wanted);
     await restart(within, name, { set: typed(wanted) });
   };
   const steps = ordered.map(
