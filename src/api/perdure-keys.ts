@@ -80,6 +80,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['backup-schedule', 'Job, Pod', 'a UID', 'The BackupSchedule of a run.', 'backup-schedules.md'],
     ['task', 'Job, Pod', '`backup`, `log`, `test`', 'The task of a run.', 'backup-schedules.md'],
     ['restore-test-of', 'Namespace', 'a StatefulSet name', 'Marks the temporary namespace of a restore test.', 'restore.md#tests'],
+    ['replaced-by-restore-of', 'Secret, ConfigMap', 'a workload name', 'Marks the previous version of an object that a restore replaced.', 'restore.md#existing-objects'],
   ]),
   ...keys('perdure.dev', 'annotation', 'Perdure', [
     ['partition', 'StatefulSet', 'integer', 'The partition that the DataPolicy set.', 'data-policies.md#how-it-works'],

@@ -14,6 +14,7 @@ import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
 import { until } from '../pods/wait.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
 import { resourceOf } from '../workload.ts';
+import { checkNoClientsTaken, checkNoneReplaced, FIELD_MANAGER, keepPrevious } from './existing.ts';
 import { loaderPodName } from './loader.ts';
 import type { Run } from './run.ts';
 import { firstMember } from './storage.ts';
@@ -26,7 +27,6 @@ export const TEST_OF_LABEL = 'perdure.dev/restore-test-of';
  * cluster-scoped objects.
  */
 const SHARED = ['ServiceAccount', 'Role', 'RoleBinding', 'NetworkPolicy', 'StatefulSet'];
-export const FIELD_MANAGER = 'perdure-restore';
 
 const affectsPods = ({ set, profile }: Target, object: KubeObject): boolean =>
   ['Service', 'NetworkPolicy', 'PodDisruptionBudget'].includes(object.kind ?? '') ||
@@ -51,6 +51,7 @@ const isLeftAlone = ({ test }: Target, { target, object: { kind = '' } }: Placed
  * - a workload of the same name
  * - a claim that would be mistaken for restored data
  * - a pod that would be mistaken for a member
+ * - for a copy, an object that it would replace, or a Service whose clients it would take
  *
  * Objects that match `isLeftOver` are ignored. They belong to an abandoned restore, and will be removed first.
  */
@@ -77,7 +78,8 @@ export async function checkPlace(
   const peers = (await leaderRecords(context, target)).map(({ object }) =>
     labelSelectorMatcher({ matchLabels: object.metadata.labels ?? {} }),
   );
-  for (const { metadata } of await all(PODS))
+  const pods = await all(PODS);
+  for (const { metadata } of pods)
     if (
       [loaderPodName(target), firstMember(set)].includes(metadata.name ?? '') ||
       peers.some((each) => each.matches(metadata.labels))
@@ -88,6 +90,10 @@ export async function checkPlace(
     throw new OperationError(
       `${namespace} already has ${taken.join(', ')}, and a restore never overwrites. Nothing was changed. Choose another namespace with -n${otherWays}.`,
     );
+  if (!target.replacesNothing) return;
+  const own = placed(target).filter((each) => !isLeftAlone(target, each) && !isLeaderRecord(target, each.object));
+  await checkNoneReplaced(context, target, own, isLeftOver);
+  await checkNoClientsTaken(context, target, pods);
 }
 
 export async function checkSecrets({ client }: Context, { namespace, set, objects, peers }: Target): Promise<void> {
@@ -173,9 +179,13 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
     const { name = '' } = object.metadata;
     const isShared = isLeftAlone(target, { target: where, object });
     try {
-      const exists = (await client.get(where, name).catch(nullIfMissing)) !== null;
-      if (isShared && exists) continue;
+      const live = await client.get<KubeObject>(where, name).catch(nullIfMissing);
+      const exists = live !== null;
+      if (exists && (isShared || target.replacesNothing)) continue;
       if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
+      // A swap keeps the previous objects with the old volumes. An undo replaces only what the failed restore wrote.
+      if (exists && !test && !run.swaps && run.undoes === undefined)
+        await keepPrevious(context, target, journal.state.token, { target: where, object }, live);
       // `marked` annotates an object as created by this restore, and a rollback deletes only such objects. Outside a
       // test, an existing object is left unmarked so that it survives a rollback.
       const applied = exists && !test ? object : marked(run, object);

@@ -8,7 +8,7 @@ import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isMarked } from '../created.ts';
 import { managersOf } from '../field-managers.ts';
 import { isMissing } from '../manifests.ts';
-import { FIELD_MANAGER } from './place.ts';
+import { FIELD_MANAGER } from './existing.ts';
 import type { Target } from './target.ts';
 
 /**

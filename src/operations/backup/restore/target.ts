@@ -29,6 +29,7 @@ import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
 import { linksToSource } from './peers.ts';
+import { withoutPublicAddresses } from './public-addresses.ts';
 import { renamed } from './rename.ts';
 import { inClass, resized, type Sizes, sizeFor, withLayout } from './reshape.ts';
 import { loadedMembers, type Storage, storageOf } from './storage.ts';
@@ -71,6 +72,8 @@ export interface Target extends ChosenVolumes {
   readonly namespace: string;
   readonly test: boolean;
   readonly inPlace: boolean;
+  /** True for a copy under another namespace or name, unless it is a test or is restored in place. */
+  readonly replacesNothing: boolean;
   /**
    * True if the workload stores another database's metadata, as ZooKeeper does for Kafka. Such a workload has to start
    * without data, so the restore must not reuse any existing claim.
@@ -219,16 +222,14 @@ export async function targetOf(
   const named = await underName(context, saved, backup, profile, choices);
   const replacesSource = inPlace && (await isAtSource(context, backup, namespace));
   const move = { from: metadata.namespace, to: namespace, profile, test, peers };
-  const {
-    objects,
-    changed,
-    shares: signs,
-  } = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
+  const apart = replacesSource ? { objects: saved, changed: [], shares: [] } : setApart(named.objects, move);
+  const isRenamed = (choices.name ?? spec.statefulSet) !== spec.statefulSet;
+  const isMoved = namespace !== metadata.namespace || isRenamed;
+  const isCopy = isMoved && !test && !sourceIsGone;
+  const { objects, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
   const found = objects.find(isWorkload)!;
   const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
   const whole = test ? confined(context, placed, commands && profile, choices) : placed;
-  const isRenamed = found.metadata.name !== spec.statefulSet;
-  const isMoved = namespace !== metadata.namespace || isRenamed;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
   const warning = hasPeers && !test && fileCopyRuleFor(whole, profile)?.ifMoved;
@@ -245,9 +246,8 @@ export async function targetOf(
     throw new OperationError('--no-start applies only to a test of a backup of volumes');
   const { namesPeers } = (isMetadataStore(backup) ? profile?.clusterBackup : commands) ?? {};
   // Look for settings that would connect the copy to its source. A restore test is isolated in isolate.ts instead.
-  const isCopy = isMoved && !test && !sourceIsGone;
   const strays = isCopy ? await linksToSource(context, placed, objects, namesPeers, { ...move, isRenamed }) : [];
-  const shares = staysStopped === undefined ? [...signs, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
+  const shares = staysStopped === undefined ? [...apart.shares, ...strays, ...(hasPeers ? [peerAddresses] : [])] : [];
   if (shares.length > 0 && !sourceIsGone)
     throw new OperationError(
       `a copy of ${metadata.namespace}/${spec.statefulSet} could join or disturb it: ${shares.join('; ')}. Nothing was changed. ${strays.length > 0 && !isRenamed ? "Correct the address in the backup's manifests, or in the Secret. " : ''}If the source and its state are gone or unreachable, pass --source-is-gone`,
@@ -309,7 +309,8 @@ export async function targetOf(
     inPlace,
     profile,
     commands,
-    changed,
+    replacesNothing: isMoved && !test && !inPlace,
+    changed: [...apart.changed, ...changed],
     storage,
     fieldManagers,
     peers,

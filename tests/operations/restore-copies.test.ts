@@ -1,0 +1,121 @@
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { backup, restore } from '../../src/operations/index.ts';
+import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { statefulSet } from '../rig/simulated/scenario.ts';
+
+const { CONFIG_MAPS, NAMESPACES, SECRETS, SERVICES, STATEFUL_SETS, PERSISTENT_VOLUME_CLAIMS } = resources;
+const object = (kind: string, name: string, fields: object, namespace = 'default') => ({
+  apiVersion: 'v1',
+  kind,
+  metadata: { name, namespace },
+  ...fields,
+});
+const pod = (name: string, labels: object, namespace: string) => ({
+  ...object('Pod', name, { spec: { containers: [{ name: 'app', image: 'app:1' }] } }),
+  metadata: { name, namespace, labels },
+});
+
+let cluster: TestCluster;
+const get = (resource, name: string, namespace = 'copy') => cluster.client.get({ ...resource, namespace }, name);
+const list = async (resource, namespace = 'copy') => (await cluster.client.list({ ...resource, namespace })).items;
+const save = (namespace = 'default') =>
+  cluster.operate((context) => backup({ namespace, name: 'db', store: cluster.store, withSecrets: true }, context));
+const load = (options: object) =>
+  cluster.operate((context) => restore({ backup: { store: cluster.store, name: 'db' }, ...options }, context));
+
+beforeEach(async () => {
+  cluster = await startCluster();
+  const container = {
+    envFrom: [{ secretRef: { name: 'db' } }, { configMapRef: { name: 'db' } }],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+  };
+  const [service, set] = statefulSet({
+    replicas: 1,
+    storage: null,
+    container,
+    pod: { imagePullSecrets: [{ name: 'pull' }] },
+  });
+  await cluster.apply([
+    object('Secret', 'db', { stringData: { payments: 'live' } }),
+    object('Secret', 'pull', { type: 'kubernetes.io/dockercfg', stringData: { '.dockercfg': '{}' } }),
+    object('ConfigMap', 'db', { data: { mode: 'live' } }),
+    service,
+    { ...set, metadata: { name: 'db', annotations: { 'perdure.dev/data-profile': 'simulated' } } },
+  ]);
+  await cluster.client.create(NAMESPACES, { metadata: { name: 'copy' } });
+  await cluster.waitFor({ ...STATEFUL_SETS, namespace: 'default' }, 'db', ({ status }) => status.readyReplicas === 1);
+});
+afterEach(() => cluster.stop());
+
+describe('the objects of the target namespace', () => {
+  it.each([
+    ['Secret', SECRETS, { stringData: { payments: 'sandbox' } }],
+    ['ConfigMap', CONFIG_MAPS, { data: { mode: 'sandbox' }, immutable: true }],
+    ['Service', SERVICES, { spec: { clusterIP: 'None', selector: { app: 'other' } } }],
+  ])('a copy does not replace a %s', async (kind, resource, fields) => {
+    await save();
+    await cluster.apply(object(kind, 'db', fields, 'copy'));
+    const before = await get(resource, 'db');
+    await expect(load({ namespace: 'copy' })).rejects.toThrow(`copy already has a different ${kind} db`);
+    expect(await get(resource, 'db')).toEqual(before);
+    await load({ namespace: 'copy', name: 'second' });
+  });
+
+  it("a copy uses equal objects and the namespace's pull Secret as they are", async () => {
+    await save();
+    await cluster.apply([
+      object('Secret', 'db', { stringData: { payments: 'live', more: 'own' } }, 'copy'),
+      object('Secret', 'pull', { type: 'kubernetes.io/dockercfg', stringData: { '.dockercfg': '{"a":{}}' } }, 'copy'),
+    ]);
+    const before = await list(SECRETS);
+    await load({ namespace: 'copy' });
+    expect(await list(SECRETS)).toEqual(before);
+  });
+
+  it('a copy does not take the clients of another workload', async () => {
+    await save();
+    await cluster.advance(1000);
+    await cluster.apply([
+      object('Service', 'theirs', { spec: { selector: { app: 'db' }, ports: [{ port: 5432 }] } }, 'copy'),
+      pod('theirs', { app: 'db' }, 'copy'),
+    ]);
+    await expect(load({ namespace: 'copy' })).rejects.toThrow('Service theirs in copy serves pod theirs');
+    await load({ namespace: 'copy', name: 'second' });
+  });
+
+  it.each([
+    ['after the workload was deleted', { namespace: 'default' }],
+    ['in place, where there is no workload', { namespace: 'copy', inPlace: true }],
+  ])('a restore %s keeps what it replaces', async (_, options) => {
+    const { namespace } = options;
+    await save();
+    await cluster.client.delete({ ...STATEFUL_SETS, namespace: 'default' }, 'db');
+    await cluster.client.delete({ ...PERSISTENT_VOLUME_CLAIMS, namespace: 'default' }, 'data-db-0');
+    await cluster.advance(60_000);
+    await cluster.apply([
+      object('Secret', 'db', { stringData: { payments: 'newer' } }, namespace),
+      object('Service', 'db', { spec: { clusterIP: 'None', selector: { app: 'newer' } } }, namespace),
+    ]);
+    await load(options);
+    const kept = async (resource) =>
+      (await list(resource, namespace)).flatMap(({ metadata, data }) =>
+        /before-restore/.test(metadata.name) ? data : [],
+      );
+    expect((await get(SECRETS, 'db', namespace)).data).toEqual({ payments: btoa('live') });
+    expect(await kept(SECRETS)).toEqual([{ payments: btoa('newer') }]);
+    expect(await kept(CONFIG_MAPS)).toEqual([{ 'manifest.json': expect.stringContaining('"app":"newer"') }]);
+  });
+});
+
+it("a copy does not take its source's public addresses", async () => {
+  const internal = { 'service.beta.kubernetes.io/aws-load-balancer-internal': 'true' };
+  const annotations = { ...internal, 'external-dns.alpha.kubernetes.io/hostname': 'db.example.com' };
+  const ports = [{ port: 5432, nodePort: 30432 }];
+  const spec = { type: 'NodePort', selector: { app: 'db' }, externalIPs: ['192.0.2.7'], ports };
+  await cluster.apply({ ...object('Service', 'public', { spec }), metadata: { name: 'public', annotations } });
+  await save();
+  await load({ namespace: 'copy' });
+  const copy = await get(SERVICES, 'public');
+  expect(copy.metadata.annotations).toMatchObject(internal);
+  expect(JSON.stringify([copy.metadata.annotations, copy.spec])).not.toMatch(/db\.example\.com|192\.0\.2\.7|30432/);
+});
