@@ -57,6 +57,16 @@ export function registerBackup(program: Command): void {
       'accept that the data shrank or was replaced after this backup, so that it ages out; repeatable',
       (name: string, earlier: readonly string[] = []) => [...earlier, name],
     )
+    .addOption(
+      new Option('--owner <name>', "retention deletes only this owner's backups; default: command-line").env(
+        'PERDURE_BACKUP_OWNER',
+      ),
+    )
+    .addOption(
+      new Option('--keep-unowned', 'keep the backups of earlier releases, which record no owner').env(
+        'PERDURE_KEEP_UNOWNED',
+      ),
+    )
     .option('--dry-run', 'take no backup; show what --keep and --keep-for would delete after one, and why')
     .option('--unless-since <time>', 'take no backup if the store has a good one from this time or later')
     .option('--no-counts', 'do not count rows or keys; a restore then has nothing to compare with')

@@ -4,12 +4,18 @@ import type { Candidate, RetentionRules } from '../../src/operations/backup/rete
 import { SeededRandom } from '../../src/simulator/time/seeded-random.ts';
 
 const DAY = 86_400_000;
+/** The nightly schedule is the older one. */
+export const [COMMAND, NIGHTLY, HOURLY] = ['command-line', 'schedule/nightly', 'schedule/hourly'];
 
 export interface Saved {
   readonly name: string;
   readonly namespace: string;
   readonly takenAt: number;
   readonly isMisdated: boolean;
+  /** Who took it. Undefined if an earlier release did. */
+  readonly owner: string | undefined;
+  /** Its owner may restore to any time after it. */
+  readonly needsLog: boolean;
   /** The amount of each body of data. A body that is lost and created again gets a new key. */
   readonly holds: ReadonlyMap<string, number>;
   /** Its entries in the store. */
@@ -61,6 +67,8 @@ export class History {
       database: random.pick(['none', 'with-id', 'with-id', 'without-id']),
       isApplication: random.chance(0.3),
       isRestic: random.chance(0.4),
+      owners: random.pick([[COMMAND], [NIGHTLY], [NIGHTLY, COMMAND], [NIGHTLY, HOURLY, COMMAND]]),
+      upgradedAt: this.#now + random.pick([0, 0, 10 * DAY]),
     };
     // The second has the same names in another cluster.
     this.#sites = ['shop', 'shop', 'staging'].map((namespace) => ({ namespace, ...this.#install() }));
@@ -78,8 +86,10 @@ export class History {
       const site = random.chance(0.85) ? this.#sites[0] : random.pick(this.#sites);
       if (random.chance(0.5)) this.#disturb(site);
       else {
-        const taken = this.#backUp(site);
-        if (random.chance(0.8)) yield this.#prune(taken, decide);
+        const owner = this.#now > this.#setup.upgradedAt ? random.pick(this.#setup.owners) : undefined;
+        const prunes = owner !== undefined && random.chance(0.8);
+        const taken = this.#backUp(site, owner, prunes || owner !== COMMAND);
+        if (prunes) yield this.#prune(taken, decide);
       }
     }
   }
@@ -129,7 +139,7 @@ export class History {
     }
   }
 
-  #backUp({ namespace, uid, database, dataClaim, filesClaim, rows, files }): Saved {
+  #backUp({ namespace, uid, database, dataClaim, filesClaim, rows, files }, owner, needsLog): Saved {
     const [random, setup, now] = [this.#random, this.#setup, this.#now];
     const aheadMs = random.chance(0.07) ? random.pick([3 * DAY, 365 * DAY]) : 0;
     const holdsUntil = rfc3339(now + aheadMs);
@@ -138,9 +148,10 @@ export class History {
     const hasFiles = !hasDatabase || random.chance(0.9);
     const about = (amount: number): number => Math.round(amount * (1 + random.float() / 2));
     const proof = { holdsUntil, source: { bytes: 1000 }, readBack: random.chance(0.96) };
+    const ownership = owner && { owner, keepsLog: needsLog || undefined };
     const workload = {
       metadata: { name, namespace },
-      spec: { statefulSet: 'db', uid, member: 'db-0', method: hasDatabase ? undefined : 'volumes' },
+      spec: { statefulSet: 'db', uid, member: 'db-0', method: hasDatabase ? undefined : 'volumes', ...ownership },
       status: {
         ...proof,
         contents: hasDatabase ? { total: about(rows) } : undefined,
@@ -150,7 +161,11 @@ export class History {
       },
     };
     const backup = setup.isApplication
-      ? { ...workload, spec: { statefulSet: 'db', uid: 'release db', method: 'application' }, status: proof }
+      ? {
+          ...workload,
+          spec: { statefulSet: 'db', uid: 'release db', method: 'application', ...ownership },
+          status: proof,
+        }
       : workload;
     const holds = new Map<string, number>();
     // A database without an ID may have its data on either claim.
@@ -160,7 +175,7 @@ export class History {
     for (const entry of entries) this.#listing.set(entry, ['backup.yaml', 'data']);
     const recorded = { backup, workloads: [workload], isWhole: true };
     const state = { isMisdated: aheadMs > 0, isBad: !proof.readBack, isVerified: false, isWaived: false };
-    this.#saved.push({ name, namespace, takenAt: now, holds, entries, log: [], recorded, ...state });
+    this.#saved.push({ name, namespace, takenAt: now, owner, needsLog, holds, entries, log: [], recorded, ...state });
     return this.#saved.at(-1)!;
   }
 
@@ -169,7 +184,8 @@ export class History {
     const others = before.slice(0, -1);
     const named = others.filter(({ name }) => this.#reported.includes(name) && random.chance(0.1));
     const keepForMs = random.pick([undefined, undefined, 2 * DAY, 20 * DAY]);
-    const rules = { keep: random.int(1, 3), keepForMs, acceptChanges: named.map(({ name }) => name) };
+    const acceptChanges = named.map(({ name }) => name);
+    const rules = { keep: random.int(1, 3), keepForMs, acceptChanges, keepUnowned: taken.owner === HOURLY };
     for (const each of others) each.isWaived ||= named.some((last) => each.name <= last.name && holdsAllOf(last, each));
     const hidden = others.length > 0 && random.chance(0.05) ? random.pick(others) : undefined;
     const clusterTime = random.chance(0.9) ? now : undefined;

@@ -56,6 +56,17 @@ it.each(SUBJECTS)('predicts what the next backup of %s deletes', async (_, save,
   expect((await run(save, rules)).retention).toEqual(plan);
 });
 
+it.each(SUBJECTS)("neither deletes nor reuses another owner's backups of %s", async (_, save, options) => {
+  const nightly = await run(save, { ...options, owner: 'schedule/nightly' });
+  await run(save, { ...options, keep: undefined });
+  const rules = { ...options, owner: 'schedule/hourly' };
+  const hourly = await run(save, { ...rules, unlessSince: nightly.status.holdsUntil });
+  expect([hourly.existed, hourly.deleted]).toEqual([undefined, []]);
+  const { backups } = await run(planRetention, rules);
+  expect(backups.map(({ reason }) => reason)).toEqual(['Outdated', 'OtherOwner', 'OtherOwner']);
+  expect((await run(save, rules)).deleted).toEqual([hourly.path]);
+});
+
 it.each(SUBJECTS)('keeps the backups of %s that was recreated, until that is accepted', async (_, save, options) => {
   const { path, metadata, status } = await run(save, options);
   await cluster.client.delete(SETS, 'db');

@@ -57,9 +57,9 @@ it.each([
   ['counts a damaged backup', 'isWhole && hasPassed(backup)', 'hasPassed(backup)', 'a verified copy stays'],
   [
     'judges the new backup by its date',
-    'const { backups, accepted } = judge(facts, rules);',
+    'const { backups, accepted, withoutLog } = judge(facts, rules);',
     `const [taken, ...others] = [facts.taken, ...facts.others].sort((a, b) => timeOf(b) - timeOf(a));
-     const { backups, accepted } = judge({ ...facts, taken, others }, rules);`,
+     const { backups, accepted, withoutLog } = judge({ ...facts, taken, others }, rules);`,
     'the new backup stays',
   ],
   ['trusts a clock that is ahead', 'Math.min(timeOf(taken), second)', 'timeOf(taken)', 'the period is kept'],
@@ -72,6 +72,8 @@ it.each([
     'the log of the newest copy stays',
   ],
   ['accepts more than the user named', 'accepted.some(isReplacedBy)', 'accepted.length > 0', NEWEST],
+  ['ignores owners', 'if (!isOwn(older))', 'if (false)', "other owners' backups stay"],
+  ["drops another owner's log", 'owner !== undefined && !keepsLog', 'true', 'the log of the newest copy stays'],
   ['deletes nothing', 'successors.length < keep', 'true', 'surplus copies go'],
 ])('catches retention that %s', async (fault, from, to, rule) => {
   const decide = await mutated(from, to);

@@ -71,6 +71,12 @@ spec:
                 member:
                   description: The pod that was copied.
                   type: string
+                owner:
+                  description: "Whose retention may delete it: command-line, schedule/NAME, or the value of --owner."
+                  type: string
+                keepsLog:
+                  description: True if the retention of other owners keeps the log that follows it.
+                  type: boolean
                 encryption:
                   description: The encryption format, if the backup is encrypted.
                   type: string

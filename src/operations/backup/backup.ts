@@ -9,6 +9,7 @@ import { Records } from './records.ts';
 import type { Candidate, RetentionRules } from './retention/decide.ts';
 import { candidateOf, clusterTimeOf } from './retention/facts.ts';
 import { retentionWarnings } from './retention/messages.ts';
+import { owned, ownedBy, ownershipOf } from './retention/owner.ts';
 import { type Pruned, prune } from './retention/prune.ts';
 import { byAge, hasPassed, isFromFuture } from './retention.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
@@ -22,6 +23,8 @@ interface RetentionOptions extends RetentionRules {
    * backup is taken.
    */
   readonly unlessSince?: string | undefined;
+  /** The backup's owner. Retention and `unlessSince` count only that owner's backups. Default: `command-line`. */
+  readonly owner?: string | undefined;
 }
 
 export interface BackupOptions extends SourceOptions, SaveOptions, RetentionOptions {}
@@ -104,7 +107,7 @@ export async function newestOf(
  * @throws OperationError if an option is invalid
  */
 export function rulesOf(options: RetentionOptions): RetentionRules | undefined {
-  const { keep, keepForMs, keepSince, unlessSince } = options;
+  const { keep, keepForMs, keepSince, keepUnowned, unlessSince } = options;
   if (keep !== undefined && !(Number.isInteger(keep) && keep >= 1))
     throw new OperationError(`keep must be a positive integer, not ${keep}`);
   if (keepForMs !== undefined && !(keepForMs > 0))
@@ -113,7 +116,7 @@ export function rulesOf(options: RetentionOptions): RetentionRules | undefined {
     if (time !== undefined && Number.isNaN(parseTime(time)))
       throw new OperationError(`"${time}" is not a time such as 2026-01-15T12:30:00Z`);
   const acceptChanges = (options.acceptChanges ?? []).map((path) => basename(path));
-  return (keep ?? keepForMs) === undefined ? undefined : { keep, keepForMs, keepSince, acceptChanges };
+  return (keep ?? keepForMs) === undefined ? undefined : { keep, keepForMs, keepSince, keepUnowned, acceptChanges };
 }
 
 /** Names a backup, saves it, records it in the cluster, and applies retention. */
@@ -141,9 +144,14 @@ export async function takeBackup(
       context.warn(
         `${store.address(metadata.name)} is dated in the future, so it neither counts nor is deleted. Check the clocks`,
       );
-    const recent = backups.filter(({ status }) => parseTime(status.holdsUntil) >= parseTime(unlessSince));
+    const ownership = ownershipOf(options.owner, rules !== undefined);
+    const recent = backups
+      .filter(ownedBy(ownership.owner, backups, options.keepUnowned))
+      .filter(({ status }) => parseTime(status.holdsUntil) >= parseTime(unlessSince));
     const existing = (await newestOf(context, store, subject, recent))?.backup;
-    return existing === undefined ? subject.save({ destination, options, ...named }) : { ...existing, existed: true };
+    return existing === undefined
+      ? subject.save({ destination, options, ownership, ...named })
+      : { ...existing, existed: true };
   };
   const saved = await save().catch(failed);
   const path = store.address(saved.metadata.name);
@@ -154,7 +162,8 @@ export async function takeBackup(
   const clusterTime = await clusterTimeOf(context);
   if (clusterTime !== undefined && isFromFuture(saved, clusterTime))
     context.warn(`this host's clock is ahead, so retention uses the API server's time, ${rfc3339(clusterTime)}`);
-  const pruned = await prune(store, saved, rules, clusterTime).catch(
+  // An existing backup may be from an earlier release, and record no owner.
+  const pruned = await prune(store, owned(saved, ownershipOf(options.owner)), rules, clusterTime).catch(
     failedTo(context, `${path} is saved, but retention failed`),
   );
   for (const warning of retentionWarnings(pruned.retention)) context.warn(warning);

@@ -34,6 +34,10 @@ export interface Backup {
     readonly profile: string;
     /** The pod that the file `data` was copied from, or empty. */
     readonly member: string;
+    /** Whose retention may delete the backup: `command-line`, `schedule/NAME` or `--owner`. Absent in earlier releases. */
+    readonly owner?: string;
+    /** The retention of other owners keeps the log that follows this backup. */
+    readonly keepsLog?: true;
     /** The compression of `data` and of the volume archives. */
     readonly compression?: Compression;
     /** How the backup's other files are encrypted. The encrypted files include a copy of this description. */

@@ -5,6 +5,7 @@ import { podsIn } from './pods/claims.ts';
 import { inventoryOf } from './proof/inventory.ts';
 import { otherShards } from './proof/shards.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
+import { owned } from './retention/owner.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere, totalsOf } from './save.ts';
 import { describe, type Workload } from './source.ts';
 import { planVolumes } from './volumes/plan.ts';
@@ -76,6 +77,6 @@ export async function saveClaims(
     );
     const consistency = weakest(volumes.map((each) => each.consistency));
     const status = { holdsUntil, endedAt: endOf(context), position: null, ...totals, inventory, consistency, volumes };
-    return { backup: describe(name, workload, status), manifests };
+    return { backup: owned(describe(name, workload, status), order.ownership), manifests };
   });
 }

@@ -192,7 +192,12 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
         survey.isConsistent ? undefined : 'live',
       ]),
     });
-    const { method: __, ...spec } = { ...backup.spec, formatVersion: LATEST_FORMAT, member: saved.member };
+    const { method: __, ...spec } = {
+      ...backup.spec,
+      ...order.ownership,
+      formatVersion: LATEST_FORMAT,
+      member: saved.member,
+    };
     const { version = null, format = null } = data.members.find((each) => each.name === saved.member) ?? {};
     return { backup: { ...backup, spec, status: { ...backup.status, version, format } }, manifests };
   });

@@ -9,6 +9,7 @@ import { holdsDatabase, inventoryOf, unrestorable } from './proof/inventory.ts';
 import { recordContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
+import { owned } from './retention/owner.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere } from './save.ts';
 import { describe, type Source } from './source.ts';
 import { supports } from './transfer/filters.ts';
@@ -173,6 +174,6 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
         survey?.isConsistent === false ? 'live' : undefined,
       ]),
     };
-    return { backup: describe(name, source, status), manifests };
+    return { backup: owned(describe(name, source, status), order.ownership), manifests };
   });
 }

@@ -9,6 +9,7 @@ import { listed } from '../base/text.ts';
 import type { BackupStatus, Omission, SavedVolume } from './format.ts';
 import { manifestOf, manifestsFor } from './manifests.ts';
 import type { Volume } from './proof/volumes.ts';
+import type { Ownership } from './retention/owner.ts';
 import type { Workload } from './source.ts';
 import type { VolumeOptions } from './volumes/plan.ts';
 import type { Destination } from './write.ts';
@@ -40,6 +41,7 @@ export interface SaveOrder {
   readonly name: string;
   readonly holdsUntil: string;
   readonly options: SaveOptions;
+  readonly ownership?: Ownership;
   /**
    * The API objects that record which member was the leader before the database stopped. They are saved with the
    * manifests. If a restore lacked them, a stale member could start first and be elected.

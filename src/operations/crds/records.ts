@@ -31,6 +31,8 @@ export const BACKUP_CRD = crd({
       uid: text('The UID of the StatefulSet.'),
       profile: text('The name of the DataProfile.'),
       member: text('The pod that was copied.'),
+      owner: text('Whose retention may delete it: command-line, schedule/NAME, or the value of --owner.'),
+      keepsLog: flag('True if the retention of other owners keeps the log that follows it.'),
       encryption: text('The encryption format, if the backup is encrypted.'),
     },
     {

@@ -27,7 +27,7 @@ import type { Dependencies } from './dependencies.ts';
 import { jobFor, SCHEDULE_LABEL } from './job.ts';
 import { jobStateOf } from './job-state.ts';
 import { writeScheduleMetrics } from './metrics.ts';
-import { hasScopeChanged } from './scope.ts';
+import { hasOlderSibling, hasScopeChanged } from './scope.ts';
 import { readSubject } from './subject.ts';
 
 export interface BackupSchedulesOptions {
@@ -151,8 +151,9 @@ export class BackupSchedules {
       };
     const subject = await readSubject(client, schedule, this.#sets.list());
     const loaded = schedule.spec.image === undefined ? jobPackage : undefined;
+    const job = jobFor(schedule, task, run, image, subject, loaded, hasOlderSibling(schedule, this.#schedules.list()));
     try {
-      await client.create({ ...JOBS, namespace }, jobFor(schedule, task, run, image, subject, loaded));
+      await client.create({ ...JOBS, namespace }, job);
     } catch (error) {
       if (isStatus(error, 'Forbidden') || isStatus(error, 'Invalid'))
         return { is: 'rejected', error: (error as Error).message };

@@ -3,6 +3,7 @@ import { expect, it } from 'vitest';
 import { rfc3339 } from '../../base/time.ts';
 import { decideSchedule } from './decide.ts';
 import { jobFor } from './job.ts';
+import { hasOlderSibling } from './scope.ts';
 
 const [START, MINUTE, HOUR] = [Date.parse('2026-01-15T00:30:00Z'), 60_000, 3_600_000];
 
@@ -105,6 +106,20 @@ it("keeps the user's text an argument", () => {
   const { schedule } = scheduleWith({ store: '--log $(HOME)' });
   const { command } = jobFor(schedule, 'backup', { job: 'j', dueAt: 't' }, 'image').spec.template.spec.containers[0];
   expect(command.slice(-3)).toEqual(['--', 'sts/db', '--log $$(HOME)']);
+});
+
+it('leaves the backups without an owner to the oldest schedule of a target and store', () => {
+  const created = (name: string, creationTimestamp: string, spec = {}) => ({
+    ...scheduleWith({ target: { statefulSet: 'db' }, ...spec }).schedule,
+    metadata: { name, creationTimestamp },
+  });
+  const all = [created('nightly', '2025'), created('hourly', '2026'), created('far', '2027', { store: 's3://far' })];
+  const variables = all.map((each) =>
+    jobFor(each, 'backup', { job: 'j', dueAt: 't' }, 'image', undefined, undefined, hasOlderSibling(each, all))
+      .spec.template.spec.containers[0].env.filter(({ name }) => name.startsWith('PERDURE_'))
+      .map(({ value }) => value),
+  );
+  expect(variables).toEqual([['schedule/nightly'], ['schedule/hourly', 'true'], ['schedule/far']]);
 });
 
 it('never lets retention delete the backup that a test reads', () => {

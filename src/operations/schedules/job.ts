@@ -2,6 +2,7 @@ import { fnv32a } from '../../base/hash.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { largest } from '../backup/claims.ts';
 import { helperPod, memberResources, RESTRICTED, type Resources } from '../backup/pods/helper-pod.ts';
+import { scheduleOwner } from '../backup/retention/owner.ts';
 import { type ActiveRun, type BackupSchedule, durationMs, subjectOf, type Task } from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { containerCommand } from './loaded-package.ts';
@@ -91,6 +92,7 @@ export function jobFor(
   image: string,
   subject?: Subject,
   packageReference?: string,
+  keepsUnowned = false,
 ): KubeObject {
   const { apiVersion, kind, metadata, spec } = schedule;
   const { storeClaim, encryptionKey, credentialsSecret, serviceAccountName, timeout = '24h' } = spec;
@@ -112,6 +114,9 @@ export function jobFor(
     env: [
       { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
       { name: 'TMPDIR', value: SCRATCH },
+      // These are not flags, because `spec.image` may have an earlier release, which would reject them.
+      { name: 'PERDURE_BACKUP_OWNER', value: scheduleOwner(metadata.name ?? '') },
+      ...(keepsUnowned ? [{ name: 'PERDURE_KEEP_UNOWNED', value: 'true' }] : []),
     ],
     envFrom: credentialsSecret && [{ secretRef: { name: credentialsSecret } }],
     volumeMounts: volumes.map(({ name, mountPath }) => ({ name, mountPath })),

@@ -15,3 +15,10 @@ export function hasScopeChanged(schedule: BackupSchedule): boolean {
   // spec was edited after the status was written.
   return tasks !== undefined && observedGeneration !== schedule.metadata.generation;
 }
+
+/** Whether an older schedule has the same scope. The backups that record no owner belong to the oldest one. */
+export function hasOlderSibling(schedule: BackupSchedule, all: readonly BackupSchedule[]): boolean {
+  const age = ({ metadata }: BackupSchedule): string => `${metadata.creationTimestamp} ${metadata.name}`;
+  const siblings = all.filter(({ metadata }) => metadata.namespace === schedule.metadata.namespace);
+  return siblings.some((each) => scopeOf(each) === scopeOf(schedule) && age(each) < age(schedule));
+}

@@ -206,7 +206,15 @@ async function saveApplication(context: Context, application: Application, order
     const [partial] = all.flatMap(({ status }) => status.partial ?? []);
     const backup: Backup = {
       ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
-      spec: { formatVersion: FORMAT_VERSION, statefulSet, uid, method: 'application', profile: '', member: '' },
+      spec: {
+        formatVersion: FORMAT_VERSION,
+        statefulSet,
+        uid,
+        method: 'application',
+        profile: '',
+        member: '',
+        ...order.ownership,
+      },
       status: {
         ...{
           holdsUntil,

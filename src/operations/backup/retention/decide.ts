@@ -1,4 +1,5 @@
-// This is the only place that decides which backups retention deletes. An old backup is deleted only if both hold:
+// This is the only place that decides which backups retention deletes. An old backup is deleted only if all of these hold:
+// - Both backups have the same owner.
 // - The new backup is good.
 // - The new backup "replaces" the old one: it covers the same data, or the user has accepted the difference.
 import { compareText } from '../../../base/json.ts';
@@ -10,6 +11,7 @@ import { hasPassed } from '../retention.ts';
 import { ACCEPTED, DESCRIPTION, isOwnFile, type Listing } from '../stores/store.ts';
 import { type Change, changeBetween, type Described } from './change.ts';
 import { markersIn } from './markers.ts';
+import { ownedBy } from './owner.ts';
 
 /**
  * Files that still have no backup description after this much time are treated as abandoned, because no backup runs
@@ -55,6 +57,8 @@ export interface RetentionRules {
    * `keepForMs`.
    */
   readonly keepSince?: string | undefined;
+  /** Keeps the backups of earlier releases, which record no owner. */
+  readonly keepUnowned?: boolean | undefined;
   /**
    * Retention normally keeps a backup that has data which newer backups lack. If the data was deleted or replaced on
    * purpose, name that backup here. The normal rules then apply to it, and to earlier backups of the same data.
@@ -69,6 +73,7 @@ export type RetentionReason =
   | 'WithinPeriod'
   | 'LastVerified'
   | 'Changed'
+  | 'OtherOwner'
   | 'DatedLater'
   | 'NewerFormat'
   | 'ForeignFiles'
@@ -151,8 +156,17 @@ function successorsOf(survivors: Survivors, isReplacedBy: (newer: Candidate) => 
   return found;
 }
 
-function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptChanges = [] }: RetentionRules) {
-  const { taken, others, listing } = facts;
+function judge(facts: RetentionFacts, rules: RetentionRules) {
+  const { keep = 1, keepForMs, keepSince, keepUnowned, acceptChanges = [] } = rules;
+  const { taken, listing } = facts;
+  const others = facts.others.filter(({ backup }) => backup.metadata.namespace === taken.backup.metadata.namespace);
+  const owns = ownedBy(
+    taken.backup.spec.owner,
+    others.map(({ backup }) => backup),
+    keepUnowned,
+  );
+  const isOwn = ({ backup }: Candidate): boolean => owns(backup);
+  const withoutLog = new Set<string>();
   const since = Math.min(
     ...(keepForMs === undefined ? [] : [agreedTime(facts) - keepForMs]),
     ...(keepSince === undefined ? [] : [parseTime(keepSince)]),
@@ -175,22 +189,29 @@ function judge(facts: RetentionFacts, { keep = 1, keepForMs, keepSince, acceptCh
     if (!isReadable(older.backup)) return { reason: 'NewerFormat' };
     if (!(timeOf(older) < timeOf(taken))) return { reason: 'DatedLater' };
     const isReplacedBy = (newer: Candidate): boolean => changeBetween(newer, older) === undefined;
+    // Another owner's backup never becomes a survivor, because that owner may delete it at any time.
+    if (!isOwn(older)) {
+      const { owner, keepsLog } = older.backup.spec;
+      const asOwn = reasonFor(older, [...successorsOf(survivors, isReplacedBy)]);
+      if (owner !== undefined && !keepsLog && WITHOUT_LOG.includes(asOwn)) withoutLog.add(nameOf(older));
+      return { reason: 'OtherOwner' };
+    }
     const isAccepted = filesOf(older).includes(ACCEPTED);
     const isNamed = acceptChanges.includes(nameOf(older)) || accepted.some(isReplacedBy);
     const accepts = !isAccepted && isNamed && !isReplacedBy(taken);
     if (accepts) accepted.push(older);
     const successors = successorsOf(survivors, isAccepted || accepts ? isCurrent : isReplacedBy);
     const reason = reasonFor(older, [...successors]);
+    if (WITHOUT_LOG.includes(reason)) withoutLog.add(nameOf(older));
     if (reason !== 'Outdated' && isGood(older)) survivors.set(older, successors);
     const change = successors.size === 0 && changeBetween(taken, older);
     return { reason, ...(change && { change }) };
   };
   const backups = others
-    .filter(({ backup }) => backup.metadata.namespace === taken.backup.metadata.namespace)
     .filter((each) => isApplication(each) === isApplication(taken))
     .sort((a, b) => compareText(b.backup.status.holdsUntil, a.backup.status.holdsUntil))
     .map((each): RetentionVerdict => ({ name: nameOf(each), ...verdictOn(each) }));
-  return { backups, accepted: accepted.map(nameOf) };
+  return { backups, accepted: accepted.map(nameOf), withoutLog };
 }
 
 type Reasons = ReadonlyMap<string, RetentionReason>;
@@ -199,10 +220,10 @@ type Reasons = ReadonlyMap<string, RetentionReason>;
  * Backups with these verdicts need no archived log, because newer backups replace them. A `LastVerified` or
  * `ForeignFiles` backup may stay in the store indefinitely. If its log were kept too, the log would grow without limit.
  */
-const WITHOUT_LOG: readonly (RetentionReason | undefined)[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
+const WITHOUT_LOG: readonly RetentionReason[] = ['Outdated', 'LastVerified', 'ForeignFiles'];
 
-function unneededLog({ taken, others, listing }: RetentionFacts, reasons: Reasons): readonly string[] {
-  const isReplaced = (each: Candidate): boolean => WITHOUT_LOG.includes(reasons.get(nameOf(each)));
+function unneededLog({ taken, others, listing }: RetentionFacts, withoutLog: ReadonlySet<string>): readonly string[] {
+  const isReplaced = (each: Candidate): boolean => withoutLog.has(nameOf(each));
   const needing = [taken, ...others].filter((each) => !isReplaced(each)).map(({ backup }) => backup);
   const sets = new Map([taken, ...others.filter(isReplaced)].map(({ backup: { spec } }) => [spec.uid, spec]));
   return [...sets.values()].flatMap((set) => {
@@ -230,7 +251,7 @@ function leftoversOf(facts: RetentionFacts, reasons: Reasons): readonly string[]
 }
 
 export function decideRetention(facts: RetentionFacts, rules: RetentionRules): RetentionPlan {
-  const { backups, accepted } = judge(facts, rules);
+  const { backups, accepted, withoutLog } = judge(facts, rules);
   const suspended = suspensionOf(facts);
   if (suspended !== undefined) {
     const spared = backups.map((each) =>
@@ -243,7 +264,7 @@ export function decideRetention(facts: RetentionFacts, rules: RetentionRules): R
   return {
     backups,
     accepted,
-    logPieces: unneededLog(facts, reasons).filter(isOwn),
+    logPieces: unneededLog(facts, withoutLog).filter(isOwn),
     leftovers: leftoversOf(facts, reasons).filter(isOwn),
   };
 }

@@ -9,6 +9,7 @@ import { openDestination } from '../source.ts';
 import { decideRetention, type RetentionPlan } from './decide.ts';
 import { candidateOf, clusterTimeOf, readFacts } from './facts.ts';
 import { retentionWarnings } from './messages.ts';
+import { ownershipOf } from './owner.ts';
 
 /**
  * Predicts what retention would delete after a new backup with these options, assuming that the new backup holds the
@@ -39,6 +40,7 @@ export async function planRetention(
       ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
       spec: {
         ...{ formatVersion: FORMAT_VERSION, statefulSet, uid: subject.uid, profile: '', member: '' },
+        ...ownershipOf(options.owner),
         ...(isApplication && { method: 'application' }),
       },
       status: {

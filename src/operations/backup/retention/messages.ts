@@ -6,6 +6,7 @@ export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
   WithinPeriod: 'a restore within the period needs it',
   LastVerified: 'no backup that replaces it is verified',
   Changed: 'the new backup is not known to hold the same data',
+  OtherOwner: 'it has another owner, such as a BackupSchedule',
   DatedLater: 'it is dated after the new backup',
   NewerFormat: 'a newer release of Perdure wrote it',
   ForeignFiles: 'it has files that Perdure did not write',
