@@ -1,4 +1,6 @@
 // The dump of a server that changes meanwhile. values.test.ts has the data types.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { mariadb, mysql } from './values/mysql.ts';
@@ -61,6 +63,24 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
     expect(copy.load({ data: saved, locations: `datadir\t${copy.data}` })).toMatch(/^compared\tvalues\n.*: 4$/m);
     await copy.start();
     expect(copy.ask('SELECT n FROM s.y UNION ALL SELECT n FROM s.z')).toBe('1\n2\n');
+  });
+
+  it('reports clients that are waiting for a lock', async () => {
+    // The script looks for a wait of two digits in seconds. The test accepts any.
+    const harm = () => String(source.run(subject.commands.harm.map((word) => word.replace('[0-9]{2,}', '[0-9]+'))));
+    const clientOf = (script: string) => {
+      const client = spawn('sh', ['-c', `exec ${subject.shell.client} --unbuffered`], source.options);
+      client.stdin.write(script);
+      onTestFinished(() => void client.kill());
+      return client;
+    };
+    const reader = clientOf('BEGIN; SELECT COUNT(*) FROM s.y;\n');
+    await once(reader.stdout, 'data');
+    expect(harm()).toBe('');
+    const writer = clientOf('TRUNCATE s.y;\n');
+    await expect.poll(harm, { timeout: 60_000 }).toContain('waiting for locks');
+    for (const client of [reader, writer]) client.stdin.end();
+    await once(writer, 'close');
   });
 
   it.for([

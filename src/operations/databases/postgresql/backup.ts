@@ -7,6 +7,7 @@ import count from './count.sh?raw' with { type: 'text' };
 import countSql from './count.sql?raw' with { type: 'text' };
 import holdSql from './hold.sql?raw' with { type: 'text' };
 import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
+import limitWal from './limit-wal.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import loadWal from './load-wal.sh?raw' with { type: 'text' };
 import { LOGIN } from './login.ts';
@@ -44,7 +45,10 @@ const SKIPPED = 'postmaster.pid postmaster.opts backup_label backup_manifest tab
 const COPY = assign('PERDURE_COPY', [assign('EMPTY', EMPTY), assign('SKIPPED', SKIPPED), copy].join('\n'));
 
 const inBackupMode = (script: string): string =>
-  assign('SAVE_SQL', keepWalSql + script.replace('@start@', () => startSql).replace('@stop@', () => stopSql));
+  [
+    assign('SAVE_SQL', keepWalSql + script.replace('@start@', () => startSql).replace('@stop@', () => stopSql)),
+    limitWal,
+  ].join('\n');
 
 /** Physical backups of PostgreSQL, with or without Patroni. */
 export const postgresqlBackup: BackupProfile = {
@@ -56,7 +60,7 @@ export const postgresqlBackup: BackupProfile = {
       // Move stdin to descriptor 3, so that the login commands do not consume the input that Perdure sends.
       'exec 3<&0 </dev/null; set -e',
       ...[ROWS, ...LOGIN, source, inBackupMode(holdSql)],
-      `printf '%s\\n' "$SAVE_SQL" | sql -d postgres`,
+      'keeping_wal',
     ]),
     rest: inServer([COPY, 'sh -c "$PERDURE_COPY" sh rest "$1"'], '{state}'),
     exceptRoles: ['wal', 'marker'],

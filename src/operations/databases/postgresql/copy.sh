@@ -61,7 +61,7 @@ wal() {
   done
   tar -cf - "$@" || exit 1
   # PostgreSQL renames a segment before reusing it, so a segment that still exists was copied intact.
-  for name; do [ -e "$name" ] || { echo "$name was removed during the backup: free a replication slot" >&2; exit 1; }; done
+  for name; do [ -e "$name" ] || { echo "$name was removed during the backup: free a replication slot, or make room for more WAL" >&2; exit 1; }; done
 }
 
 case $1 in

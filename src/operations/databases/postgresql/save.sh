@@ -9,6 +9,6 @@ command -v pg_basebackup >/dev/null || basebackup=false
 ! $basebackup || psql -Xw -d replication=true -c IDENTIFY_SYSTEM >/dev/null 2>&1 || basebackup=false
 tablespaces=$(echo pg_tblspc/*)
 export PERDURE_COPY
-{ result=$(printf '%s\n' "$SAVE_SQL" | sql -d postgres -v basebackup=$basebackup); } 3>&1
+{ result=$(keeping_wal -v basebackup=$basebackup); } 3>&1
 case $result in *copied) ;; *) exit 1 ;; esac
 [ "$tablespaces" = "$(echo pg_tblspc/*)" ] || { echo 'a tablespace was created or dropped during the backup' >&2; exit 1; }

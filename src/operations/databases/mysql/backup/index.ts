@@ -4,6 +4,7 @@ import type { Flavor } from '../client.ts';
 import checkTables from './check-tables.sh?raw' with { type: 'text' };
 import checkValues from './check-values.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
+import harm from './harm.sh?raw' with { type: 'text' };
 import header from './header.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import { binaryLog } from './log.ts';
@@ -28,6 +29,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
     keepsPosition: false,
     survey: inServer(flavor, [survey, surveyServer]),
     save: dump,
+    harm: inServer(flavor, [harm]),
     count: inServer(flavor, [count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
     read: dump,
