@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { postgresql } from './values/postgresql.ts';
 import { Server } from './values/server.ts';
 
@@ -17,6 +17,36 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
     await server.initialize();
   });
   afterAll(() => server?.remove());
+
+  describe('with an index on a function that calls another without its schema', () => {
+    const amcheck = () => String(server.run(commands.checks.find(({ name }) => name === 'amcheck').command));
+    beforeEach(() => {
+      server.ask(`create schema app; create schema "Util"; set search_path = app, "Util";
+        create function "Util".folded(text) returns text immutable language sql as 'select lower($1)';
+        create function key(text) returns text immutable language sql as 'select folded($1)';
+        create table people as select 'Name ' || generate_series(1, 100) as name; create index on people (key(name))`);
+      return () => server.ask('drop schema app, "Util" cascade');
+    });
+
+    it('counts and checks the table', () => {
+      server.ask('create table app.plain as select 1 n; create index on app.plain (abs(n))');
+      expect(server.count().filter(({ name }) => name.includes('.app.'))).toMatchObject([
+        { count: 100, checksum: expect.any(String) },
+        { count: 1 },
+      ]);
+      expect(amcheck()).toMatch(/^detail\t\d{3,} B-tree indexes and \d{3,} tables.*\n$/);
+    });
+
+    it('finds corruption in that index', () => {
+      server.ask(`create or replace function "Util".folded(text) returns text immutable return upper($1)`);
+      expect(amcheck).toThrow(/people_key_idx .* is corrupt: .*lacks matching index tuple/);
+    });
+
+    it('reports an error of the function as unchecked', () => {
+      server.ask(`create or replace function "Util".folded(text) returns text immutable return current_setting('a.b')`);
+      expect(amcheck()).toMatch(/^unchecked\tpostgres.app.people_key_idx .*"a.b"/m);
+    });
+  });
 
   it.for([
     ['a stream', commands.save],

@@ -4,6 +4,7 @@ import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import type { Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
+import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
@@ -33,18 +34,19 @@ const failed = (detail: string): Outcome => ({ result: 'failed', detail });
 const skipped = (detail: string): Outcome => ({ result: 'skipped', detail });
 
 /**
- * Runs one check. A command that fails counts as a failed check. A broken connection does not, because it says nothing
- * about the data.
+ * Runs one check. `judge` decides what it means if a command fails. A broken connection is never a failed check,
+ * because it says nothing about the data.
  */
 async function check(
   { context, found }: DatabaseRun,
   name: string,
   proves: Check['proves'],
   work: () => Promise<Outcome>,
+  judge = outcomeOfError,
 ) {
   context.report({ kind: 'waiting', reason: `running check ${name}` });
   const outcome = await work().catch((error: unknown) => {
-    if (error instanceof CommandFailed) return failed(error.message);
+    if (error instanceof CommandFailed) return judge(error.message);
     throw error;
   });
   found.checks.push({ name, proves: outcome.compared === undefined ? proves : 'contents', ...outcome });
@@ -182,13 +184,8 @@ async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
   const { context, target, journal, found, verify } = run;
   await check(run, 'contents', 'contents', async () => (verify ? contents(run, member) : skipped('--no-verify')));
   if (target.test) return;
-  const { result, incomplete, detail } = found.checks.at(-1)!;
+  const { result } = found.checks.at(-1)!;
   if (result === 'passed') await journal.save({ hasMatched: true });
-  if (incomplete) {
-    context.warn(`the restored contents are not verified: ${detail}`);
-    for (const kept of run.swaps ? await setsIn(context, target.namespace) : [])
-      if (kept.id === journal.state.swap?.kept) await updateSet(context, { ...kept, mayHaveMore: true });
-  }
   if (result === 'failed')
     context.warn(
       hasMatchedBefore(run)
@@ -197,21 +194,31 @@ async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
     );
 }
 
+/** Warns of the checks that left data unexamined, and protects the replaced volumes, which may be the better copy. */
+async function noteDoubts({ context, target, journal, found, swaps }: DatabaseRun): Promise<void> {
+  const doubts = found.checks.filter(({ incomplete }) => incomplete);
+  if (target.test || doubts.length === 0) return;
+  for (const { detail } of doubts) context.warn(`the restored contents are not verified: ${detail}`);
+  for (const kept of swaps ? await setsIn(context, target.namespace) : [])
+    if (kept.id === journal.state.swap?.kept) await updateSet(context, { ...kept, mayHaveMore: true });
+}
+
 export async function checkServer(run: DatabaseRun): Promise<void> {
   const { target, found, verify, queries } = run;
   const member = restoredMember(run);
-  await check(run, 'placement', 'placement', () => placement(run, member));
+  await check(run, 'placement', 'placement', () => placement(run, member), failed);
   await check(run, 'position', 'placement', async () => position(run));
   throwIfFailed(run);
   if (isPartner(run.stored.backup)) return;
   await checkContents(run, member);
   if (verify) await runVerifiers(run, 'server', member);
+  await noteDoubts(run);
   const { commands } = target;
   if (target.test && found.bytesRead === undefined && !isClusterBackup(commands))
     await check(run, 'read', 'placement', async () => {
       found.bytesRead = (await member.run(commands.read)).bytes;
       return passed(`the profile's read printed ${found.bytesRead} bytes`);
     });
-  for (const query of queries) await check(run, 'query', 'contents', () => answer(run, member, query));
+  for (const query of queries) await check(run, 'query', 'contents', () => answer(run, member, query), failed);
   throwIfFailed(run);
 }

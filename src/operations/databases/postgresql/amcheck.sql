@@ -1,48 +1,69 @@
 -- Runs the same checks as pg_amcheck --heapallindexed. The transaction is rolled back, so that the extension is not
 -- left installed. Before PostgreSQL 14, amcheck can check only indexes, not tables.
 -- https://www.postgresql.org/docs/current/amcheck.html
+-- Prints a row "unchecked" for each relation that a check could not examine, and then the numbers of indexes and tables.
 begin isolation level repeatable read, read write;
 set local client_min_messages = error;
 set local session_replication_role = replica;
-create extension if not exists amcheck;
-select set_config('search_path', 'pg_catalog,' || extnamespace::regnamespace, true) as path from pg_extension where extname = 'amcheck' \gset
-select count(bt_index_check(c.oid, true)) as indexes
-from pg_class c join pg_index i on indexrelid = c.oid
-where relkind = 'i' and relam = 403 and relpersistence = 'p' and indisvalid and indisready and indislive \gset
-select to_regproc('verify_heapam') is not null as heaps, 0 as tables \gset
-\if :heaps
-  select count(*) as tables from pg_class where relkind in ('r', 'm', 't') and relam = 2 and relpersistence = 'p' \gset
-  do $$
-  declare
-    relation regclass;
-    problem text;
-  begin
-    for relation in select oid from pg_class where relkind in ('r', 'm', 't') and relam = 2 and relpersistence = 'p' loop
-      select format('block %s: %s', blkno, msg) into problem from verify_heapam(relation, on_error_stop => true, check_toast => true);
-      if found then raise 'table % in database % is corrupt, %', relation, current_database(), problem; end if;
-    end loop;
-  end $$;
-\endif
--- Count each table's rows twice: with a sequential scan, and with an index scan. If a table's file was truncated or
--- zeroed, the lost rows are still in the index. amcheck does not detect that.
+set local perdure.schemas = :'schemas';
 set local enable_bitmapscan = off;
 set local max_parallel_workers_per_gather = 0;
-select count(set_config(name, 'off', true)) as ignored from pg_settings where name = 'jit' \gset
+select count(set_config(name, '0', true)) as ignored from pg_settings where name in ('jit', 'lock_timeout') \gset
+create extension if not exists amcheck;
 do $$
 declare
-  relation regclass;
+  amcheck text := (select extnamespace::regnamespace from pg_extension where extname = 'amcheck');
+  item record;
+  problem text;
   in_table bigint;
   in_index bigint;
+  unchecked text[] := '{}';
+  checked text[] := '{}';
 begin
-  for relation in select oid from pg_class where oid >= 16384 and relkind = 'r' and relpersistence = 'p' and relhasindex loop
-    set local enable_seqscan = on; set local enable_indexscan = off;
-    execute format('select count(*) from only %s', relation) into in_table;
-    set local enable_seqscan = off; set local enable_indexscan = on;
-    execute format('select count(*) from only %s', relation) into in_index;
-    if in_table <> in_index then
-      raise 'table % in database % is corrupt: it has % rows, and its index %', relation, current_database(), in_table, in_index;
-    end if;
+  for item in
+    select kind, c.oid, c.oid::regclass::text as name, statement, indexprs is not null or indpred is not null as runs_code,
+      format('pg_catalog,%s,%s', relnamespace::regnamespace, current_setting('perdure.schemas')) as path
+    from pg_class c left join pg_index on indexrelid = c.oid, lateral (
+      select 'index', format('select %s.bt_index_check(%s::regclass, true)', amcheck, c.oid)
+      where relkind = 'i' and relam = 403 and indisvalid and indisready and indislive
+      union all
+      select 'table', format('select ''block '' || blkno::text || '': '' || msg from %s.verify_heapam(%s::regclass, on_error_stop => true, check_toast => true)', amcheck, c.oid)
+      where relkind in ('r', 'm', 't') and relam = 2 and to_regproc(amcheck || '.verify_heapam') is not null
+      union all
+      select 'rows', format('select pg_catalog.count(*) from only %s', c.oid::regclass)
+      where c.oid >= 16384 and relkind = 'r' and relhasindex) checks (kind, statement)
+    where relpersistence = 'p' order by kind = 'rows', kind
+  loop
+    begin
+      if item.runs_code or item.kind = 'rows' then perform set_config('search_path', item.path, true); end if;
+      if item.kind = 'rows' then
+        -- Count the rows twice: with a sequential scan, and with an index scan. If a table's file was truncated or zeroed,
+        -- the lost rows are still in the index. amcheck does not detect that.
+        set local enable_seqscan = on; set local enable_indexscan = off;
+        execute item.statement into in_table;
+        set local enable_seqscan = off; set local enable_indexscan = on;
+        execute item.statement into in_index;
+        if in_table <> in_index then raise data_corrupted using message = pg_catalog.format('it has %s rows, and its index %s', in_table, in_index); end if;
+      else
+        execute item.statement into problem;
+        if problem <> '' then raise data_corrupted using message = problem; end if;
+      end if;
+      -- Roll this block back, which restores the settings and releases the locks. The lock table may be too small for all.
+      raise sqlstate 'PD000';
+    exception
+      when sqlstate 'PD000' then checked := checked || item.kind;
+      when others then
+        -- Internal and I/O errors are signs of corruption too, unless they may come from a user's function, or a client has
+        -- dropped the relation.
+        if sqlstate in ('XX001', 'XX002') or sqlstate ~ '^(XX|58)' and not item.runs_code and pg_relation_filenode(item.oid) is not null then
+          raise data_corrupted using message = format('%s in database %s is corrupt: %s', item.name, current_database(), sqlerrm);
+        end if;
+        unchecked := unchecked || regexp_replace(format('%I.%s (%s)', current_database(), item.name, sqlerrm), '[[:cntrl:]]', ' ', 'g');
+    end;
   end loop;
+  perform set_config('perdure.unchecked', unchecked::text, true), set_config('perdure.checked',
+    format('%s %s', cardinality(array_positions(checked, 'index')), cardinality(array_positions(checked, 'table'))), true);
 end $$;
+select distinct 'unchecked', unnest(current_setting('perdure.unchecked')::text[]);
+select current_setting('perdure.checked');
 rollback;
-\echo :indexes :tables

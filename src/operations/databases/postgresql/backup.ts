@@ -19,6 +19,7 @@ import recoveryTarget from './recovery-target.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
 import saveSql from './save.sql?raw' with { type: 'text' };
 import saveWal from './save-wal.sh?raw' with { type: 'text' };
+import schemasSql from './schemas.sql?raw' with { type: 'text' };
 import source from './source.sh?raw' with { type: 'text' };
 import startSql from './start-backup.sql?raw' with { type: 'text' };
 import stopSql from './stop-backup.sql?raw' with { type: 'text' };
@@ -67,13 +68,17 @@ export const postgresqlBackup: BackupProfile = {
     exclude: { data: `${EMPTY} ${SKIPPED}`.split(' ') },
     excludeNames: ['pgsql_tmp*', 'pg_internal.init*'],
   },
-  count: inServer(['STATE=$1 CHECKSUMS=$2', assign('COUNT_SQL', countSql), count], '{state}', '{checksums}'),
+  count: inServer(
+    ['STATE=$1 CHECKSUMS=$2', assign('COUNT_SQL', schemasSql + countSql), count],
+    '{state}',
+    '{checksums}',
+  ),
   load: onFiles([load]),
   recover: onFiles([programs, assign('RECOVER_SQL', recoverSql), recoveryTarget, recover], '{term}', '{at}'),
   read: inServer(['pg_dumpall -w']),
   checks: [
     { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },
-    { name: 'amcheck', stage: 'server', command: inServer([assign('AMCHECK_SQL', amcheckSql), amcheck]) },
+    { name: 'amcheck', stage: 'server', command: inServer([assign('AMCHECK_SQL', schemasSql + amcheckSql), amcheck]) },
   ],
   query: inServer([QUERY], '{query}', '{database}'),
   log: {

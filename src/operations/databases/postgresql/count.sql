@@ -19,12 +19,19 @@ select array(select typrelid from pg_type, unnest(array[oid, typarray]) used whe
   and used in (select refobjid from pg_depend where deptype = 'n')) as composites \gset
 select case :'checksums' when 'true' then format('case when not exists (select from pg_enum e where not %s) and not exists (
     select from pg_attribute a left join pg_type y on y.oid = atttypid
-    where attrelid = any (%%s::oid || %L::oid[])
-    and (not %s or typname ~ ''^_?(reg|aclitem)'' and %L not in ('''', txid_current_snapshot()::text)))
-  then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0)) filter (where %s), 0) end',
+    where attrelid = any (%%s::oid operator(pg_catalog.||) %L::oid[])
+    and (not %s or typname ~ ''^_?(reg|aclitem)''::text and %L not in ('''', txid_current_snapshot()::text)))
+  then coalesce(sum(hashtextextended(row(t.*)::text collate "C", 0::bigint)) filter (where %s), 0) end',
   format(:'old', 'e'), :'composites', format(:'old', 'a'), :'before', format(:'old', 't')) else 'null' end as checksum \gset
-select format('select %L, ''-'', 0, ''unread''', name), format(
-    'select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end, %s from only %s t',
-    name, format(:'old', 't'), :'before', format(:'checksum', relation::oid), relation)
-from unnest(:'tables'::regclass[]) relation,
-  regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name \gexec
+-- Each table is first listed as unread, and a later row replaces that. A table with index expressions gets a second
+-- attempt with the search path of schemas.sql. That path cannot come first, because it changes the text of reg* values.
+set perdure.counted = '';
+select format('select %L, ''-'', 0, ''unread''', name), format('set perdure.counted = %L; %s', relation::oid, counting),
+  case when exists (select from pg_index where indrelid = relation and (indexprs is not null or indpred is not null))
+    or exists (select from pg_statistic_ext where stxrelid = relation)
+  then format('set local search_path = pg_catalog, %s, %s; %s where %s having %4$s', relnamespace::regnamespace, :'schemas', counting,
+    format('pg_catalog.current_setting(''perdure.counted'') <> %L', relation::oid)) end
+from unnest(:'tables'::regclass[]) relation join pg_class c on c.oid = relation,
+  regexp_replace(format('%I.%s', current_database(), relation), '[[:cntrl:]]', '?', 'g') name,
+  format('select %L, count(*), count(*) filter (where %s), case txid_current_snapshot()::text when %L then ''exact'' end, %s from only %s t',
+    name, format(:'old', 't'), :'before', format(:'checksum', relation::oid), relation) counting \gexec
