@@ -60,12 +60,32 @@ CREATE PROCEDURE fill() WHILE NOT EXISTS (SELECT * FROM stop) DO INSERT INTO key
       saved.write(copy.folder, saved.indexOf(source.folder));
       const backup = { data: saved, locations: 'datadir\t@/data' };
       copy.load(backup);
-      const { notes } = await archive.replay(copy, backup);
+      const { notes, doubts } = await archive.replay(copy, backup);
+      if (commands.verbatim) expect(doubts).toEqual([]);
       await copy.start();
       expect(notes).toEqual(commands.verbatim ? [] : [expect.stringContaining('event s.yearly is disabled')]);
       if (notes.length > 0) for (const server of [source, copy]) server.ask('ALTER EVENT s.yearly DISABLE');
       const all = `SELECT COUNT(*) FROM busy.keyless; SHOW REPLICA STATUS; ${print}`;
       expect(copy.ask(all)).toBe(source.ask(all));
+    });
+
+    it.for([
+      ['ALTER TABLE busy.stop ADD n2 INT DEFAULT 7; ALTER TABLE busy.stop DROP n2', []],
+      [
+        "SET binlog_format = STATEMENT; INSERT INTO busy.stop VALUES (CRC32(CONCAT('private', UUID())) % 999)",
+        [expect.stringContaining('"INSERT INTO busy.stop VALUES(CRC32(CONCAT(?, UUID())) % ?)"')],
+      ],
+    ] as const)('says whether a replay of %s is exact', async ([statement, expected]) => {
+      if (flavor === 'mariadb') source.ask('SET GLOBAL log_bin_compress = ON, GLOBAL log_bin_compress_min_len = 10');
+      const archive = await begin();
+      const backup = { data: source.run(subject.commands.save), locations: 'datadir\t@/data' };
+      source.ask(statement);
+      await archive.save();
+      const copy = await Server.create(subject);
+      onTestFinished(() => copy.remove());
+      backup.data.write(copy.folder, backup.data.indexOf(source.folder));
+      copy.load(backup);
+      expect((await archive.replay(copy, backup)).doubts).toEqual(expected);
     });
 
     it('is refused while the server logs statements', async () => {

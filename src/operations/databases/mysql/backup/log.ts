@@ -32,6 +32,8 @@ const FIRST_EVENT = 4;
 const WORK = '/perdure-restore/mysql';
 const UNORDERED =
   'the timestamps in the binary log go backwards near --at, as after SET timestamp or a very slow statement, so recovery may have stopped too early or too late';
+const rerun = (statement: string): string =>
+  `the binary log has only the text of "${statement}", so the replay may have computed other values than the source. A backup taken after that statement has the right ones`;
 
 const placeOf = (cursor: string): Place => JSON.parse(cursor);
 const keyOf = ({ file, offset }: Coordinates): string => `${file}:${offset}`;
@@ -119,8 +121,8 @@ async function replay(flavor: Flavor, access: ReplayAccess): Promise<Replayed> {
     relayed = yield* relayLog({ pieces: access.pieces, restored, archived, last, at });
   }
   await access.feed(shell([`cat >${WORK}/archived`]), content());
-  const { count, isUnordered } = relayed;
-  const doubts = isUnordered ? [UNORDERED] : [];
+  const { count, isUnordered, doubtful } = relayed;
+  const doubts = [...(isUnordered ? [UNORDERED] : []), ...(doubtful === undefined ? [] : [rerun(doubtful)])];
   if (count === 0) return { until: at, doubts };
   const result = await access.text(onFiles(flavor, 'replay', replayScript));
   const applied = sizeOf(subtract(parseGtids(valueIn(result, 'perdure-logged')), logged));

@@ -13,6 +13,7 @@ import {
   setOf,
   type Transaction,
 } from './events.ts';
+import { doubtfulStatement } from './statements.ts';
 
 const MAGIC = Buffer.from('fe62696e', 'hex');
 /**
@@ -47,6 +48,8 @@ export interface Relayed {
    * precede `at`.
    */
   readonly isUnordered: boolean;
+  /** The first replayed statement that may give other data than it gave on the source. */
+  readonly doubtful: string | undefined;
 }
 
 function sealed(bytes: Buffer, hasChecksum: boolean): Buffer {
@@ -97,6 +100,7 @@ export async function* relayLog({ pieces, restored, archived, last, at }: Replay
   let [latest, isUnordered] = [0, false];
   const goesBack = ({ microseconds }: Transaction): boolean => microseconds < latest - USUAL_DISORDER_MICROSECONDS;
   let format: LogEvent | undefined;
+  let doubtful: string | undefined;
   yield MAGIC;
   // Keep reading even after `at` is reached, because a piece's checksum is verified only at the end of the piece.
   for (const piece of pieces)
@@ -127,10 +131,12 @@ export async function* relayLog({ pieces, restored, archived, last, at }: Replay
         applied = union(applied, setOf(begins));
         renumber(event, last, ++count);
       }
-      if (isWanted) yield sealed(bytes, hasChecksum);
+      if (!isWanted) continue;
+      doubtful ??= doubtfulStatement(event);
+      yield sealed(bytes, hasChecksum);
     }
   const missing = subtract(archived, applied);
   if (!isReached && missing.size > 0) throw new Error(`it lacks the transactions ${formatGtidSet(missing)}`);
   if (format !== undefined) yield rotation('perdure.000002', format);
-  return { count: Number(count), isUnordered };
+  return { count: Number(count), isUnordered, doubtful };
 }
