@@ -132,16 +132,18 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
     expect(backups).toMatchObject([{ logUntil: first.status.holdsUntil, logBrokenAt: expect.any(String) }]);
   });
 
-  it('recovers a database, with its last commit, to a time just before it was dropped', async () => {
+  it('recovers a database, with its last commit and a marker file, to a time just before it was dropped', async () => {
     const store = join(home, 'dropped');
     await sql('create database doomed');
+    await cluster.kube.ok(['exec', 'pg-0', '--', 'touch', '/data/.seeded']);
     const { status } = await backUp(cluster.kube, 'sts/pg', store);
     const psql = ['exec', 'pg-0', '--', 'psql', '-XAtq', '-U', 'postgres', 'doomed', '-c'];
     await expect.poll(Date.now, { timeout: 60_000 }).toBeGreaterThan(Date.parse(status.endedAt));
     const at = (await cluster.kube.ok([...psql, 'create table last as select 1', '-c', 'select now()'])).trim();
     await sql('drop database doomed');
     await backUp(cluster.kube, 'sts/pg', store, '--log');
-    expect(await test(join(store, 'pg'), '--at', at, '--database', 'doomed', '--query', 'table last')).toMatchObject({
+    const query = "select true from last, pg_stat_file('/data/.seeded')";
+    expect(await test(join(store, 'pg'), '--at', at, '--database', 'doomed', '--query', query)).toMatchObject({
       verified: true,
     });
   });

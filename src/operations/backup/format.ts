@@ -186,6 +186,8 @@ export interface Inventory {
   readonly notSaved: readonly Omission[];
   /** The paths at which the database keeps the saved data. Absent if its profile does not report them. */
   readonly locations?: readonly Location[];
+  /** The paths of the files in which start scripts record that they have set the database up. */
+  readonly markers?: readonly string[];
   /** The size of the largest claim that any member had, keyed by volumeClaimTemplate. */
   readonly claimSizes?: Readonly<Record<string, string>>;
   /** The UIDs of all the workload's claims, keyed by claim name. Absent in backups of earlier releases. */

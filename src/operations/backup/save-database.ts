@@ -6,6 +6,7 @@ import { containerFor } from '../members/index.ts';
 import { type Backup, type BackupStatus, type Contents, type StoredFile, weakest } from './format.ts';
 import { beginSpan } from './log-base.ts';
 import { holdsDatabase, inventoryOf, unrestorable } from './proof/inventory.ts';
+import { findMarkers } from './proof/markers.ts';
 import { recordContents } from './proof/record-contents.ts';
 import { type Survey, surveyOf } from './proof/survey.ts';
 import { type Volume, volumesOf } from './proof/volumes.ts';
@@ -147,6 +148,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, given, leader.pods, order);
   const source = await surveySource(context, given, order.name);
   const { container, survey } = source;
+  const markers = survey === null ? [] : await findMarkers(source.member, survey);
   const finishContents = await recordContents(context, source, survey, options);
   const destination = await destinationFor(source, order);
   return writeBackup(context, destination, name, async (write, ahead) => {
@@ -171,7 +173,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
       ...(log && { log }),
       ...{ ...written, ...files, contents, ...(volumes.length > 0 && { volumes }) },
       inventory: {
-        ...inventoryOf({ set, pod: leader.pod, container, survey, copied, manifests, ...read }),
+        ...inventoryOf({ set, pod: leader.pod, container, survey, markers, copied, manifests, ...read }),
         claimSizes,
         claimUids,
       },

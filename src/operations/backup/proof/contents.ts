@@ -89,7 +89,7 @@ export function compareCounts(expected: readonly Counted[], restored: readonly C
 
 /**
  * Compares the checksums of the source and the restored database, once their counts have matched. A difference fails
- * the check. With `hasClients`, the result is `unknown` instead, because clients may have changed the restored data.
+ * the check. With `hasClients`, the restore is only not verified, because clients may have changed the restored data.
  */
 function compareValues(recorded: Contents, restored: readonly Counted[], counts: string, hasClients: boolean): Outcome {
   const { objects = [], objectCount = objects.length } = recorded;
@@ -105,7 +105,7 @@ function compareValues(recorded: Contents, restored: readonly Counted[], counts:
     const names = differing.map(({ name }) => name);
     const detail = `values differ from the source's in ${listed(names, 5)}`;
     return hasClients
-      ? { result: 'unknown', detail: `${detail}; clients may have changed them` }
+      ? { result: 'unknown', incomplete: true, detail: `${detail}. Unless clients changed them, a start script did` }
       : { result: 'failed', detail };
   }
   if (comparable.length === 0) return { result: 'passed', compared: 'counted', detail: `counted ${counts}` };

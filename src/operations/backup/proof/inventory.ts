@@ -21,6 +21,8 @@ interface Source {
    * reason why some were not.
    */
   readonly copied?: ReadonlyMap<string, string | null>;
+  /** The marker files that a restore recreates. */
+  readonly markers?: readonly string[];
   readonly withSecrets: boolean;
   readonly manifests: readonly KubeObject[];
   /** Resources that the user is not allowed to read. */
@@ -49,7 +51,7 @@ function describe(set: StatefulSet, volume: Volume): string {
 }
 
 /** Describes the data of one volume that the backup lacks, or returns null if nothing is missing. */
-function missingOf({ pod, container, survey, copied }: Source, { name }: Volume): string | null {
+function missingOf({ pod, container, survey, copied, markers }: Source, { name }: Volume): string | null {
   if (copied?.has(name)) return copied.get(name) ?? null;
   if (pod === undefined || container === undefined) return 'only PersistentVolumeClaims are copied';
   const mountsIn = (each: Container) => (each.volumeMounts ?? []).filter((mount) => mount.name === name);
@@ -64,7 +66,7 @@ function missingOf({ pod, container, survey, copied }: Source, { name }: Volume)
   if (survey === null) return `unknown: the profile has no survey to say how much of ${paths} it saves`;
   if (!survey.data.some(({ volume }) => volume === name))
     return `${paths} ${mounts.length > 1 ? 'are' : 'is'} not part of the database's backup`;
-  const others = survey.others.filter(({ volume }) => volume === name).map(({ path }) => path);
+  const others = survey.others.flatMap(({ volume, path }) => (volume === name && !markers?.includes(path) ? path : []));
   if (others.length > 0) return `only the database's files are saved, not ${listed(others, 8)}`;
   const isPartial = mounts.every(({ subPath, subPathExpr }) => subPath || subPathExpr);
   return isPartial ? "only the database's files are saved, nothing outside its subPath" : null;
@@ -84,7 +86,7 @@ export const holdsDatabase = (container: Container, survey: Survey | null, { nam
  * data of the database that its native backup leaves out.
  */
 export function inventoryOf(source: Source): Inventory {
-  const { set, pod, survey, manifests, unread } = source;
+  const { set, pod, survey, manifests, unread, markers = [] } = source;
   const saved: string[] = [];
   const notSaved: Omission[] = [];
   const account = (name: string, reason: string | null): unknown =>
@@ -117,5 +119,6 @@ export function inventoryOf(source: Source): Inventory {
     notSaved:
       more <= 0 ? notSaved : [...notSaved.slice(0, MAX_OMISSIONS), { name: `${more} more`, reason: 'not listed' }],
     ...(survey && { locations: survey.data.map(({ name, path, volume = '' }) => ({ role: name, path, volume })) }),
+    ...(markers.length > 0 && { markers }),
   };
 }

@@ -83,6 +83,12 @@ it.for([
   expect([evidence, verifies(evidence)]).toEqual(expected);
 });
 
+it('does not verify a restore whose values changed after they were loaded', () => {
+  const loaded = { name: 'table-checksums', proves: 'contents', result: 'passed', compared: 'values' };
+  const running = compareContents(contentsOf(counts('t 2 2 exact x')), [], counts('t 2 2 exact y'), true);
+  expect(evidenceOf([loaded, { name: 'contents', proves: 'contents', ...running }], false)).toBe('none');
+});
+
 describe('the inventory', () => {
   const data = { name: 'data', path: '/data/pg', volume: 'data' };
   const survey = { data: [data], uses: [], others: [], missing: [] };

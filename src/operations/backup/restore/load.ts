@@ -13,6 +13,7 @@ import { claimIn } from '../pods/claims.ts';
 import { arePlacedJointly } from '../pods/spread.ts';
 import { untilGone, untilPod } from '../pods/wait.ts';
 import { compareContents, countedIn } from '../proof/contents.ts';
+import { createMarkers } from '../proof/markers.ts';
 import { contentOf } from '../stored-log.ts';
 import { type Member, memberOf, rowsOf } from '../transfer/member.ts';
 import { withProgress } from '../transfer/progress.ts';
@@ -126,6 +127,7 @@ export async function loadData(run: DatabaseRun, members = membersOf(run)): Prom
   }
   const input = await inputFor(context, loader, stored, file).catch(failed);
   await loader.run(commands.load, values, input).catch(failed);
+  await createMarkers(loader, stored.backup.status.inventory?.markers ?? []).catch(failed);
 }
 
 /** Returns a copy of the run for each member that is loaded. */
