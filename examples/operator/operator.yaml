@@ -34,6 +34,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
+  # To avoid a switchover to a cordoned node.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get]
   # Services by role, which a policy owns.
   - apiGroups: [""]
     resources: [services]

@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import { STATEFUL_SETS } from '../../src/client/resources.ts';
+import { NODES, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { refusalReason } from '../../src/operations/policy/index.ts';
 import { DataWorld } from '../rig/simulated/data-world.ts';
 
@@ -191,4 +191,50 @@ it('keeps the gates when a template changes on the way, or somebody takes the pa
   await db.setImage(3);
   await db.settled(3);
   expect(db.mostAway).toBe(1);
+});
+
+/** Starts a database whose switchovers end only when the test changes `db.leader`. */
+async function startWithSlowSwitchover(options = {}): Promise<void> {
+  db = await DataWorld.start({ guard: true, ...options });
+  db.addHandOver();
+  db.handOver = async ({ to }) => db.moves.push(to);
+}
+
+it.each([
+  ['db-0', 'db-1'],
+  ['db-1', 'db-0'],
+])('grants either a switchover or a permit if %s and %s are evicted together', async (...names) => {
+  await startWithSlowSwitchover();
+  const refusals = await db.settle(() => Promise.all(names.map((name) => refusal(db.evict(name)))));
+  await db.pass(1000);
+  expect(db.moves.length + refusals.filter((each) => each === null).length).toBe(1);
+});
+
+it('holds all followers and the rollout until a switchover has ended, and requests it once', async () => {
+  await startWithSlowSwitchover();
+  for (const name of ['db-0', 'db-1', 'db-2', 'db-0'])
+    expect(await refusal(db.evict(name))).toEqual({ code: 429, reason: 'SwitchoverPending' });
+  await db.setImage(2);
+  await db.pass(30_000);
+  expect([db.moves, db.order]).toEqual([['db-1'], []]);
+  db.leader = 'db-1';
+  await db.pass(15_000);
+  expect(db.order[0]).toBe('db-2');
+});
+
+it('stops waiting for a switchover that never happens', async () => {
+  await startWithSlowSwitchover();
+  await refusal(db.evict('db-0'));
+  await db.pass(61_000);
+  expect(await refusal(db.evict('db-1'))).toBeNull();
+});
+
+it('does not switch over to a cordoned node if there is another follower', async () => {
+  await startWithSlowSwitchover({ replicas: 4 });
+  const nodeOf = async (name: string): Promise<string> => (await db.pod(name)).spec.nodeName;
+  const cordoned = await nodeOf('db-1');
+  await db.settle(db.world.client.patch(NODES, cordoned, 'merge', { spec: { unschedulable: true } }));
+  await refusal(db.evict('db-0'));
+  await db.pass(1000);
+  expect(await nodeOf(db.moves[0]!)).not.toBe(cordoned);
 });

@@ -28,6 +28,10 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
+  # To avoid a switchover to a cordoned node.
+  - apiGroups: [""]
+    resources: [nodes]
+    verbs: [get]
   # The role Services that a policy owns.
   - apiGroups: [""]
     resources: [services]

@@ -5,7 +5,8 @@ import { objectionToStop } from '../members/verdicts.ts';
 import { preparationOf } from '../policy/actions.ts';
 import { databaseGate, withoutProfile } from '../policy/data-gates.ts';
 import type { Switchover } from '../policy/decision.ts';
-import { canSwitchOver, switchoverTo } from '../policy/gates.ts';
+import { canSwitchOver, choosesLeader, switchoverTo } from '../policy/gates.ts';
+import { PolicyReader } from '../policy/reader.ts';
 import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../policy/snapshot.ts';
 import {
@@ -94,8 +95,8 @@ function choose(snapshot: PolicySnapshot, to: string | undefined): Choice | null
   return { leader, request: { ...request, ...(wanted && { exact: true }) } };
 }
 
-const choosesLeader = ({ profile }: PolicySnapshot): boolean =>
-  /\{(candidate|id)\}/.test(JSON.stringify(profile?.handOver ?? ''));
+const withCordons = ({ context }: Run, { snapshot }: View): Promise<PolicySnapshot> =>
+  new PolicyReader(context).withCordons(snapshot);
 
 async function stepDown(run: Run, { snapshot }: View, { name: member, pod }: Member): Promise<void> {
   const action = preparationOf(pod!, undefined, snapshot);
@@ -106,7 +107,7 @@ async function stepDown(run: Run, { snapshot }: View, { name: member, pod }: Mem
 
 async function switchOver(run: Run, from: string, to: string | undefined, outcome: Outcome): Promise<void> {
   const view = await rereadIfUnhealthy(run, await look(run));
-  const choice = choose(view.snapshot, to);
+  const choice = choose(await withCordons(run, view), to);
   if (choice?.leader.name !== from) refuse(`${from} has lost the lead in the meantime`);
   const { leader, request } = choice;
   await run.journal.save({

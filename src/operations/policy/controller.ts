@@ -221,7 +221,8 @@ export class DataPolicies {
       await this.#executor.record(found);
       return 1;
     }
-    const decision = decide(snapshot);
+    const draft = decide(snapshot);
+    const decision = draft.switchover === undefined ? draft : decide(await this.#reader.withCordons(snapshot));
     const decided = withServices(statusAfter(snapshot, decision), problems, snapshot);
     const status = withWebhooks(decided, this.#missingWebhooks, snapshot.now);
     await this.#executor.carryOut(

@@ -18,6 +18,7 @@ import {
   overrideCommand,
   permitFor,
   switchingOver,
+  switchoverRequested,
 } from './decision.ts';
 import { firstAhead, lowestSafePartition, outdatedOf } from './fence.ts';
 import { forget } from './forget.ts';
@@ -27,6 +28,7 @@ import { about, progress, queued } from './reasons.ts';
 import { scaleDown } from './scale-down.ts';
 import { governedSets, hasWork, isStopped } from './sets.ts';
 import { getsNewTemplate, isObserved, type ObjectSnapshot, type PolicySnapshot, whyUnavailable } from './snapshot.ts';
+import { pendingSwitchover } from './switchovers.ts';
 
 const USUAL_RECOVERY_MS = 5 * 60_000;
 
@@ -135,6 +137,9 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
   const ahead = firstAhead(facts);
   if (ahead >= 0 && !getsNewTemplate(ahead, facts))
     return { ...busy, phase: 'Updating', why: ofSet(progress.RolloutResumed({})), partition: ahead, requeueMs: 1 };
+  const switchover = pendingSwitchover(snapshot);
+  if (switchover !== undefined && permit === undefined && snapshot.override === undefined && hasWork(facts))
+    return { ...busy, phase: 'Updating', why: switchoverRequested(switchover) };
   const scaling = forget(snapshot, busy) ?? scaleDown(snapshot, state, busy);
   if (scaling !== null) return scaling;
   const outdated = outdatedOf(facts);

@@ -13,10 +13,7 @@ import { ROLE_LABEL, roleChanges } from './roles.ts';
 import { governedSets, waitingPartition } from './sets.ts';
 import { isObserved, leadersOf, type PolicySnapshot } from './snapshot.ts';
 import { storeAction, storeDecision, storeEvent } from './store.ts';
-
-/** How long to wait for a new leader after a switchover request. The shorter timeout applies if the request failed. */
-const SWITCHOVER_TIMEOUT_MS = 60_000;
-const REFUSED_SWITCHOVER_TIMEOUT_MS = 15_000;
+import { FAILED_SWITCHOVER_TIMEOUT_MS, SWITCHOVER_TIMEOUT_MS } from './switchovers.ts';
 
 /** A policy with its StatefulSets and pods. If the members were queried, the snapshot also has their answers. */
 export interface Observation extends PolicyTarget {
@@ -132,7 +129,7 @@ export class Executor {
     const { clock, observe, isStopped } = this.#options;
     const { facts, spec } = before.snapshot;
     const error = await this.#database.requestSwitchover(before, switchover);
-    const end = clock.monotonic() + (error === undefined ? SWITCHOVER_TIMEOUT_MS : REFUSED_SWITCHOVER_TIMEOUT_MS);
+    const end = clock.monotonic() + (error === undefined ? SWITCHOVER_TIMEOUT_MS : FAILED_SWITCHOVER_TIMEOUT_MS);
     while (clock.monotonic() < end) {
       const target = isStopped() ? null : await this.#reader.find(facts.namespace, facts.name);
       if (target === null) return;

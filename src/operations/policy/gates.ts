@@ -1,4 +1,4 @@
-import { isReady } from '../base/facts/pod-facts.ts';
+import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
@@ -15,7 +15,7 @@ import { outdatedOf } from './fence.ts';
 import { formatBarrier } from './format-barrier.ts';
 import { gate, health, progress, unlessDowntimeAllowed } from './reasons.ts';
 import { lossIfLeader, lossOnRestart } from './restart-loss.ts';
-import { allMembers } from './sets.ts';
+import { allMembers, governedSets } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from './snapshot.ts';
 import { lossByTemplate } from './template-loss.ts';
 import { stopGate } from './verdict-gates.ts';
@@ -150,24 +150,42 @@ function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
   );
 }
 
-/** A switchover to the first candidate that could take over at once. */
+/** Whether the profile's switchover names the new leader. Otherwise the database chooses, as Redis Sentinel does. */
+export const choosesLeader = ({ profile }: PolicySnapshot): boolean =>
+  /\{(candidate|id)\}/.test(JSON.stringify(profile?.handOver ?? ''));
+
+/** Whether a member is shutting down, but could still be promoted. */
+const isAnyStopping = (snapshot: PolicySnapshot): boolean =>
+  [...allMembers(snapshot).map(({ pod }) => pod), ...governedSets(snapshot).flatMap(({ condemned }) => condemned)].some(
+    (pod) => pod !== null && isTerminating(pod) && reportOf(pod.metadata.name ?? '', snapshot)?.role === 'follower',
+  );
+
+/**
+ * A switchover to the first candidate that could take over at once. Candidates on cordoned nodes come last, because a
+ * drain is likely to evict them next.
+ */
 export function switchoverTo(
   from: string,
   candidates: readonly Member[],
   snapshot: PolicySnapshot,
 ): Switchover | undefined {
-  const { data, spec } = snapshot;
+  const { data, spec, cordoned = [] } = snapshot;
+  const isStopping = isAnyStopping(snapshot);
+  if (isStopping && !choosesLeader(snapshot)) return undefined;
+  const rank = ({ pod }: Member): number => Number(cordoned.includes(pod?.spec.nodeName ?? ''));
   const { term = null } = reportOf(from, snapshot) ?? {};
   const couldLead = (report: MemberFacts): boolean => {
     const applied = data === null || whyBroken(report, data) !== null ? null : lagsOf(report, data).applied;
     return report.role === 'follower' && (report.term ?? term) === term && applied !== null && applied <= spec.maxLag;
   };
   const to = candidates
+    .toSorted((a, b) => rank(a) - rank(b))
     .flatMap((member) => (whyUnavailable(member, snapshot) === null ? (reportOf(member.name, snapshot) ?? []) : []))
     .find(couldLead);
   if (to === undefined) return undefined;
   const mayChooseBadly =
-    snapshot.profile?.handOver?.otherwise && data?.members.some((each) => each.name !== from && !couldLead(each));
+    snapshot.profile?.handOver?.otherwise &&
+    (isStopping || data?.members.some((each) => each.name !== from && !couldLead(each)));
   return { from, to: to.name, ...(to.id == null ? {} : { id: to.id }), ...(mayChooseBadly && { exact: true }) };
 }
 

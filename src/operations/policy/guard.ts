@@ -8,17 +8,18 @@ import { actionEvent } from './action-state.ts';
 import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
 import { approvalOf } from './approval.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
-import { type Switchover, switchoverFailed, switchoverRequested } from './decision.ts';
+import { type Switchover, switchoverFailed } from './decision.ts';
 import { indexBySet } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
-import { about, gate, progress, type Statement } from './reasons.ts';
+import { about, gate, progress } from './reasons.ts';
 import { Refusal } from './refusal.ts';
 import { whyChangeRejected } from './replace.ts';
 import { SlowQueries } from './slow-queries.ts';
 import type { PolicySnapshot } from './snapshot.ts';
 import { withAnswers, withEvents, withPhase } from './status.ts';
 import { judgeStop, judgeWithoutQuery, type StopRequest, type Verdict } from './stop.ts';
-import { storeEvent, storeStatus } from './store.ts';
+import { storeEvent, storeStatus, storeSwitchover } from './store.ts';
+import { lastLeaderEvent } from './switchovers.ts';
 
 /** An API write that is under admission review. */
 export interface GuardedWrite {
@@ -61,8 +62,6 @@ export class Guard {
   readonly #database: DatabaseClient;
   readonly #slow: SlowQueries;
   readonly #policiesOf: ((set: string) => readonly DataPolicy[]) | undefined;
-  /** StatefulSets with a switchover request in flight, so that a client's retry does not send a second request. */
-  readonly #switching = new Set<string>();
 
   constructor(options: GuardOptions) {
     this.#options = options;
@@ -100,11 +99,14 @@ export class Guard {
   async #queried(found: PolicyTarget): Promise<PolicySnapshot> {
     const { policy, set, pods, snapshot } = found;
     const { action } = snapshot.status;
+    const leaderEvent = lastLeaderEvent(snapshot.status);
     const state = [
       policy.metadata.generation,
       set.metadata.generation,
       action?.name,
       action?.done,
+      leaderEvent?.reason,
+      leaderEvent?.time,
       ...pods.map(stateOf),
     ];
     const data = await this.#slow.ask(keyOf(set), state.join(), () => this.#database.query(found));
@@ -128,6 +130,7 @@ export class Guard {
         const queried = await this.#queried(found);
         snapshot = queried;
         verdict = judgeStop(pod, queried, request);
+        if (verdict.kind === 'switchover') verdict = judgeStop(pod, await this.#reader.withCordons(queried), request);
         if (await this.#reader.hasChanged(found, metadata.name)) {
           if (attempt < MAX_TRIES) continue;
           verdict = { kind: 'refused', why: gate.ChangingTooFast({}) };
@@ -135,6 +138,7 @@ export class Guard {
       }
       try {
         if (verdict.kind === 'prepare' && !write.dryRun) await this.#prepare(found, verdict.action);
+        if (verdict.kind === 'switchover' && !write.dryRun) await this.#switchOver(found, verdict.switchover);
         if (verdict.kind !== 'allowed') throw this.#refuseStop(write, { ...found, snapshot }, verdict);
         if (write.dryRun || (verdict.permit === undefined && verdict.overrideUsed !== true)) return;
         await this.#grant({ ...found, snapshot }, verdict, write);
@@ -205,22 +209,20 @@ export class Guard {
       );
     }
     const { from, to } = verdict.switchover;
-    if (!write.dryRun) this.#switchOver(found, verdict.switchover);
     return new Refusal(write, gate.SwitchoverPending({ from, to }), found.snapshot);
   }
 
-  #switchOver(found: PolicyTarget, switchover: Switchover): void {
+  /** Stores a switchover, and then requests it without waiting for the result. */
+  async #switchOver(found: PolicyTarget, switchover: Switchover): Promise<void> {
     const { client, clock, onError } = this.#options;
-    const key = keyOf(found.set);
-    if (this.#switching.has(key)) return;
-    this.#switching.add(key);
-    const record = (event: Statement): Promise<void> =>
-      storeEvent(client, found.policy, event, clock.now()).catch((error: unknown) => onError?.(key, error));
-    // Record the switchover before requesting it, so that the new leader is not taken for the result of a failover.
-    void record(switchoverRequested(switchover))
-      .then(() => this.#database.requestSwitchover(found, switchover))
-      .then((error) => (error === undefined ? undefined : record(switchoverFailed(switchover, error))))
-      .finally(() => this.#switching.delete(key));
+    await storeSwitchover(client, found.policy, switchover, clock.now());
+    void this.#database
+      .requestSwitchover(found, switchover)
+      .then(async (error) => {
+        if (error !== undefined)
+          await storeEvent(client, found.policy, switchoverFailed(switchover, error), clock.now());
+      })
+      .catch((error: unknown) => onError?.(keyOf(found.set), error));
   }
 
   async #judgeChange(write: GuardedWrite): Promise<void> {

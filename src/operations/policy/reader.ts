@@ -1,7 +1,7 @@
 import type { Clock } from '../../base/clock.ts';
 import { deepEqual } from '../../base/json.ts';
 import type { Client } from '../../client/client.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../client/resources.ts';
+import { NODES, PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isStatus } from '../../schema/status.ts';
@@ -23,7 +23,7 @@ import { type DataProfile, discoverPartners, profileFor, profilesIn } from '../m
 import { installationLabels } from '../members/partners.ts';
 import { readVerifiedUntil } from './backup-gate.ts';
 import { gate } from './reasons.ts';
-import { activeSet, governedSets } from './sets.ts';
+import { activeSet, allMembers, governedSets } from './sets.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
 
 export interface ReaderOptions {
@@ -137,6 +137,13 @@ export class PolicyReader {
     );
     const [why] = (await Promise.all(risks)).flat();
     return why === undefined ? target : { ...target, snapshot: { ...target.snapshot, claimsAtRisk: { [name]: why } } };
+  }
+
+  /** Adds the members' cordoned nodes to a snapshot. A node that cannot be read is omitted, because this only ranks. */
+  async withCordons<Snapshot extends ObjectSnapshot>(snapshot: Snapshot): Promise<Snapshot> {
+    const names = [...new Set(allMembers(snapshot).flatMap(({ pod }) => pod?.spec.nodeName ?? []))];
+    const nodes = await Promise.all(names.map((name) => this.#options.client.get(NODES, name).catch(() => null)));
+    return { ...snapshot, cordoned: names.filter((_, index) => nodes[index]?.spec?.unschedulable === true) };
   }
 
   async #podsOf(sets: readonly StatefulSet[]): Promise<readonly Pod[]> {

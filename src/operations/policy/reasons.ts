@@ -78,8 +78,10 @@ export const gate = reasons({
     `it is still the leader after ${counted(p.attempts, 'switchover request')}. Make ${p.candidate} the leader`,
   NoSwitchoverCandidate: (p: { candidates: readonly string[] }) =>
     `it is the leader, and no follower is ready to take over: ${listed(p.candidates)} must first apply the received log`,
-  SwitchoverPending: (p: Switchover) =>
-    `it is the leader; a switchover to ${p.to} has been requested. Try again in a few seconds`,
+  SwitchoverPending: (p: Switchover & { isFollower?: boolean }) =>
+    p.isFollower
+      ? `a switchover from ${p.from} is in progress, and may promote it. Try again in a few seconds`
+      : `it is the leader; a switchover to ${p.to} has been requested. Try again in a few seconds`,
   LeaderCannotLeave: (p: { candidate: string }) => `it is the leader. Make ${p.candidate} the leader first`,
   ImageOlderThanData: (p: Formats) =>
     `${hasFormat(p)}, and ${p.image} is older than every image observed with that format. ${FORMAT_FIX}`,

@@ -33,6 +33,8 @@ export interface ObjectSnapshot {
    * evicted, updated or removed are checked.
    */
   readonly claimsAtRisk?: Readonly<Record<string, Reason>>;
+  /** The members' nodes that are known to be cordoned. They are read only to choose the target of a switchover. */
+  readonly cordoned?: readonly string[];
   /** Milliseconds since the epoch. */
   readonly now: number;
 }

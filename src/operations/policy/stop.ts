@@ -26,6 +26,7 @@ import {
   whyUnavailable,
   whyUnhealthy,
 } from './snapshot.ts';
+import { pendingSwitchover } from './switchovers.ts';
 import { isDown, isPrepared, stopGate } from './verdict-gates.ts';
 
 /** A request to evict or delete a member's pod. */
@@ -194,6 +195,9 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
   const { data, facts, spec } = snapshot;
   const [barrier] = replacementImages(pod, snapshot).flatMap((image) => formatBarrier([name], snapshot, image) ?? []);
   if (barrier !== undefined) return refused(barrier);
+  const pending = pendingSwitchover(snapshot);
+  if (pending !== undefined && pending.from !== name && (responds(report) || !isBroken(pod, snapshot)))
+    return refused(gate.SwitchoverPending({ from: pending.from, to: pending.to, isFollower: true }));
   if (isBroken(pod, snapshot)) return verdictOf(unreadyGate(pod, snapshot), pod, snapshot);
   if (request.force) {
     if (responds(report)) return refused(gate.StillResponding({}));
@@ -230,7 +234,11 @@ export function judgeStop(pod: Pod, snapshot: PolicySnapshot, request: StopReque
  */
 function verdictOf(closed: GateResult, pod: Pod, snapshot: PolicySnapshot): Verdict {
   if (closed === null) return allow(pod, snapshot);
-  return isSwitchover(closed) ? { kind: 'switchover', switchover: closed } : refused(closed);
+  if (!isSwitchover(closed)) return refused(closed);
+  const pending = pendingSwitchover(snapshot);
+  return pending === undefined || pending.hasFailed
+    ? { kind: 'switchover', switchover: closed }
+    : refused(gate.SwitchoverPending({ from: pending.from, to: pending.to }));
 }
 
 /**

@@ -9,6 +9,7 @@ import {
   OVERRIDE_ANNOTATION,
   type PolicyStatus,
 } from '../base/data-policy.ts';
+import { type Switchover, switchoverRequested } from './decision.ts';
 import { progress, type Statement } from './reasons.ts';
 import { withEvents } from './status.ts';
 
@@ -90,6 +91,18 @@ export async function storeAction(
       if (!isStatus(error, 'Conflict') || attempt === MAX_TRIES) throw error;
     }
   }
+}
+
+/** Stores a switchover before it is requested. Rejects with a Conflict if the policy has changed since it was read. */
+export function storeSwitchover(
+  client: Client,
+  policy: DataPolicy,
+  switchover: Switchover,
+  now: number,
+): Promise<void> {
+  const { status = {} } = policy;
+  const timeline = withEvents(status, [switchoverRequested(switchover)], now);
+  return storeStatus(client, policy, { ...status, timeline }, false);
 }
 
 /** Appends to the current timeline of a policy, unless the entry repeats the last one. */

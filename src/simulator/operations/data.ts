@@ -155,6 +155,22 @@ const stopMember: OperationDefinition = {
   },
 };
 
+/** `kubectl drain` requests all of a node's evictions at once. */
+const evictTogether: OperationDefinition = {
+  name: 'evict-members',
+  title: "evicts the database's leader and another member at the same moment",
+  weight: 10,
+  draw(random, world) {
+    const [leader = null, other] = [world.database?.leader, anyMember(random, world)];
+    return leader === null || other === null || other === leader ? null : { members: [leader, other] };
+  },
+  async perform(world, { members }) {
+    await Promise.all(
+      (members as readonly string[]).map((member) => stopMember.perform(world, { member, how: 'evict' })),
+    );
+  },
+};
+
 const letGo: OperationDefinition = {
   name: 'let-member-go',
   title: 'overrides the policy once for a member, regardless of its data',
@@ -189,6 +205,7 @@ export const DATA_OPERATIONS: readonly OperationDefinition[] = [
   memberLags,
   moveLeader,
   stopMember,
+  evictTogether,
   letGo,
   pausePolicy,
 ];
@@ -224,9 +241,12 @@ export async function repairDatabase(world: World): Promise<void> {
     if (!image.endsWith(`:${NEWEST}`)) await update(world, NEWEST).catch(() => undefined);
     const first = `${DATABASE}-0`;
     if (!dialect.handsOver && leader !== null && leader !== first) database.moveTo(first);
-    // Once the switchover limit is reached, only a user override can unblock the policy.
+    // Only a user override helps once the switchover limit is reached, or if a crashed member is to be scaled away.
     const { reason, subject } = world.history.now(`perdure.dev/datapolicies/${NAMESPACE}/${DATABASE}`)?.status ?? {};
-    if (reason === 'SwitchoverLimitReached') await letGo.perform(world, { member: subject }).catch(() => undefined);
+    const pod = world.history.now(`core/pods/${NAMESPACE}/${subject}`);
+    const isCrashed = reason === 'LeaveUnknown' && pod?.status.containerStatuses?.[0].state.waiting !== undefined;
+    if (reason === 'SwitchoverLimitReached' || isCrashed)
+      await letGo.perform(world, { member: subject }).catch(() => undefined);
     await new Promise<void>((resolve) => clock.setTimer(POLL_MS, resolve));
   }
 }

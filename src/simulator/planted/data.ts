@@ -59,6 +59,15 @@ export const DATA_BUGS: readonly PlantedBug[] = [
     note: 'needs a database that supports switchovers, and a follower that lags',
   },
   {
+    id: 'switchover-not-stored',
+    title: 'a switchover begins without being stored first',
+    file: policy('guard'),
+    search: 'await storeSwitchover(client, found.policy, switchover, clock.now());',
+    replace: '',
+    breaks: 'D4',
+    note: 'needs the leader and a follower to be evicted at the same moment',
+  },
+  {
     id: 'two-leader-labels',
     title: 'the new leader is labelled before the old one loses its label',
     file: policy('roles'),

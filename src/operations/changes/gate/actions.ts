@@ -3,11 +3,11 @@
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
 import { afterStep } from '../../policy/actions.ts';
-import { type Switchover, switchoverRequested } from '../../policy/decision.ts';
+import type { Switchover } from '../../policy/decision.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
-import { storeEvent } from '../../policy/store.ts';
 import type { Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';
+import { announceSwitchover } from './announce.ts';
 import { databaseOf, hasPolicy, look, type View } from './view.ts';
 
 const ELECTION_MS = 60_000;
@@ -29,10 +29,7 @@ export const untilSucceeded = (run: Run, from: string, error?: string): Promise<
   );
 
 export async function requestSwitchover(run: Run, view: View, switchover: Switchover): Promise<void> {
-  const { client, clock } = run.context;
-  // Record the switchover in the DataPolicy's timeline. Otherwise the policy would report the new leader as a failover.
-  if (hasPolicy(view))
-    await storeEvent(client, view.policy, switchoverRequested(switchover), clock.now()).catch(() => {});
+  if (hasPolicy(view)) await announceSwitchover(run, view, switchover);
   await untilSucceeded(run, switchover.from, await databaseOf(run).requestSwitchover(view, switchover));
 }
 

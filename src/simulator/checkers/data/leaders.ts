@@ -1,13 +1,15 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { CheckerDefinition } from '../checker.ts';
-import { JUDGED_WITHIN_MS } from './stops.ts';
+import { isReady } from '../facts.ts';
+import { JUDGED_WITHIN_MS, POLICY_KEY } from './stops.ts';
 
 const ROLE = 'perdure.dev/role';
 
 export const D4: CheckerDefinition = {
   id: 'D4',
-  title: 'a live leader is switched over only to a caught-up member; the policy never promotes after a failure',
-  create({ world, clock, evaluated, violated }) {
+  title:
+    'a live leader is switched over only to a caught-up member, and not while another is being stopped; the policy never promotes after a failure',
+  create({ world, clock, history, evaluated, violated }) {
     const { database } = world;
     if (!database) return {};
     return {
@@ -19,6 +21,10 @@ export const D4: CheckerDefinition = {
         if (behindMs > JUDGED_WITHIN_MS) violated(`${from} was asked to switch over to ${to}, which is lagging`);
         if (clock.monotonic() - (database.missedSinceMs ?? Number.POSITIVE_INFINITY) > JUDGED_WITHIN_MS)
           violated(`${to} was chosen for promotion after a failure`);
+        const { member = from, uid, reason } = history.now(POLICY_KEY)?.status?.permit ?? {};
+        const pod = history.now(`core/pods/default/${member}`);
+        if (member !== from && reason !== 'LetGo' && pod !== null && pod.metadata.uid === uid && isReady(pod))
+          violated(`${from} was asked to switch over while ${member} had the permit to stop`);
       },
     };
   },
