@@ -34,7 +34,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
-  # To avoid a switchover to a cordoned node.
+  # To recognize lost and cordoned nodes.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get]
@@ -200,6 +200,13 @@ webhooks:
         expression: request.operation != 'CREATE' || request.name.matches('-[0-9]+$')
       - name: of-a-set
         expression: request.operation != 'DELETE' || (has(oldObject.metadata.ownerReferences) && oldObject.metadata.ownerReferences.exists(o, o.kind == 'StatefulSet'))
+      # Kubernetes tries only once to delete the pods of a lost node.
+      - name: not-from-a-lost-node
+        expression: >-
+          request.operation != 'DELETE' || !has(oldObject.status.conditions)
+          || !(request.userInfo.username in ['system:serviceaccount:kube-system:node-controller', 'system:kube-controller-manager'])
+          || !oldObject.status.conditions.exists(c, c.status == 'True' && has(c.reason) && c.reason == 'DeletionByTaintManager')
+          || oldObject.status.conditions.exists(c, c.type == 'Ready' && c.status == 'True')
 ---
 # Keeps the partition of a StatefulSet with a DataPolicy when a chart sets its own, and marks a pending rollout in the status.
 apiVersion: admissionregistration.k8s.io/v1

@@ -238,3 +238,17 @@ it('does not switch over to a cordoned node if there is another follower', async
   await db.pass(1000);
   expect(await nodeOf(db.moves[0]!)).not.toBe(cordoned);
 });
+
+it.each([
+  ['is out of service', 'node.kubernetes.io/out-of-service', true],
+  ['still works', 'example.com/maintenance', false],
+])('handles a taint eviction from a node that %s', async (_, key, isDeleted) => {
+  db = await DataWorld.start({ guard: true });
+  for (const name of ['db-1', 'db-2']) db.dataOf(name).lag = 20;
+  const { spec } = await db.pod('db-0');
+  await db.settle(
+    db.world.client.patch(NODES, spec.nodeName, 'merge', { spec: { taints: [{ key, effect: 'NoExecute' }] } }),
+  );
+  await db.pass(10_000);
+  expect(db.order.includes('db-0')).toBe(isDeleted);
+});

@@ -28,7 +28,7 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [get, list, patch, delete]
-  # To avoid a switchover to a cordoned node.
+  # To recognize lost and cordoned nodes.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get]

@@ -1,4 +1,5 @@
 import type { KubeObject } from '../../schema/object.ts';
+import { TAINT_EVICTION } from '../policy/lost-node.ts';
 import { type Webhook, webhooksOf } from './configuration.ts';
 
 /**
@@ -29,6 +30,10 @@ const IS_CLEANUP = `request.userInfo.username in ${JSON.stringify(
     (name) => `system:serviceaccount:kube-system:${name}`,
   ),
 )} || (request.operation == 'DELETE' && has(oldObject.status.phase) && oldObject.status.phase in ['Failed', 'Succeeded'])`;
+/** The taint eviction controller's username, with and without `--use-service-account-credentials`. */
+const TAINT_EVICTORS = ['system:serviceaccount:kube-system:node-controller', 'system:kube-controller-manager'];
+/** Matches deletions because of a NoExecute taint, as on a lost node. Kubernetes does not retry them. */
+const IS_TAINT_EVICTION = `request.operation == 'DELETE' && request.userInfo.username in ${JSON.stringify(TAINT_EVICTORS)} && has(oldObject.status.conditions) && oldObject.status.conditions.exists(c, c.status == 'True' && has(c.reason) && c.reason == '${TAINT_EVICTION}')`;
 
 /**
  * Builds the CEL expression that matches the requests that must fail closed. `policies` has the `namespace/name` of
@@ -41,7 +46,7 @@ function isProtected(policies: readonly string[]): string {
     names.length <= MAX_LIST_LENGTH
       ? `(request.namespace + '/' + ${SET_NAME}) in ${names}`
       : `request.namespace in ${namespaces}`;
-  return `${hasPolicy} && !(${IS_CLEANUP})`;
+  return `${hasPolicy} && !(${IS_CLEANUP}) && !(${IS_TAINT_EVICTION})`;
 }
 
 /**

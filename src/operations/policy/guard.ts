@@ -4,11 +4,13 @@ import { controllerOf, keyOf, objectKey } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type ActionStatus, DATA_POLICIES, type DataPolicy, type PolicyStatus } from '../base/data-policy.ts';
+import type { Pod } from '../base/observed.ts';
 import { actionEvent } from './action-state.ts';
 import { type Amendment, amendSetUpdate, type SetUpdate } from './amend.ts';
 import { approvalOf } from './approval.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { type Switchover, switchoverFailed } from './decision.ts';
+import { isLost, isTaintEviction } from './lost-node.ts';
 import { indexBySet } from './policy-index.ts';
 import { PolicyReader, type PolicyTarget, stateOf } from './reader.ts';
 import { about, gate, progress } from './reasons.ts';
@@ -116,6 +118,8 @@ export class Guard {
   async #judgeStop(write: GuardedWrite, setName: string): Promise<void> {
     const { metadata } = write.object;
     const request: StopRequest = { byController: CONTROLLERS.test(write.user), force: write.force };
+    const given = write.object as unknown as Pod;
+    if (request.byController && isTaintEviction(given) && (await isLost(given, this.#options.client))) return;
     for (let attempt = 1; ; attempt++) {
       const target = await this.#reader.find(metadata.namespace ?? '', setName);
       const pod = target?.pods.find((each) => each.metadata.uid === metadata.uid);
