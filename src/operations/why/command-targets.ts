@@ -1,8 +1,8 @@
-import { ordinalIn } from '../base/facts/owner.ts';
+import { ordinalIn, setOf } from '../base/facts/owner.ts';
 import { claimsOf, isReady } from '../base/facts/pod-facts.ts';
 import { claimsOfMember, setFacts } from '../base/facts/set-facts.ts';
 import { podsOfWorkload, WORKLOAD_KINDS } from '../base/facts/workloads.ts';
-import type { PersistentVolumeClaim, Pod } from '../base/observed.ts';
+import type { PersistentVolumeClaim, Pod, StatefulSet } from '../base/observed.ts';
 import { type Subject, shortKind } from '../base/subject.ts';
 import type { World } from '../base/world.ts';
 
@@ -33,6 +33,11 @@ const RESTARTS_MEMBER = /^perdure (?:rebuild pod\/|move \S+ --member )(\S+).* -n
 /** Matches a `kubectl patch` body that starts a rollout, or lets a held rollout continue. */
 const ROLLS_OUT = /template"|\/template\/|partition|RollingUpdate|Recreate|paused/;
 
+const isSoleOwner = (
+  owner: Pod | StatefulSet,
+  { metadata: { ownerReferences = [] } }: PersistentVolumeClaim,
+): boolean => ownerReferences.length === 1 && ownerReferences[0]!.uid === owner.metadata.uid;
+
 function workloadTargets(workload: Subject, verb: string, rest: string, world: World): Targets {
   if (workload.kind === 'CronJob' || rest.includes('--cascade=orphan')) return {};
   const pods = podsOfWorkload(workload, world);
@@ -46,7 +51,12 @@ function workloadTargets(workload: Subject, verb: string, rest: string, world: W
   });
   if (verb === 'annotate')
     return rest.includes('stuck-rollout=') ? { replaced: pods.filter((pod) => !isReady(pod)) } : {};
-  if (verb === 'delete') return removing(pods, 'whenDeleted');
+  if (verb === 'delete') {
+    const targets = removing(pods, 'whenDeleted');
+    // A StatefulSet may also own claims that no pod uses, such as those of members that were scaled away.
+    const owned = set === undefined ? [] : world.observed.claims.filter((claim) => isSoleOwner(set, claim));
+    return { ...targets, claims: [...(targets.claims ?? []), ...owned] };
+  }
   if (verb !== 'scale' && (verb !== 'patch' || ROLLS_OUT.test(rest))) return { replaced: pods };
   const replicas = Number(/replicas(?:=|":)(\d+)/.exec(rest)?.[1]);
   if (Number.isNaN(replicas)) return {};
@@ -76,13 +86,32 @@ function commandTargets(command: string, world: World): Targets {
   return workloadKind === undefined ? {} : workloadTargets({ kind: workloadKind, namespace, name }, verb, rest, world);
 }
 
+/**
+ * The claims that are deleted once this pod is gone:
+ * - Those that are terminating, or whose only owner is the pod.
+ * - With `whenScaled: Delete`, those of all members that wait to be scaled away, because this pod may be what holds
+ *   the scale-down up.
+ */
+function claimsReleasedBy(pod: Pod, world: World): readonly PersistentVolumeClaim[] {
+  // Leave out generic ephemeral volumes, which `fateOfFiles` covers.
+  const named = (pod.spec.volumes ?? []).flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []);
+  const own = claimsOf(pod, world).filter(
+    (claim) =>
+      claim.metadata.deletionTimestamp || (named.includes(claim.metadata.name ?? '') && isSoleOwner(pod, claim)),
+  );
+  const set = setOf(pod, world);
+  if (set?.spec.persistentVolumeClaimRetentionPolicy?.whenScaled !== 'Delete') return own;
+  const facts = setFacts(set, world);
+  const leaving = facts.condemned.includes(pod) || !isReady(pod) ? facts.condemned : [];
+  return [...own, ...leaving.flatMap(({ metadata }) => claimsOfMember(facts, metadata.name ?? '', world))];
+}
+
 /** The pods and the bound claims that are affected when the commands of a fix are run. */
 export function targetsOf(commands: readonly string[], world: World) {
   const all = commands.map((command) => commandTargets(command, world));
   const pods = (list: 'replaced' | 'removed' | 'restarted'): Pod[] => all.flatMap((each) => each[list] ?? []);
   const deleted = [...new Set([...pods('replaced'), ...pods('removed')])];
-  // A terminating claim exists only as long as a pod uses it, so deleting the pod also deletes the claim.
-  const released = deleted.flatMap((pod) => claimsOf(pod, world)).filter(({ metadata }) => metadata.deletionTimestamp);
+  const released = deleted.flatMap((pod) => claimsReleasedBy(pod, world));
   const claims = new Set([...all.flatMap((each) => each.claims ?? []), ...released]);
   return {
     deletesPods: all.some(({ replaced, removed }) => (replaced ?? removed) !== undefined),

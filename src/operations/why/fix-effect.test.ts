@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { dataText, fix } from '../base/finding.ts';
 import type { Observed } from '../base/observed.ts';
-import { ago, changed, claim, container, healthy, NOW, pod, set, volume } from '../base/testing/objects.ts';
+import { ago, changed, claim, container, healthy, NOW, pod, set, unready, volume } from '../base/testing/objects.ts';
 import { reporting } from '../base/testing/reports.ts';
 import { World } from '../base/world.ts';
 import { explain } from './explain.ts';
@@ -111,4 +111,28 @@ it('names the peers that a discarded copy can empty, unless another member is kn
   expect(discard([])).toContain('web-1 and web-2');
   expect(discard(reporting(false, { role: 'leader' }, {}, {}).reports)).toContain('web-1 and web-2');
   expect(discard(reporting(false, {}, { role: 'leader' }, {}).reports)).not.toContain('web-2');
+});
+
+it.each([
+  ['kubectl -n shop delete pod web-2', 'loses'],
+  ['kubectl -n shop delete pod web-1', 'loses'],
+  ['kubectl -n shop rollout restart sts/web', 'loses'],
+  ['kubectl drain n2 --ignore-daemonsets', 'loses'],
+  ['kubectl -n shop delete pod web-0', 'keeps'],
+  ['kubectl -n shop scale sts web --replicas=3', 'keeps'],
+])('labels "%s" as %s data while a scale-down that deletes claims is stuck', (command, effect) => {
+  const stuck = (whenScaled: string): Observed =>
+    changed(healthy(), {
+      statefulSets: [set({ spec: { replicas: 2, persistentVolumeClaimRetentionPolicy: { whenScaled } } })],
+      pods: [pod(1, unready(60)), pod(2, unready(60))],
+    });
+  expect([effectOf(command, stuck('Delete')), effectOf(command, stuck('Retain'))]).toEqual([effect, 'keeps']);
+});
+
+it.each([
+  ['kubectl -n shop delete pod web-1', 1, pod(1)],
+  ['kubectl -n shop delete sts web', 7, set()],
+])('counts a claim that "%s" deletes through its owner', (command, ordinal, { kind, metadata: { name, uid } }) => {
+  const claims = [claim(ordinal, { metadata: { ownerReferences: [{ kind, name, uid }] } })];
+  expect(dataText(dataOf([command], changed(healthy(), { claims })))).toContain(`data-web-${ordinal}`);
 });
