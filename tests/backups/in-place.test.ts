@@ -113,6 +113,23 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     expect((await shop.run(['volumes', 'use', keptVolumes])).warnings.join()).toContain('Secret login has changed');
   });
 
+  it('leaves the password of the replayed data in the Secret', async (test) => {
+    const shop = await install('replayed', test);
+    const write = (stringData: object) => shop.kube.ok(['patch', 'secret/login', '-p', JSON.stringify({ stringData })]);
+    await shop.kube.ok(['create', 'secret', 'generic', 'login', '--from-literal=POSTGRES_PASSWORD=test']);
+    await shop.kube.ok(['set', 'env', 'sts/db', '--from=secret/login']);
+    await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    await shop.digest();
+    await shop.save('--with-secrets');
+    await shop.sql("alter role postgres password 'second'");
+    await shop.run(['backup', 'sts/db', shop.store, '--log']);
+    // The Secret changes after the end of the log, so only a login shows that its value is the right one.
+    await write({ POSTGRES_PASSWORD: 'second' });
+    const { warnings } = await shop.restore(['--no-safety-copy']);
+    expect(warnings.join()).not.toContain('rejects');
+    expect((await shop.exec('db-0', ['printenv', 'POSTGRES_PASSWORD'])).trim()).toBe('second');
+  });
+
   it('keeps the old volumes if the restored database is later reinitialized', async (test) => {
     const shop = await install('emptied', test);
     await shop.save();

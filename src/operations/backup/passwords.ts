@@ -6,7 +6,7 @@ import { SECRETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { ENGINES } from '../accounts/engines.ts';
 import { type Account, accountsOf } from '../accounts/find.ts';
-import { parseReport } from '../accounts/reports.ts';
+import { parseReport, type Report } from '../accounts/reports.ts';
 import { runScripts } from '../accounts/script.ts';
 import { keyText, readSources } from '../accounts/sources.ts';
 import type { Context } from '../base/context.ts';
@@ -14,19 +14,41 @@ import type { StatefulSet } from '../base/observed.ts';
 import { clusterAccess } from './cluster-access.ts';
 import { namesNeeded, nullIfMissing } from './manifests.ts';
 import { type Workload, workloadOf } from './source.ts';
+import { resourceOf } from './workload.ts';
+
+export interface StoredAccount extends Account {
+  readonly password: string;
+}
 
 /** The accounts whose password is both in a Secret and in the database's data. */
-async function storedAccounts(
-  context: Context,
-  { set, profile }: Workload,
-): Promise<readonly (Omit<Account, 'isAdmin'> & { readonly password: string })[]> {
+export async function storedAccounts(context: Context, { set, profile }: Workload): Promise<readonly StoredAccount[]> {
   const engine = ENGINES.get(profile?.name ?? '');
   if (profile === undefined || engine === undefined || engine.overlap === 'until-restart') return [];
   const sources = await readSources(context, set.metadata.namespace ?? '', [set]);
-  return accountsOf(set, profile, sources).flatMap(({ user, secret }) => {
+  return accountsOf(set, profile, sources).flatMap(({ user, secret, isAdmin }) => {
     const password = secret && sources.get(`Secret/${secret.name}`)?.[secret.key]?.replace(/\n+$/, '');
-    return secret && password && !password.includes('\n') ? { user, secret, password } : [];
+    return secret && password && !password.includes('\n') ? { user, secret, isAdmin, password } : [];
   });
+}
+
+/**
+ * Tries two passwords on a running member. In the result, `old` is the account's password, and `new` is `other`.
+ * @throws Error if no member is running, or the administrator cannot log in
+ */
+export async function tryPasswords(
+  context: Context,
+  { set: manifest, profile }: Workload,
+  { user, isAdmin, password }: StoredAccount,
+  other: string,
+): Promise<Report['accepts'] | undefined> {
+  const { namespace = '', name = '' } = manifest.metadata;
+  // Read the live workload, because its pods are found by its UID.
+  const set = (await context.client.get({ ...resourceOf(manifest), namespace }, name)) as unknown as StatefulSet;
+  const session = await clusterAccess(context, set, profile!).session();
+  const [member] = session.members;
+  if (member === undefined) throw new Error('no member is running');
+  const request = { user, isAdmin, old: password, new: other };
+  return parseReport(await runScripts(session, member, ENGINES.get(profile!.name)!, request, ['inspect']))?.accepts;
 }
 
 /** These checks are only advice, so their errors must not fail the operation. */
@@ -50,7 +72,7 @@ export function warnOfRejectedPasswords(context: Context, { set, profile }: Work
       const output = await runScripts(session, member, ENGINES.get(profile.name)!, request, ['inspect']);
       if (parseReport(output)?.accepts === 'neither')
         context.warn(
-          `${member.name} rejects the password of ${user} in ${keyText(secret)}. The restored database has the passwords from the time of the backup. Change the password in the database or in the Secret`,
+          `${member.name} rejects the password of ${user} in ${keyText(secret)}. The restored database has the passwords from the time of its data. Change the password in the database or in the Secret`,
         );
     }
   });

@@ -15,6 +15,7 @@ import { until } from '../pods/wait.ts';
 import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
 import { resourceOf } from '../workload.ts';
 import { checkNoClientsTaken, checkNoneReplaced, FIELD_MANAGER, keepPrevious } from './existing.ts';
+import { withoutLaterKeys } from './later-keys.ts';
 import { loaderPodName } from './loader.ts';
 import type { Run } from './run.ts';
 import { firstMember } from './storage.ts';
@@ -183,12 +184,13 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
       const exists = live !== null;
       if (exists && (isShared || target.replacesNothing)) continue;
       if (scope === 'missing' && (exists || affectsPods(target, object))) continue;
+      const wanted = test ? object : withoutLaterKeys(object, live, target.replayed);
       // A swap keeps the previous objects with the old volumes. An undo replaces only what the failed restore wrote.
       if (exists && !test && !run.swaps && run.undoes === undefined)
-        await keepPrevious(context, target, journal.state.token, { target: where, object }, live);
+        await keepPrevious(context, target, journal.state.token, { target: where, object: wanted }, live);
       // `marked` annotates an object as created by this restore, and a rollback deletes only such objects. Outside a
       // test, an existing object is left unmarked so that it survives a rollback.
-      const applied = exists && !test ? object : marked(run, object);
+      const applied = exists && !test ? wanted : marked(run, object);
       await client.patch(where, name, 'apply', applied, undefined, { fieldManager: FIELD_MANAGER, force: true });
     } catch (error) {
       const text = `${object.kind} ${name} was rejected: ${(error as Error).message}`;

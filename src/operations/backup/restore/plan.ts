@@ -238,11 +238,12 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     keyFile,
   } = options;
   const isTemporary = test && testIn === undefined;
+  const last = pieces.at(-1)?.backup;
   const choices = {
     ...options,
     namespace,
     test,
-    withLog: pieces.length > 0,
+    replayed: last && { from: backup.status.holdsUntil, until: at ?? last.status.holdsUntil },
     peers: part?.peers,
     isLaterPart: part?.isFirst === false,
   };

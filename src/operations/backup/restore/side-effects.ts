@@ -1,9 +1,12 @@
 // What a restore in place changes or endangers, besides the data that the user asked to replace.
 
+import { deepEqual } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
 import type { Backup } from '../format.ts';
+import { manifestOf } from '../manifests.ts';
 import { warnOfNewerSecrets } from '../passwords.ts';
 import { nameOf } from '../swap/objects.ts';
 import { examineReplicas } from '../swap/replica-data.ts';
@@ -31,10 +34,17 @@ export async function warnOfSideEffects(context: Context, target: Target, backup
   if (source !== replaced) context.warn(`this is a backup of ${source}, but it replaces the data of ${replaced}`);
   const changed = await changedObjects(context, target);
   const names = changed.map((each) => `${each.kind} ${nameOf(each)}`);
-  const passwords = changed.some(({ kind }) => kind === 'Secret')
-    ? '. That undoes any password change since the backup'
-    : '';
+  const { replayed } = target;
+  const effect = replayed
+    ? `. Secret keys that were set between the backup and ${replayed.until} keep their values`
+    : '. That undoes any password change since the backup';
+  const passwords = changed.some(({ kind }) => kind === 'Secret') ? effect : '';
   if (names.length > 0) context.warn(`the backup's versions replace ${listed(names, 8)}${passwords}`);
+  const { template } = manifestOf(set as unknown as KubeObject).spec;
+  if (replayed && source === replaced && !deepEqual(template.spec, target.set.spec.template.spec))
+    context.warn(
+      `${replaced} gets the backup's pod template, although its data is replayed to ${replayed.until}. Apply later changes to the template again`,
+    );
   const restored = namesOf(target.objects.filter(({ kind }) => kind === 'Secret'));
-  await warnOfNewerSecrets(context, set, backup.status.holdsUntil, restored);
+  await warnOfNewerSecrets(context, set, replayed?.until ?? backup.status.holdsUntil, restored);
 }

@@ -22,6 +22,7 @@ import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
 import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoaders } from './load.ts';
+import { matchPasswords } from './match-passwords.ts';
 import { applyPolicy } from './place.ts';
 import { releaseFields } from './release-fields.ts';
 import type { DatabaseRun, Run } from './run.ts';
@@ -137,6 +138,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   await journal.save({ reached: 'started' });
   if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);
   if (storage.loadsInMember) await releaseLoader(run);
+  if (!isClusterBackup(commands) && membersOf(run).length === 1) await matchPasswords(run, () => currentMember(run));
   run.found.member = await currentMember(run);
   if (isPartner(run.stored.backup)) return;
   if (isClusterBackup(commands)) await restoreCluster(run, commands.driver);

@@ -28,6 +28,7 @@ import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
 import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
+import type { Period } from './later-keys.ts';
 import { linksToSource } from './peers.ts';
 import { withoutPublicAddresses } from './public-addresses.ts';
 import { renamed } from './rename.ts';
@@ -60,7 +61,8 @@ export interface TargetOptions {
 interface Choices extends TargetOptions {
   readonly namespace: string;
   readonly test: boolean;
-  readonly withLog?: boolean;
+  /** Present if a log is replayed. */
+  readonly replayed?: Period | undefined;
   /** True if the restore covers several workloads and this workload is not the first. */
   readonly isLaterPart?: boolean;
   /** When restoring one part of an application, this holds the objects of all parts. */
@@ -88,6 +90,8 @@ export interface Target extends ChosenVolumes {
   /** Where the objects differ from those in the backup. */
   readonly changed: readonly string[];
   readonly storage: Storage;
+  /** The period whose log is replayed on top of the backup, if any. */
+  readonly replayed: Period | undefined;
   readonly fieldManagers: FieldManagers;
   /**
    * True if a restore test must call `isolate` (isolate.ts) before it runs any container. `isolate` may modify the next
@@ -198,7 +202,7 @@ export async function targetOf(
   stored: Pick<StoredBackup, 'address' | 'backup' | 'manifests'>,
   choices: Choices,
 ): Promise<Target> {
-  const { namespace, test, withLog, sourceIsGone, storageClass, sizes = {}, inPlace = false, peers = [] } = choices;
+  const { namespace, test, replayed, sourceIsGone, storageClass, sizes = {}, inPlace = false, peers = [] } = choices;
   const { backup, manifests, address } = stored;
   const { metadata, spec, status } = backup;
   if (!manifests.some(isWorkload))
@@ -213,10 +217,10 @@ export async function targetOf(
   const profile = await profileIn(context, saved, backup);
   const commands = commandsFor(backup, profile);
   const canRestore =
-    commands !== undefined && (!withLog || isLogDriver(commands.log) || (commands.log && commands.recover));
+    commands !== undefined && (!replayed || isLogDriver(commands.log) || (commands.log && commands.recover));
   if (spec.method === undefined && !canRestore)
     throw new OperationError(
-      `profile ${spec.profile} is missing or cannot restore it${withLog ? ' with its log' : ''}`,
+      `profile ${spec.profile} is missing or cannot restore it${replayed ? ' with its log' : ''}`,
     );
 
   const named = await underName(context, saved, backup, profile, choices);
@@ -312,6 +316,7 @@ export async function targetOf(
     replacesNothing: isMoved && !test && !inPlace,
     changed: [...apart.changed, ...changed],
     storage,
+    replayed,
     fieldManagers,
     peers,
     staysStopped,

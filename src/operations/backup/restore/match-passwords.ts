@@ -1,0 +1,132 @@
+// A restore that replaces a Secret has two versions of it: the backup's and the namespace's. Only the restored database
+// can tell which of their passwords it has.
+import { PODS, SECRETS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { StatusError } from '../../../schema/status.ts';
+import type { Report } from '../../accounts/reports.ts';
+import { decoded, keyText } from '../../accounts/sources.ts';
+import { type Context, failedTo } from '../../base/context.ts';
+import { DATA_POLICIES, OVERRIDE_ANNOTATION, policyFor } from '../../base/data-policy.ts';
+import { refusalReason } from '../../policy/refusal.ts';
+import { nullIfMissing } from '../manifests.ts';
+import { type StoredAccount, storedAccounts, tryPasswords } from '../passwords.ts';
+import { podsIn } from '../pods/claims.ts';
+import { until, untilPod } from '../pods/wait.ts';
+import { objectsOf, setsIn } from '../swap/volume-set.ts';
+import { FIELD_MANAGER, keepPrevious, previousName } from './existing.ts';
+import type { DatabaseRun } from './run.ts';
+import type { Target } from './target.ts';
+
+const START_MS = 15 * 60_000;
+/** How long a running member may take to answer a login. It may never become Ready while its Secret is wrong. */
+const LOGIN_MS = 2 * 60_000;
+
+const passwordIn = (secret: KubeObject, key: string): string => (decoded(secret)[key] ?? '').replace(/\n+$/, '');
+
+/** The namespace's version of a Secret, if this restore has replaced it. */
+async function previousOf({ context, target, journal }: DatabaseRun, saved: KubeObject): Promise<KubeObject | null> {
+  const { namespace } = target;
+  const { swap, token } = journal.state;
+  if (swap === undefined)
+    return context.client.get<KubeObject>({ ...SECRETS, namespace }, previousName(token, saved)).catch(nullIfMissing);
+  const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
+  const objects = kept === undefined ? [] : await objectsOf(context, kept);
+  return objects.find(({ kind, metadata }) => kind === 'Secret' && metadata.name === saved.metadata.name) ?? null;
+}
+
+async function untilAnswered(run: DatabaseRun, member: string, account: StoredAccount, other: string) {
+  const { context, target, patienceMs } = run;
+  const { namespace } = target;
+  await untilPod(context, {
+    namespace,
+    name: member,
+    withinMs: START_MS,
+    patienceMs,
+    holds: ({ metadata, status }) => !metadata.deletionTimestamp && status.phase === 'Running',
+  });
+  let accepts: Report['accepts'] | undefined;
+  const answers = async (): Promise<boolean> => {
+    accepts = await tryPasswords(context, target, account, other);
+    return true;
+  };
+  // Without an answer the Secret stays as it is. The following steps report a member that rejects it.
+  await until(context, `${member} answers a login`, answers, LOGIN_MS).catch(() => context.signal.throwIfAborted());
+  return accepts;
+}
+
+/** Copies a password from `version` to the live Secret, with the other keys that contain it, such as URLs. */
+async function takePassword(run: DatabaseRun, saved: KubeObject, version: KubeObject, key: string): Promise<void> {
+  const { context, target, journal } = run;
+  const secrets = { ...SECRETS, namespace: target.namespace };
+  const { name = '' } = saved.metadata;
+  const forms = [passwordIn(version, key), encodeURIComponent(passwordIn(version, key))];
+  const holders = Object.entries(decoded(version)).filter(([, text]) => forms.some((form) => text.includes(form)));
+  const data = Object.fromEntries(holders.map(([each]) => [each, version.data[each]]));
+  if (version === saved && !run.swaps) {
+    const live = await context.client.get<KubeObject>(secrets, name);
+    await keepPrevious(context, target, journal.state.token, { target: secrets, object: saved }, live);
+  }
+  await context.client
+    .patch(secrets, name, 'merge', { data }, undefined, { fieldManager: FIELD_MANAGER })
+    .catch(failedTo(context, `Secret ${name} could not be given the password that the restored database accepts`));
+}
+
+/** A DataPolicy holds a member that it cannot log in to. This one is the only member, and stops gracefully. */
+async function overridingPolicy(
+  { client }: Context,
+  { namespace, set }: Target,
+  member: string,
+  work: () => Promise<unknown>,
+): Promise<void> {
+  const policies = { ...DATA_POLICIES, namespace };
+  const { items } = await client.list<KubeObject>(policies);
+  const name = policyFor(namespace, set.metadata.name ?? '', items)?.metadata.name ?? '';
+  const annotate = (value: string | null) =>
+    client.patch(policies, name, 'merge', { metadata: { annotations: { [OVERRIDE_ANNOTATION]: value } } });
+  await annotate(member);
+  await work().finally(() => annotate(null));
+}
+
+/** Restarts a member, so that its variables and probes get the corrected password. */
+async function restart({ context, target }: DatabaseRun, member: string): Promise<void> {
+  const { namespace, storage } = target;
+  if (storage.loadsInMember)
+    return context.warn(
+      `${member} still has the other password in its variables, because a restart would lose its data`,
+    );
+  const pods = { ...PODS, namespace };
+  const { uid = '' } = (await context.client.get(pods, member)).metadata;
+  const remove = () => context.client.delete(pods, member, { preconditions: { uid } });
+  await remove().catch((error: unknown) => {
+    if (!(error instanceof StatusError) || !refusalReason(error)) throw error;
+    return overridingPolicy(context, target, member, remove);
+  });
+  await until(context, `${member} has stopped`, async () =>
+    (await podsIn(context, namespace)).every(({ metadata }) => metadata.uid !== uid),
+  );
+}
+
+/**
+ * Corrects each password that the restored database rejects, if it accepts the one in the Secret's other version.
+ * @param currentMember finds the pod that runs on the restored data
+ */
+export async function matchPasswords(run: DatabaseRun, currentMember: () => Promise<string>): Promise<void> {
+  const { context, target } = run;
+  const secrets = target.objects.filter(({ kind }) => kind === 'Secret');
+  if (target.test || target.replacesNothing || secrets.length === 0) return;
+  for (const account of await storedAccounts(context, target)) {
+    const { name, key } = account.secret;
+    const saved = secrets.find(({ metadata }) => metadata.name === name);
+    if (saved === undefined) continue;
+    const other = [saved, await previousOf(run, saved)].find(
+      (version) => version && /^.+$/.test(passwordIn(version, key)) && passwordIn(version, key) !== account.password,
+    );
+    if (!other) continue;
+    const member = await currentMember();
+    if ((await untilAnswered(run, member, account, passwordIn(other, key))) !== 'new') continue;
+    await takePassword(run, saved, other, key);
+    const which = other === saved ? "the backup's value" : 'its value from before the restore';
+    context.warn(`${keyText(account.secret)} has ${which}, because the restored database accepts only that password`);
+    await restart(run, member);
+  }
+}
