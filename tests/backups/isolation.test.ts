@@ -136,8 +136,8 @@ describe.skipIf(!canRun || !hasPostgres)('a database that is configured to reach
     );
   });
 
-  it('does in each way outside a test', async () => {
-    await site.run('restore', path, '-n', 'copy', '--no-verify');
+  it('does in each way if it is told that the source is gone', async () => {
+    await site.run('restore', path, '-n', 'copy', '--no-verify', '--source-is-gone');
     // Every restore disables subscriptions.
     await sql('alter subscription subscription enable', site.in('copy'));
     await until('the source has seen each way', async () => {
@@ -147,5 +147,41 @@ describe.skipIf(!canRun || !hasPostgres)('a database that is configured to reach
       );
     });
     expect((await seenBySource()).archive).toEqual(['copy', 'shop']);
+  });
+});
+
+describe.skipIf(!canRun)('a copy that has the addresses of its source in its data', () => {
+  const site = new Site();
+  const store = join(site.home, 'store');
+  const container = { command: sh('echo $HERE >/tmp/index.html; exec /bin/busybox httpd -f -p 8080 -h /tmp') };
+  const env = [{ name: 'HERE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } }];
+  let addresses: string[];
+  /** The namespace of the server that answers at each address, as seen from the copy. */
+  const answers = (namespace: string) =>
+    Promise.all(
+      addresses.map(async (address) => {
+        const script = `timeout 3 /bin/busybox wget -qO- http://${address}:8080 || echo none`;
+        return (await site.in(namespace).ok(['exec', 'db-0', '--', ...sh(script)])).trim();
+      }),
+    );
+
+  beforeAll(async () => {
+    await site.start();
+    const kube = await site.deploy('shop', statefulSet('db', { container: { ...container, env } }));
+    addresses = [
+      'db-0.db',
+      'db-0.db.shop.svc.cluster.local',
+      'db.shop',
+      (await kube.json(['get', 'pod', 'db-0'])).status.podIP,
+    ];
+    await site.run('backup', 'sts/db', store, '-n', 'shop');
+  });
+  afterAll(() => site.remove());
+
+  it('reaches it neither by name nor by IP address', async () => {
+    await site.run('restore', join(store, 'db'), '-n', 'copy');
+    expect(await answers('copy')).toEqual(['copy', 'none', 'none', 'none']);
+    await site.in('copy').ok(['delete', 'networkpolicy', 'perdure-copy-db']);
+    await expect.poll(() => answers('copy'), { timeout: 60_000 }).toEqual(['copy', 'none', 'none', 'shop']);
   });
 });

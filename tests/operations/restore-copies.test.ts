@@ -3,7 +3,8 @@ import { backup, restore } from '../../src/operations/index.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { statefulSet } from '../rig/simulated/scenario.ts';
 
-const { CONFIG_MAPS, NAMESPACES, SECRETS, SERVICES, STATEFUL_SETS, PERSISTENT_VOLUME_CLAIMS } = resources;
+const { CONFIG_MAPS, NAMESPACES, NETWORK_POLICIES, SECRETS, SERVICES, STATEFUL_SETS, PERSISTENT_VOLUME_CLAIMS } =
+  resources;
 const object = (kind: string, name: string, fields: object, namespace = 'default') => ({
   apiVersion: 'v1',
   kind,
@@ -118,4 +119,61 @@ it("a copy does not take its source's public addresses", async () => {
   const copy = await get(SERVICES, 'public');
   expect(copy.metadata.annotations).toMatchObject(internal);
   expect(JSON.stringify([copy.metadata.annotations, copy.spec])).not.toMatch(/db\.example\.com|192\.0\.2\.7|30432/);
+});
+
+describe('the isolation of a copy', () => {
+  const unreachable = async (name = 'db', namespace = 'copy') =>
+    ((await get(STATEFUL_SETS, name, namespace)).spec.template.spec.hostAliases ?? []).flatMap(
+      ({ hostnames }) => hostnames,
+    );
+  const policies = async (namespace = 'copy') =>
+    (await list(NETWORK_POLICIES, namespace)).map(({ metadata }) => metadata.name);
+  const policy = (namespace: string, podSelector: object, egress: object[]) => ({
+    ...object('NetworkPolicy', 'egress', { spec: { podSelector, policyTypes: ['Egress'], egress } }, namespace),
+    apiVersion: 'networking.k8s.io/v1',
+  });
+
+  it('covers the short names beside the source, and Services that are newer than the backup', async () => {
+    await save();
+    await cluster.apply(object('Service', 'later', { spec: { selector: { app: 'db' }, ports: [{ port: 1 }] } }));
+    await load({ name: 'second' });
+    const names = await unreachable('second', 'default');
+    expect(names).toEqual(expect.arrayContaining(['db', 'db-0.db', 'db-0.db.default.svc.cluster.local', 'later']));
+    expect(names.join()).not.toContain('second');
+    expect(await policies('default')).toEqual(['perdure-copy-second']);
+  });
+
+  it('is left out if the source is gone', async () => {
+    await save();
+    await load({ namespace: 'copy', sourceIsGone: true });
+    expect([await unreachable(), await policies()]).toEqual([[], []]);
+  });
+
+  it("does not follow the copy's backup to the original namespace", async () => {
+    await save();
+    await load({ namespace: 'copy' });
+    const { metadata } = await save('copy');
+    await load({
+      backup: { store: cluster.store, name: metadata.name },
+      namespace: 'default',
+      inPlace: true,
+      sourceIsGone: true,
+    });
+    expect([await unreachable('db', 'default'), await policies('default')]).toEqual([[], []]);
+  });
+
+  it('narrows a saved policy that allows every destination', async () => {
+    await cluster.apply(policy('default', { matchLabels: { app: 'db' } }, [{ ports: [{ port: 5432 }] }]));
+    await save();
+    await load({ namespace: 'copy' });
+    const [{ spec }, ...others] = await list(NETWORK_POLICIES);
+    expect([spec.egress, others]).toMatchObject([[{ ports: [{ port: 5432 }], to: expect.any(Array) }], []]);
+  });
+
+  it('allows nothing that the target namespace denies', async () => {
+    await save();
+    await cluster.apply(policy('copy', {}, []));
+    await load({ namespace: 'copy' });
+    expect(await policies()).toEqual(['egress']);
+  });
 });

@@ -10,9 +10,10 @@ export const ISOLATION = 'perdure-restore-test';
  * Traffic to the API server is allowed by port instead of by address. With some network plugins, a rule for the API
  * server's address would not match that traffic.
  */
-const API_PORTS = [443, 6443, 8443];
+export const API_PORTS = [443, 6443, 8443].map((port) => ({ protocol: 'TCP', port }));
+export const DNS_PORTS = ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 }));
 
-function egressPolicy(name: string, podSelector: object | null, egress: readonly object[]): KubeObject {
+export function egressPolicy(name: string, podSelector: object | null, egress: readonly object[]): KubeObject {
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
@@ -33,8 +34,7 @@ export const needsApi = (profile: DataProfile | undefined): boolean => profile?.
  */
 export function isolationPolicies(set: StatefulSet, profile: DataProfile | undefined): readonly KubeObject[] {
   const allButMovers = { matchExpressions: [{ key: MOVER_LABEL, operator: 'DoesNotExist' }] };
-  const dns = { ports: ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 })) };
-  const api = { ports: API_PORTS.map((port) => ({ protocol: 'TCP', port })) };
+  const [dns, api] = [{ ports: DNS_PORTS }, { ports: API_PORTS }];
   return [
     egressPolicy(ISOLATION, allButMovers, [{ to: [{ podSelector: allButMovers }] }, dns]),
     ...(needsApi(profile) ? [egressPolicy(`${ISOLATION}-${set.metadata.name}`, set.spec.selector, [api])] : []),

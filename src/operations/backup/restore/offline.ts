@@ -4,6 +4,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { DataProfile } from '../../members/index.ts';
 import { withTexts } from '../apart.ts';
+import { UNREACHABLE } from './fence/names.ts';
 import { withPod } from './isolation.ts';
 import { firstMember } from './storage.ts';
 
@@ -88,7 +89,7 @@ export function offline(
     return JSON.stringify(edited.data) === JSON.stringify(object.data) ? [] : edited;
   });
   const { hostAliases = [], dnsConfig: _, ...spec } = set.spec.template.spec;
-  const local = hostAliases.filter(({ ip }) => ip === LOOPBACK);
+  const local = hostAliases.filter(({ ip }) => ip === LOOPBACK || ip === UNREACHABLE);
   const names = keepsDns
     ? { dnsPolicy: 'ClusterFirst', hostAliases: local }
     : {

@@ -27,6 +27,9 @@ import { claimsIn } from '../swap/rebind.ts';
 import { setsIn } from '../swap/volume-set.ts';
 import { isWorkload } from '../workload.ts';
 import { type ChosenVolumes, chooseVolumes } from './choose-volumes.ts';
+import { withSourceUnreachable } from './fence/names.ts';
+import { isFence, withSourceBlocked } from './fence/policy.ts';
+import { readSource } from './fence/source.ts';
 import { databaseOnly, ISOLATION, isolationPolicies, needsApi, unshared, withoutBystanders } from './isolation.ts';
 import type { Period } from './later-keys.ts';
 import { linksToSource } from './peers.ts';
@@ -233,7 +236,10 @@ export async function targetOf(
   const { objects, changed } = isCopy ? withoutPublicAddresses(apart.objects) : { ...apart, changed: [] };
   const found = objects.find(isWorkload)!;
   const placed = { ...found, metadata: { ...found.metadata, namespace } } as unknown as StatefulSet;
-  const whole = test ? confined(context, placed, commands && profile, choices) : placed;
+  const original = peers.length > 0 ? peers : manifests;
+  const source = isMoved && !sourceIsGone ? await readSource(context, metadata.namespace, original) : undefined;
+  const fenced = isMoved ? withSourceUnreachable(placed, objects, metadata.namespace, source) : placed;
+  const whole = test ? confined(context, fenced, commands && profile, choices) : fenced;
   const hasPeers =
     commands === undefined && isMoved && (status.volumes?.length ?? 0) > 0 && storesPeers(whole, profile);
   const warning = hasPeers && !test && fileCopyRuleFor(whole, profile)?.ifMoved;
@@ -290,7 +296,7 @@ export async function targetOf(
       `every member must be loaded before it starts, and ${shared.path} is not on a volumeClaimTemplate. Add one named ${shared.volume} to manifests.yaml, or set replicas to 1 there`,
     );
   const others = objects
-    .filter((object) => object !== found && !isClaim(object))
+    .filter((object) => object !== found && !isClaim(object) && !(isMoved && isFence(object)))
     .filter((object) => choices.member === undefined || !isLeaderRecord({ set, profile }, object));
   const elects = commands === undefined && profile !== undefined && !profile.votes && (set.spec.replicas ?? 1) > 1;
   if (elects && !test && !others.some((object) => isLeaderRecord({ set, profile }, object)))
@@ -303,7 +309,12 @@ export async function targetOf(
     (each) => !(choices.isLaterPart && each.metadata.name === ISOLATION),
   );
   // Drop the source's NetworkPolicies: policies are additive, so they would allow traffic that the test blocks.
-  const rest = test ? [...confining, ...others.filter(({ kind }) => kind !== 'NetworkPolicy')] : others;
+  const inTest = [...confining, ...others.filter(({ kind }) => kind !== 'NetworkPolicy')];
+  if (isCopy)
+    context.warn(
+      `the copy cannot reach the Services and members of ${metadata.namespace}/${spec.statefulSet} by name. To allow that, remove the hostAliases from its pod template`,
+    );
+  const rest = test ? inTest : source ? await withSourceBlocked(context, set, others, source) : others;
   const fieldManagers = recordedManagers(manifests);
   return {
     startsEmpty: isMetadataStore(backup),
