@@ -3,6 +3,7 @@ import { hasMembers, isSharded, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
 import { databaseOf } from '../databases/identify.ts';
+import { compare, type ReleaseRules, rulesOf, seriesOf, versionIn, whyNoPath } from '../databases/upgrade-paths.ts';
 import { PROFILES } from '../members/index.ts';
 import { responds } from '../members/verdicts.ts';
 import { dataImage, leadersOf, type PolicySnapshot, reportOf } from '../policy/snapshot.ts';
@@ -25,7 +26,6 @@ import { planMajor, planStart } from './upgrade/postgresql/plan.ts';
 import { planSafeguards } from './upgrade/rehearse.ts';
 import { planFinalizing, planRollout } from './upgrade/rolling.ts';
 import { type Rollout, rolloutOf, withImage } from './upgrade/template.ts';
-import { compare, type ReleaseRules, rulesOf, seriesOf, versionIn, whyNoPath } from './upgrade/versions.ts';
 
 export type { UpgradeOptions };
 

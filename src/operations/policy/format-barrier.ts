@@ -1,7 +1,9 @@
+import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { imageName } from '../databases/image-name.ts';
 import { gate } from './reasons.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from './snapshot.ts';
+import { versionBarrier } from './version-barrier.ts';
 
 /**
  * Returns a member's data format. If the member reports none, assumes the newest format observed with the member's
@@ -30,7 +32,8 @@ function compareVersions(one: string, other: string): number | null {
 
 /**
  * Returns a reason if `image` might be unable to read these members' data. The policy's status records which images
- * have run with which data formats. A format counts as readable if `image`, or an older image, has run with it.
+ * have run with which data formats. A format counts as readable if `image`, or an older image, has run with it,
+ * unless `versionBarrier` knows better.
  *
  * Tags such as `latest` cannot be compared by age. If no comparison is possible, the format is assumed to be readable,
  * unless `image` is on record with other formats only.
@@ -39,6 +42,7 @@ export function formatBarrier(
   names: readonly string[],
   snapshot: PolicySnapshot,
   image = dataImage(snapshot.facts.set, snapshot),
+  set: StatefulSet = snapshot.facts.set,
 ): Reason | null {
   const { formats = [] } = snapshot.status;
   const known = formats.find((each) => each.image === image)?.formats;
@@ -53,7 +57,7 @@ export function formatBarrier(
     const format = formatOf(name, snapshot);
     return format !== null && !reads(format);
   });
-  if (members.length === 0) return null;
+  if (members.length === 0) return versionBarrier(names, snapshot, image, set);
   const params = { members, format: formatOf(members[0]!, snapshot) ?? '', image };
   return known === undefined
     ? gate.ImageOlderThanData(params)

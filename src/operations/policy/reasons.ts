@@ -87,6 +87,9 @@ export const gate = reasons({
     `${hasFormat(p)}, and ${p.image} is older than every image observed with that format. ${FORMAT_FIX}`,
   ImageFormatMismatch: (p: Formats & { imageFormats: readonly string[] }) =>
     `${hasFormat(p)}, and ${p.image} was only observed with format ${listed(p.imageFormats)}. ${FORMAT_FIX}`,
+  ImageNeedsConversion: (p: { member: string; format: string; image: string }) =>
+    `${p.member} has data in format ${p.format}, on which ${p.image} cannot start. Keep the major version, or convert the data with "perdure upgrade"`,
+  NoUpgradePath: (p: { image: string; error: string }) => `${p.image} is not a supported upgrade: ${p.error}`,
   VotersUnknown: (_: None) => 'none of the remaining members reports the number of voters',
   MemberIdUnknown: (_: None) => 'it does not report its member ID',
   QuorumLostByRemoval: (p: { responding: number; voters: number; quorum: number }) =>

@@ -34,5 +34,5 @@ export async function whyChangeRejected(
   const startsOthers = wanted > had && !isUndo && getsNewTemplate(wanted - 1, snapshot.facts);
   if ((old === image && !startsOthers) || (snapshot.status.formats ?? []).length === 0) return null;
   const names = snapshot.facts.members.map(({ name }) => name);
-  return formatBarrier(names, await query(), image);
+  return formatBarrier(names, await query(), image, next as unknown as StatefulSet);
 }

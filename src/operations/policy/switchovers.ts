@@ -17,7 +17,7 @@ const EVENTS = ['SwitchoverRequested', 'SwitchoverFailed', 'SwitchoverComplete',
 export const lastLeaderEvent = ({ timeline = [] }: PolicyStatus): TimelineEntry | undefined =>
   timeline.findLast(({ reason = '' }) => EVENTS.includes(reason));
 
-export interface PendingSwitchover extends Pick<Switchover, 'from' | 'to'> {
+interface PendingSwitchover extends Pick<Switchover, 'from' | 'to'> {
   /** The request has failed, so it may be repeated. */
   readonly hasFailed: boolean;
 }

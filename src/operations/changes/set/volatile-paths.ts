@@ -22,7 +22,7 @@ export interface VolatilePath {
   readonly nested: readonly string[];
 }
 
-export interface RestartFacts {
+interface RestartFacts {
   /** Where the member's database keeps its data. Empty if that is not known. */
   readonly dataDirectories: readonly string[];
   /** The safety checks decide about the data directories, because other members may hold a copy. */

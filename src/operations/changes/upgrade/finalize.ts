@@ -7,9 +7,9 @@ import { Client as Kafka } from '../../databases/kafka/client.ts';
 import { askAll, LOGIN, mongosh } from '../../databases/mongodb/client.ts';
 import { loginTo } from '../../databases/mysql/client.ts';
 import { shell } from '../../databases/shell/script.ts';
+import { compare } from '../../databases/upgrade-paths.ts';
 import { credentialsIn, type DataProfile, memberTransport, runningOf } from '../../members/index.ts';
 import { openSession } from '../../members/session.ts';
-import { compare } from './versions.ts';
 
 interface Finalizer {
   readonly description: string;

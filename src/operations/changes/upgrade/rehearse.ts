@@ -15,11 +15,11 @@ import { typed } from '../../backup/swap/stop.ts';
 import { type Context, failedTo, OperationError, type Progress } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
+import { compare } from '../../databases/upgrade-paths.ts';
 import type { Run, Step, Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import { finalize } from './finalize.ts';
 import type { UpgradeOptions } from './options.ts';
-import { compare } from './versions.ts';
 
 interface Rehearsal {
   /** The release series that the copy must report. */

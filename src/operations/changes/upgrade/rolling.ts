@@ -8,6 +8,7 @@ import { typed } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
 import { listed } from '../../base/text.ts';
+import { compare, isFormatOf, type ReleaseRules, seriesOf } from '../../databases/upgrade-paths.ts';
 import { afterStep } from '../../policy/actions.ts';
 import { formatBarrier } from '../../policy/format-barrier.ts';
 import { dataImage, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
@@ -22,7 +23,6 @@ import { waitUntil } from '../wait.ts';
 import { FINALIZERS, finalize } from './finalize.ts';
 import { stillFit } from './fitness.ts';
 import { type Rollout, UPGRADE_ANNOTATION, withImage } from './template.ts';
-import { compare, isFormatOf, type ReleaseRules, seriesOf } from './versions.ts';
 
 export interface Target {
   readonly image: string;

@@ -1,6 +1,6 @@
 import type { JsonRecord } from '../../../base/json.ts';
 import { OperationError } from '../../base/context.ts';
-import { compare } from '../../changes/upgrade/versions.ts';
+import { compare } from '../../databases/upgrade-paths.ts';
 import { type ImageSource, type Installation, type InstallationRecord, refuseForeign } from './installation.ts';
 import { mergeValues } from './values.ts';
 

@@ -1,6 +1,6 @@
 // The upgrade paths that each database supports.
-import type { MemberFacts } from '../../base/member-facts.ts';
-import { imageName } from '../../databases/image-name.ts';
+import type { MemberFacts } from '../base/member-facts.ts';
+import { imageName } from './image-name.ts';
 
 export interface ReleaseRules {
   /**
@@ -10,6 +10,8 @@ export interface ReleaseRules {
   readonly parts: 1 | 2;
   /** The series that an upgrade must not skip. */
   readonly stops?: readonly string[];
+  /** A new series cannot start on the data of an older one. The data must be converted first. */
+  readonly convertsOffline?: boolean;
   /** The data stays in the former series' format until the upgrade is finalized. */
   readonly defersFormat?: boolean;
   /** The previous upgrade must be finalized before the next can start. */
@@ -30,8 +32,8 @@ const always = (): boolean => true;
 
 /** Keyed by the first word of a profile's name. */
 const RULES: Readonly<Record<string, ReleaseRules>> = {
-  postgresql: { parts: 1 },
-  patroni: { parts: 1 },
+  postgresql: { parts: 1, convertsOffline: true },
+  patroni: { parts: 1, convertsOffline: true },
   redis: { parts: 2 },
   mariadb: { parts: 2 },
   mysql: { parts: 2, stops: ['5.7', '8.0', '8.4', '9.7'], isOneWay: (version) => compare(version, '8.0.35') < 0 },
@@ -107,6 +109,6 @@ export function whyNoPath(
   if (since && format === null && compare(has, since.series) < 0 && compare(to, since.series) >= 0)
     return `${name} reports no format, which ${to} needs. ${since.advice}`;
   if (has !== gets && rules.needsOwnFormat && !isFormatOf(has, format))
-    return `${name} runs ${version} with the compatibility version ${format ?? 'unknown'}. Finalize that upgrade first, by running this command with the present image`;
+    return `${name} runs ${version} with the compatibility version ${format ?? 'unknown'}. Finalize that upgrade first, by running "perdure upgrade" with the present image`;
   return undefined;
 }

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { compare, rulesOf, seriesOf, versionIn, whyNoPath } from './versions.ts';
+import { compare, rulesOf, seriesOf, versionIn, whyNoPath } from './upgrade-paths.ts';
 
 it.each([
   ['registry:5000/postgres:18.1-alpine3.22', '18.1'],
