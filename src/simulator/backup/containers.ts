@@ -14,7 +14,9 @@ const EXEC_MS = 100;
  * Reads a request that the backup engine (operations/backup/transfer) sends to a container's stdin. The request has a
  * line with the number of arguments, then one argument per line, then any data.
  */
-async function readRequest(input: Readable): Promise<{ readonly words: readonly string[]; readonly data: string }> {
+export async function readRequest(
+  input: Readable,
+): Promise<{ readonly words: readonly string[]; readonly data: string }> {
   const chunks = input[Symbol.asyncIterator]();
   let received = Buffer.alloc(0);
   for (;;) {

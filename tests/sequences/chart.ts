@@ -1,0 +1,88 @@
+// The user's manifests, rendered from their values.
+
+const IMAGES = { postgresql: 'postgres:16.1', redis: 'redis:7.0.1', mariadb: 'mariadb:10.11.1', files: 'app:1.0.1' };
+const PASSWORDS = { postgresql: 'POSTGRES_PASSWORD', redis: 'REDIS_PASSWORD', mariadb: 'MARIADB_ROOT_PASSWORD' };
+
+export const firstValues = ({ engine, replicas, isEphemeral }) => ({
+  image: IMAGES[engine],
+  replicas,
+  size: '4096Mi',
+  storageClass: 'fast',
+  label: 'app',
+  serviceName: 'db',
+  podManagementPolicy: 'OrderedReady',
+  isEphemeral,
+});
+
+export function statefulSet(name, values, { engine, deletesClaims }) {
+  const { image, replicas, size, storageClass, label, serviceName, podManagementPolicy, isEphemeral } = values;
+  const isMain = name === 'db';
+  const labels = { [isMain ? label : 'app']: name };
+  const secret = { name: PASSWORDS[engine] ?? 'TOKEN', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } };
+  const container = {
+    name: 'db',
+    image,
+    args: engine === 'postgresql' ? ['pg_basebackup'] : [],
+    env: [secret],
+    volumeMounts: [{ name: 'data', mountPath: '/data' }],
+  };
+  const claim = {
+    metadata: { name: 'data' },
+    spec: {
+      accessModes: ['ReadWriteOnce'],
+      storageClassName: storageClass,
+      resources: { requests: { storage: size } },
+    },
+  };
+  const chartLabels = {
+    'app.kubernetes.io/name': engine,
+    'app.kubernetes.io/instance': 'db',
+    'app.kubernetes.io/component': isMain ? 'primary' : 'read',
+  };
+  const retention = deletesClaims ? 'Delete' : 'Retain';
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'StatefulSet',
+    metadata: { name, labels: chartLabels },
+    spec: {
+      serviceName: isMain ? serviceName : name,
+      replicas: isMain ? replicas : 1,
+      podManagementPolicy,
+      selector: { matchLabels: labels },
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: retention, whenScaled: retention },
+      volumeClaimTemplates: isEphemeral ? [] : [claim],
+      template: {
+        metadata: { labels },
+        spec: {
+          terminationGracePeriodSeconds: 5,
+          containers: [container],
+          volumes: isEphemeral ? [{ name: 'data', emptyDir: {} }] : [],
+        },
+      },
+    },
+  };
+}
+
+export const service = (name, label) => ({
+  apiVersion: 'v1',
+  kind: 'Service',
+  metadata: { name },
+  spec: { clusterIP: 'None', selector: { [label]: 'db' }, ports: [{ port: 5432 }] },
+});
+
+/** The values that the user gives to a command. `pick` chooses among its variants. */
+export function valuesFor({ command, pick }, values, { engine }) {
+  const mebibytes = Number.parseInt(values.size, 10);
+  if (command === 'resize') return { ...values, size: `${mebibytes + (pick < 2 ? 256 : -256)}Mi` };
+  if (command === 'move') return { ...values, storageClass: values.storageClass === 'fast' ? 'cheap' : 'fast' };
+  if (command === 'upgrade') {
+    const isMajor = engine === 'postgresql' && pick > 1;
+    const raise = (number) => Number(number) + 1;
+    return { ...values, image: values.image.replace(isMajor ? /(?<=:)\d+/ : /\d+$/, raise) };
+  }
+  if (command !== 'recreate') return values;
+  if (values.isEphemeral) return { ...values, isEphemeral: false };
+  if (pick === 0) return { ...values, label: values.label === 'app' ? 'name' : 'app' };
+  if (pick === 1) return { ...values, serviceName: values.serviceName === 'db' ? 'db-headless' : 'db' };
+  return { ...values, podManagementPolicy: values.podManagementPolicy === 'Parallel' ? 'OrderedReady' : 'Parallel' };
+}

@@ -1,0 +1,85 @@
+// Turns a step, or a command line that Perdure printed, into a call of the production code.
+import * as perdure from '../../src/operations/index.ts';
+import { statefulSet, valuesFor } from './chart.ts';
+import { NAMESPACE as namespace } from './database.ts';
+
+const TIMEOUT_MS = 90_000;
+const shared = { namespace, name: 'db', timeoutMs: TIMEOUT_MS };
+
+export const backUp = (scene) => (context) =>
+  perdure.backup({ namespace, name: 'db', store: scene.store, withSecrets: true }, context);
+
+const keptNames = ({ world }) =>
+  [...world.history.all('core/configmaps').values()]
+    .filter(({ metadata }) => metadata.name.startsWith('perdure-volumes-'))
+    .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
+    .map(({ metadata }) => metadata.name.slice('perdure-volumes-'.length));
+
+const restoring = (scene, name, overwrite) => (more) => (context) =>
+  perdure.restore({ ...more, namespace, backup: { store: scene.store, name }, inPlace: true, overwrite }, context);
+const changing = (operation, options) => (more) => (context) => operation({ ...shared, ...options, ...more }, context);
+
+/**
+ * Returns a function from further options to the operation, so that the same command can be run again. Returns null if
+ * the step has no subject, such as `release` without kept volumes.
+ */
+export function commandOf(step, scene) {
+  const { command, pick } = step;
+  const { setup, database } = scene;
+  const values = valuesFor(step, scene.values, setup);
+  if (values !== scene.values) scene.releases.push(values);
+  const kept = keptNames(scene);
+  const name = kept[pick % kept.length];
+  switch (command) {
+    case 'restore':
+    case 'overwrite':
+      return restoring(scene, 'db', command === 'overwrite');
+    case 'resize':
+      return changing(perdure.resize, { to: values.size });
+    case 'move':
+      return changing(perdure.move, { storageClass: values.storageClass });
+    case 'recreate':
+      return changing(perdure.recreate, { manifest: statefulSet('db', values, setup) });
+    case 'rebuild': {
+      const member = setup.hasReaders ? 'db-read-0' : database.leaderName === 'db-1' ? 'db-0' : 'db-1';
+      return changing(perdure.rebuild, { name: member.replace(/-\d+$/, ''), member });
+    }
+    case 'switchover':
+      return changing(perdure.switchover, {});
+    case 'upgrade':
+      return changing(perdure.upgrade, { image: values.image, store: false });
+    case 'rotate':
+      // A password with a space keeps the model's Redis from starting.
+      return changing(perdure.rotate, { password: pick === 0 ? 'two words' : `password-${scene.processes}` });
+    case 'use':
+      return name === undefined ? null : changing(perdure.useVolumes, { name });
+    default:
+      return name === undefined ? null : changing(perdure.releaseVolumes, { name });
+  }
+}
+
+/** The risks that a refusal offers to accept, as options. Null if it offers none. */
+export function acceptanceIn(text) {
+  const accept = [...text.matchAll(/--accept ([a-z-]+)/g)].map(([, id]) => id);
+  const flags = ['discard', 'force'].filter((flag) => accept.length === 0 && text.includes(`--${flag}`));
+  return accept.length + flags.length === 0
+    ? null
+    : { accept, ...Object.fromEntries(flags.map((flag) => [flag, true])) };
+}
+
+/** The commands that some output tells the user to run in order to get a database back, last first. */
+export function adviceIn(lines, scene) {
+  const text = lines.join('\n');
+  const found = (pattern, command, call) =>
+    [...text.matchAll(pattern)].map((match) => ({ at: match.index, step: { command }, call: call(...match.slice(1)) }));
+  return [
+    ...found(/perdure volumes use ([\w-]+)/g, 'use', (name) => changing(perdure.useVolumes, { name })),
+    ...found(/perdure restore '?memory:\/\/([\w-]+)'? --in-place/g, 'overwrite', (name) =>
+      restoring(scene, name, true),
+    ),
+    ...found(/perdure upgrade sts\/db --image '?([\w:.]+)/g, 'upgrade', (image) =>
+      changing(perdure.upgrade, { image, store: false }),
+    ),
+    ...found(/perdure rotate sts\/db[^\n"]* --undo/g, 'rotate', () => changing(perdure.rotate, { undo: true })),
+  ].sort((a, b) => b.at - a.at);
+}

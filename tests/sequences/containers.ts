@@ -1,0 +1,183 @@
+// Answers the commands that Perdure runs in members, movers, loaders and the converter, from the database model.
+import { createHash } from 'node:crypto';
+import { sleep } from '../../src/base/clock.ts';
+import { askEach } from '../../src/operations/databases/driver.ts';
+import { PROFILES } from '../../src/operations/databases/index.ts';
+import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
+import { readRequest } from '../../src/simulator/backup/containers.ts';
+import { copyOf, versionOf } from './database.ts';
+
+const EXEC_MS = 50;
+const DATA = '/data';
+const model = (...words) => ['model', ...words];
+const sha256 = (text) => createHash('sha256').update(text).digest('hex');
+
+/** Replaces the scripts of a built-in profile with the model's commands. What decides from their answers stays. */
+export function useModelProfile({ engine, elects }) {
+  const profile = PROFILES.find(({ name }) => name === engine);
+  if (profile === undefined) return;
+  const { name, images, unit, discover } = profile;
+  for (const key of Object.keys(profile)) delete profile[key];
+  const observe = (session) => askEach(session.members, (each) => session.exec(each, model('status')).then(JSON.parse));
+  Object.assign(profile, {
+    name,
+    images,
+    unit,
+    discover,
+    votes: false,
+    observe: [],
+    driver: { observe },
+    reports: ['identity', 'link', 'writes', 'soleCopies'],
+    handOver: elects ? { exec: { command: model('hand-over', '{candidate}') } } : undefined,
+    saveBeforeStop: engine === 'redis' ? model('flush') : undefined,
+    backup: {
+      verbatim: true,
+      ...Object.fromEntries(['survey', 'save', 'load', 'read'].map((each) => [each, model(each)])),
+    },
+  });
+}
+
+/** A backup has the rows and the identity, but nothing of the files or the stream that held them. */
+const dumpOf = ({ id, format, rows, password, offset }) =>
+  `${JSON.stringify({ id, format, password, offset, rows })}\n`;
+
+export class Containers {
+  constructor(database, oracle) {
+    Object.assign(this, { database, oracle });
+  }
+
+  #overwrite(volume, data, what, process) {
+    const had = volume.data;
+    volume.data = data;
+    if (had === null) return;
+    if (what === 'a wipe' && !process.step.command.startsWith('overwrite'))
+      this.oracle.fail('overwritten', `${process.step.command} wiped a volume without being asked to overwrite`);
+    this.oracle.destroyed(`the volume that ${what} overwrote`);
+  }
+
+  #member({ metadata: { name, uid } }) {
+    const server = this.database.servers.get(name);
+    if (server?.uid !== uid || server.data === null) throw new Error('connection refused');
+    return server;
+  }
+
+  #profileCommand(pod, [verb, argument], input, process) {
+    const { database } = this;
+    if (verb === 'survey') return `data\tdata\t${DATA}\n`;
+    if (verb === 'load') {
+      const data = { ...JSON.parse(input), files: database.newId() };
+      return void this.#overwrite(database.volumeOf(pod, 'data'), data, 'a load', process);
+    }
+    const server = this.#member(pod);
+    if (verb === 'status') return JSON.stringify(database.report(server));
+    if (verb === 'hand-over') return void database.switchOver(argument);
+    if (verb === 'flush') return database.save(server) ?? 'sealed\n';
+    return dumpOf(server.data);
+  }
+
+  /** The scripts of `rotate`. Redis takes its password from its environment, and the others keep it in their data. */
+  #accounts(pod, verb, args, input) {
+    const server = this.#member(pod);
+    const [old, next] = input.split('\n');
+    const { isInMemory } = this.database;
+    const accepted = isInMemory ? server.accepted : [server.data.password, server.data.former];
+    const outcome = (password) => (accepted.includes(password) ? 'accepted' : 'rejected');
+    if (verb === 'outdated') return server.given === next ? '' : args.at(-1);
+    if (verb === 'inspect')
+      return `login ${outcome(old)} ${outcome(next)}\n${isInMemory || server.role === 'leader' ? 'writable' : ''}`;
+    if (verb === 'add' && isInMemory) server.accepted = [next, ...server.accepted];
+    else if (verb === 'add') server.data.password = next;
+    if (verb === 'revoke') server.accepted = [next];
+    this.database.sync();
+    return '';
+  }
+
+  #mover(pod, script, args, input, process) {
+    const { database } = this;
+    const at = (path) => {
+      const { volumeMounts } = pod.spec.containers[0];
+      return database.volumeOf(pod, volumeMounts.find(({ mountPath }) => mountPath.endsWith(path)).name);
+    };
+    const [verb, path, , to] = args;
+    if (script.includes('rm -rf {} +') && args.length === 1)
+      return void this.#overwrite(at(verb), null, 'a wipe', process);
+    if (script.includes('-print -quit') && args.length === 1) return at(verb).data ? './data\n' : '';
+    const text = () => `${JSON.stringify(at(path).data)}\n`;
+    switch (verb) {
+      case 'used':
+      case 'scan':
+        return '1000\n';
+      case 'free':
+        return `${2 ** 40}\n`;
+      case 'removed':
+      case 'remove':
+        return '';
+      case 'copy':
+        return void this.#overwrite(at(to), copyOf(at(path).data), 'a copy', process);
+      case 'send':
+      case 'save':
+        return text();
+      case 'saved':
+        return '0\n1 1000\n';
+      case 'receive':
+      case 'load':
+        return void this.#overwrite(at(path), JSON.parse(input), 'a copy', process);
+      case 'compare':
+        if (input !== text()) throw new Error('the files differ');
+        return '';
+      case 'digest':
+        return `${sha256(text())}\n`;
+      default:
+        throw new Error(`the model has no mover command ${verb}`);
+    }
+  }
+
+  #converter(pod, script) {
+    const version = versionOf(pod.spec.containers[0].image);
+    if (!script.includes('TABLES_SQL')) return `pg_upgrade (PostgreSQL) ${version}\n`;
+    const volume = this.database.volumeOf(pod, 'data');
+    volume.data = { ...volume.data, id: this.database.newId(), format: version.split('.')[0] };
+    return '';
+  }
+
+  #answer(pod, words, input, process) {
+    const command = words.slice(words.findIndex((word) => word !== 'env' && !/^PERDURE_\w+=/.test(word)));
+    const [program, , script = '', , ...args] = command;
+    const { name } = pod.metadata;
+    if (program === 'model') return this.#profileCommand(pod, command.slice(1), input, process);
+    if (program === 'touch') return '';
+    if (name.endsWith('-mover')) return this.#mover(pod, script, args, input, process);
+    if (name.endsWith('-upgrade')) return this.#converter(pod, script);
+    const [verb, ...rest] = args;
+    if (verb === 'resolve') return rest.map((path) => `${path}\n`).join('');
+    if (verb === 'sample' || verb === 'stat') return `${this.#member(pod).data.files} - ${DATA}/file\n`;
+    if (['inspect', 'add', 'follow', 'revoke', 'outdated'].includes(verb))
+      return this.#accounts(pod, verb, args, input);
+    if (command.join(' ').includes("'standbys'"))
+      return JSON.stringify({ superuser: 'postgres', settings: '', logical: [], standbys: 0, archives: false });
+    // The remaining scripts look for changed settings and stray files, and the model has neither.
+    return '';
+  }
+
+  async exec({ pod: name, command }, { input, output, errors, signal } = {}, process = undefined) {
+    const { clock } = this.database.world;
+    await sleep(clock, EXEC_MS);
+    const pod = this.database.object('core/pods', name);
+    const { containerStatuses = [], initContainerStatuses = [] } = pod?.status ?? {};
+    if (![...containerStatuses, ...initContainerStatuses].some(({ state }) => state?.running))
+      throw new Error(`pod ${name} is not running`);
+    if (command.at(-1) !== 'perdure') {
+      const printed = this.#answer(pod, command, input?.read()?.toString() ?? '', process) ?? '';
+      return void output?.write(printed + (command.join().includes(END_OF_OUTPUT) ? END_OF_OUTPUT : ''));
+    }
+    const { words, data } = await readRequest(input);
+    signal?.throwIfAborted();
+    const [, tag, direction, ...inner] = words;
+    const printed = this.#answer(pod, inner, data, process) ?? '';
+    const measured = direction === 'in' ? data : printed;
+    if (direction === 'out') await new Promise((resolve) => output?.write(Buffer.from(measured), resolve));
+    const size = `size ${measured.split('\n').length - 1} ${Buffer.byteLength(measured)}`;
+    errors?.write(['exit 0', 'copied', size, `sha256 ${sha256(measured)}`].map((line) => `${tag} ${line}\n`).join(''));
+    await sleep(clock, EXEC_MS);
+  }
+}

@@ -1,0 +1,287 @@
+// One model of a database, in four variants:
+// - `postgresql` writes to disk, has an identity and a position, and cannot open another major version's files. A
+//   follower clones the leader if it is empty, and otherwise follows only a history that continues its own.
+// - `redis` keeps writes in memory until it saves. Its stream ID changes at each start, and a follower discards its own
+//   data when it connects.
+// - `mariadb` is a single server that reports the same ID whatever its data.
+// - `files` has no profile.
+export const NAMESPACE = 'default';
+const SIMULATE = 'simulate.perdure.dev/';
+const FIRST_ROWS = 30;
+const WRITE_MS = 7000;
+const PAUSE_MS = 30_000;
+
+const isMember = (pod) => /^db(-read)?-\d+$/.test(pod);
+const isPrefix = (rows, of) => rows.length <= of.length && rows.at(-1) === of[rows.length - 1];
+export const copyOf = (data) => data && { ...data, rows: [...data.rows] };
+export const versionOf = (image) => image.split(':')[1];
+
+export class Database {
+  /** By the name of the PersistentVolume, or by the pod's UID for an emptyDir. */
+  volumes = new Map();
+  /** The running members, by pod name. */
+  servers = new Map();
+  /** The UIDs of the pods that a command has stopped. */
+  stoppedByCommand = new Set();
+  leaderName = 'db-0';
+  #serial = 0;
+  #lastWrite = 0;
+  #listeners = new Set();
+  /** The UIDs of the pods whose container exits at once. The value is true if it then starts empty. */
+  #crashing = new Map();
+
+  constructor(setup) {
+    this.setup = setup;
+    this.isInMemory = setup.engine === 'redis';
+    this.savesSlowly = setup.savesSlowly;
+  }
+
+  podOverrides = {
+    annotations: ({ metadata: { name, uid } }) => {
+      if (!isMember(name)) return { [`${SIMULATE}exit-after`]: 'never' };
+      return {
+        [`${SIMULATE}ready-after`]: '1s',
+        [`${SIMULATE}exit-after`]: this.#crashing.has(uid) ? '0s' : 'never',
+        ...(this.#crashing.has(uid) && { [`${SIMULATE}exit-code`]: '1' }),
+        ...(this.servers.get(name)?.data === null && { [`${SIMULATE}never-ready`]: 'true' }),
+        ...(this.isInMemory && this.savesSlowly ? { [`${SIMULATE}ignore-sigterm`]: 'true' } : {}),
+        [`${SIMULATE}stop-delay`]: '1s',
+      };
+    },
+    onChange: (listener) => {
+      this.#listeners.add(listener);
+      return () => this.#listeners.delete(listener);
+    },
+  };
+
+  attach(world, oracle) {
+    Object.assign(this, { world, oracle });
+    world.journal.on((entry) => {
+      if (!entry.container || !isMember(entry.container.pod) || entry.container.init) return;
+      if (entry.kind === 'started') this.#started(entry.container);
+      else this.#exited(entry.container, entry.exitCode);
+    });
+    const tick = () => {
+      this.write();
+      world.clock.setTimer(WRITE_MS, tick);
+    };
+    tick();
+  }
+
+  notify() {
+    this.world.clock.defer(() => {
+      for (const listener of this.#listeners) listener();
+    });
+  }
+
+  object = (resource, name) => this.world.history.now(`${resource}/${NAMESPACE}/${name}`);
+  secret = () => atob(this.object('core/secrets', 'db')?.data.password ?? '');
+  newId = () => `id-${++this.#serial}`;
+
+  podOf(name, uid) {
+    const versions = this.world.history.versions(`core/pods/${NAMESPACE}/${name}`);
+    return versions.findLast(({ object }) => object && (uid ?? object.metadata.uid) === object.metadata.uid)?.object;
+  }
+
+  /** The volume that a pod has mounted under this name. */
+  volumeOf(pod, name) {
+    const { claimName } = pod.spec.volumes.find((each) => each.name === name).persistentVolumeClaim ?? {};
+    const key = claimName ? this.object('core/persistentvolumeclaims', claimName)?.spec.volumeName : pod.metadata.uid;
+    if (!this.volumes.has(key)) this.volumes.set(key, { key, data: null, isEphemeral: !claimName });
+    return this.volumes.get(key);
+  }
+
+  get leader() {
+    const server = this.servers.get(this.leaderName);
+    return server?.role === 'leader' ? server : undefined;
+  }
+
+  #selects(service, { name, uid }) {
+    const { selector } = this.object('core/services', service)?.spec ?? {};
+    const { labels } = this.podOf(name, uid).metadata;
+    return selector !== undefined && Object.entries(selector).every(([key, value]) => labels[key] === value);
+  }
+
+  /** The leader, if clients can connect to it. Connections outlast its readiness. */
+  get serving() {
+    const { leader } = this;
+    if (leader === undefined || !this.#selects('clients', leader)) return undefined;
+    const { conditions = [] } = this.podOf(leader.name, leader.uid).status;
+    leader.wasReady ||= conditions.some(({ type, status }) => type === 'Ready' && status === 'True');
+    return leader.wasReady ? leader : undefined;
+  }
+
+  /** Followers connect to the leader's DNS name under the Service `db`. */
+  #isReachable(leader) {
+    return this.podOf(leader.name, leader.uid).spec.subdomain === 'db' && this.#selects('db', leader);
+  }
+
+  #started({ pod: name, podUid: uid }) {
+    const pod = this.podOf(name, uid);
+    const volume = this.volumeOf(pod, 'data');
+    const version = versionOf(pod.spec.containers[0].image);
+    const format = this.setup.engine === 'postgresql' ? version.split('.')[0] : null;
+    const given = this.secret();
+    if ((volume.data && volume.data.format !== format) || (this.isInMemory && given.includes(' '))) {
+      this.#crashing.set(uid, false);
+      return this.notify();
+    }
+    const isAlone = ![...this.servers.keys()].some((each) => /^db-\d/.test(each));
+    if (name === 'db-0' && (isAlone || this.setup.engine === 'files')) this.leaderName = name;
+    const role = name === this.leaderName ? 'leader' : 'follower';
+    if (role === 'leader')
+      volume.data ??= { id: this.newId(), files: this.newId(), format, rows: [], password: given, offset: 0 };
+    const data = this.isInMemory ? copyOf(volume.data) : volume.data;
+    const server = { name, uid, volume, version, role, data, given, accepted: [given], isLinked: false };
+    this.servers.set(name, server);
+    if (role === 'leader') this.#promote(server);
+    this.sync();
+    this.notify();
+  }
+
+  #promote(server) {
+    this.leaderName = server.name;
+    server.role = 'leader';
+    const { data } = server;
+    if (this.isInMemory) {
+      data.parent = data.stream && { id: data.stream, until: data.offset };
+      data.stream = this.newId();
+    }
+  }
+
+  switchOver(to) {
+    const [from, next] = [this.leader, this.servers.get(to)];
+    this.sync();
+    if (!from || !next?.isLinked) throw new Error(`${to} is not a connected follower`);
+    from.role = 'follower';
+    this.#promote(next);
+    this.sync();
+  }
+
+  /** Saves the memory, and blocks writes for a while. */
+  save(server) {
+    server.volume.data = copyOf(server.data);
+    server.pausedUntil = this.world.clock.now() + PAUSE_MS;
+  }
+
+  #exited({ pod: name, podUid: uid }, exitCode) {
+    const startsEmpty = this.#crashing.get(uid);
+    if (this.#crashing.delete(uid)) this.notify();
+    const server = this.servers.get(name);
+    if (server?.uid !== uid) return;
+    this.servers.delete(name);
+    const { volume, role } = server;
+    if (this.isInMemory && exitCode === 0) volume.data = copyOf(server.data);
+    if (startsEmpty || volume.isEphemeral) volume.data = null;
+    const heir = [...this.servers.values()].find((each) => each.isLinked && /^db-\d/.test(each.name));
+    const wanted = this.object('apps/statefulsets', 'db')?.spec.replicas;
+    if (role === 'leader' && this.setup.elects && heir && wanted > 0) this.#promote(heir);
+    this.sync();
+    if (startsEmpty || !this.stoppedByCommand.has(uid)) {
+      if (startsEmpty || exitCode !== 0 || volume.isEphemeral) this.oracle.excuse();
+      return;
+    }
+    // The followers' copies do not count if they will be overwritten when the leader returns.
+    this.ignoresFollowers = this.isInMemory && role === 'leader' && this.leaderName === name;
+    this.oracle.destroyed(`the memory or emptyDir of ${name}`, { isAccepted: this.acceptsLoss });
+    this.ignoresFollowers = false;
+  }
+
+  comeBackEmpty(name) {
+    const server = this.servers.get(name);
+    if (server === undefined) return;
+    this.#crashing.set(server.uid, true);
+    this.notify();
+  }
+
+  /** Connects the followers that can follow the leader, and brings them up to date. */
+  sync() {
+    const { leader } = this;
+    const isReachable = leader !== undefined && this.setup.engine !== 'files' && this.#isReachable(leader);
+    for (const server of this.servers.values()) {
+      if (server === leader) continue;
+      const { data, volume } = server;
+      const continues = isReachable && data?.id === leader.data.id && isPrefix(data.rows, leader.data.rows);
+      server.isLinked = isReachable && (continues || data === null || this.isInMemory);
+      if (!server.isLinked) continue;
+      if (continues) {
+        const { rows, ...rest } = leader.data;
+        Object.assign(data, rest).rows.push(...rows.slice(data.rows.length));
+        continue;
+      }
+      server.data = copyOf(leader.data);
+      volume.data = this.isInMemory ? copyOf(leader.data) : server.data;
+      if (data === null) this.notify();
+      else this.oracle.excuse({ isQuiet: true });
+    }
+  }
+
+  write() {
+    const { serving } = this;
+    if (serving !== undefined && !(serving.pausedUntil > this.world.clock.now())) {
+      serving.data.rows.push(++this.#lastWrite);
+      serving.data.offset++;
+      this.oracle.acknowledged(this.#lastWrite, { isDoomed: serving.volume.isDoomed });
+    }
+    this.sync();
+  }
+
+  fill() {
+    for (let count = 0; count < FIRST_ROWS; count++) this.write();
+    if (this.isInMemory) this.leader.volume.data = copyOf(this.leader.data);
+  }
+
+  *copies() {
+    const followers = [...this.servers.values()].filter(({ role }) => role === 'follower');
+    const isIgnored = (volume) =>
+      volume.isDoomed || (this.ignoresFollowers && followers.some((each) => each.volume === volume));
+    for (const volume of this.volumes.values()) if (volume.data && !isIgnored(volume)) yield volume.data.rows;
+    for (const { data, volume } of this.servers.values()) if (data && !isIgnored(volume)) yield data.rows;
+  }
+
+  /** Why clients are not served, or null. */
+  whyDown = () => (this.serving === undefined ? 'clients reach no leader' : null);
+
+  /** Why the database is not serving with all of its members, or null. */
+  whyNotWhole() {
+    this.sync();
+    const wanted = ['db', 'db-read'].flatMap((set) =>
+      Array.from({ length: this.object('apps/statefulsets', set)?.spec.replicas ?? 0 }, (_, at) => `${set}-${at}`),
+    );
+    const isIn = (server) => server?.role === 'leader' || server?.isLinked;
+    const apart = wanted.find((name) => !isIn(this.servers.get(name)));
+    return this.whyDown() ?? (apart === undefined ? null : `${apart} does not follow the leader`);
+  }
+
+  /** What a member reports, in the shape of a driver's report. */
+  report(server) {
+    const { data, role, isLinked, version } = server;
+    if (data === null) throw new Error('connection refused');
+    const { engine, elects } = this.setup;
+    const identities = {
+      postgresql: { id: data.id, position: data.offset },
+      mariadb: { id: '1', of: 'server' },
+      redis: {
+        id: data.stream ?? `own-${server.uid}`,
+        of: 'stream',
+        position: data.offset,
+        items: data.rows.length,
+        empty: data.rows.length === 0,
+        parent: data.parent || undefined,
+      },
+    };
+    return {
+      role,
+      version,
+      format: data.format,
+      term: elects ? 1 : null,
+      received: data.offset,
+      applied: data.offset,
+      identity: identities[engine],
+      link: { receiving: isLinked, applying: isLinked, ...(isLinked && { upstream: this.leaderName }) },
+      writes: { refusal: null },
+      soleCopies: { count: 0, examples: [] },
+      ...(this.isInMemory && { persistent: true, appends: false }),
+    };
+  }
+}

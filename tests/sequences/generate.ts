@@ -1,0 +1,127 @@
+// Draws a set-up and a sequence of steps from a seed. The steps are plain data, so the simulator and the real databases
+// run the same ones, and a failure can be shrunk and replayed.
+import { SeededRandom } from '../../src/simulator/time/seeded-random.ts';
+
+export const COMMANDS = [
+  'restore',
+  'overwrite',
+  'resize',
+  'move',
+  'recreate',
+  'rebuild',
+  'switchover',
+  'upgrade',
+  'rotate',
+  'use',
+  'release',
+];
+
+const ACTIONS = [
+  ['apply-new', 3],
+  ['roll-back', 2],
+  ['reinstall', 2],
+  ['delete-set', 2],
+  ['scale', 2],
+  ['drain', 1],
+  ['delete-claim', 1],
+  ['delete-finalizer', 2],
+  ['edit-secret', 1],
+  ['add-policy', 2],
+  ['remove-policy', 1],
+  ['slow-saves', 1],
+  ['come-back-empty', 4],
+  ['back-up', 1],
+];
+
+/** Pairs of a verb and a resource. `*` is every verb. */
+const PERMISSIONS = [
+  ['*', 'persistentvolumes'],
+  ['*', 'configmaps'],
+  ['*', 'datapolicies'],
+  ['delete', 'persistentvolumeclaims'],
+  ['create', 'statefulsets'],
+  ['exec', 'pods'],
+];
+
+/** About how many API writes each command makes. Faults fall within this range. */
+const WRITES = { restore: 62, overwrite: 45, resize: 45, move: 50, upgrade: 55, use: 30, rebuild: 22, rotate: 20 };
+
+function drawSetup(random, engines) {
+  const engine = random.weighted(engines);
+  const replicates = engine === 'postgresql' || engine === 'redis';
+  const hasReaders = replicates && random.chance(0.2);
+  const replicas = replicates && !hasReaders ? random.pick([1, 2, 2]) : 1;
+  return {
+    engine,
+    replicas,
+    hasReaders,
+    elects: replicas > 1 && random.chance(0.6),
+    hasPolicy: engine !== 'files' && random.chance(0.2),
+    deletesClaims: random.chance(0.1),
+    isEphemeral: engine === 'files' && random.chance(0.2),
+    savesSlowly: engine === 'redis' && random.chance(0.4),
+  };
+}
+
+const drawAction = (random) => ({ action: random.weighted(ACTIONS), pick: random.int(0, 5) });
+
+/** The commands that can complete on this set-up. The others are drawn rarely, because they are only refused. */
+function suits(command, { engine, replicas, hasReaders, elects }) {
+  if (command === 'switchover') return elects;
+  if (command === 'rebuild') return replicas > 1 || hasReaders;
+  return engine !== 'files' || command !== 'rotate';
+}
+
+const KEEPING = ['restore', 'resize', 'move', 'upgrade', 'rebuild', 'use'];
+
+function drawCommand(random, setup, earlier) {
+  const keeps = earlier.some(({ command }) => KEEPING.includes(command));
+  const weightOf = (command) =>
+    command === 'use' || command === 'release' ? (keeps ? 25 : 1) : suits(command, setup) ? 10 : 0.5;
+  const command = random.weighted(COMMANDS.map((each) => [each, weightOf(each)]));
+  // `pick` chooses among the command's variants, members or kept volumes. With `insists`, the user accepts the risks
+  // that a refusal names.
+  return { command, pick: random.int(0, 5), insists: random.chance(command === 'use' ? 0.6 : 0.1) };
+}
+
+function drawFault(random, setup, { command }, earlier) {
+  const at = random.int(1, WRITES[command] ?? 12);
+  const kind = random.weighted([
+    ['kill', 6],
+    ['action', 6],
+    ['pause', 2],
+    ['rival', 1],
+    ['interrupt', 1],
+    ['deny', 2],
+    ['lose-response', 1],
+  ]);
+  if (kind === 'action') return { kind, at, ...drawAction(random) };
+  if (kind === 'deny') return { kind, at: random.pick([0, at]), permission: random.pick(PERMISSIONS) };
+  if (kind === 'rival') return { kind, at, rival: drawCommand(random, setup, earlier) };
+  // While the command is paused, the user runs it again. That run may be killed in turn.
+  if (kind === 'pause') return { kind, at, rivalKilledAt: random.chance(0.5) ? random.int(1, 20) : undefined };
+  // After a kill, the user may act before anyone runs the command again.
+  return { kind, at, ...(kind === 'kill' && random.chance(0.5) && { next: drawAction(random) }) };
+}
+
+const ENGINES = [
+  ['postgresql', 5],
+  ['redis', 3],
+  ['mariadb', 1],
+  ['files', 1],
+];
+
+export function generate(seed, { engines = ENGINES, length = 6 } = {}) {
+  const random = new SeededRandom(seed);
+  const setup = drawSetup(random, engines);
+  const faultChance = random.pick([0, 0.3, 0.6]);
+  const steps = [];
+  while (steps.length < length) {
+    if (steps.length > 0 && random.chance(0.25)) steps.push(drawAction(random));
+    else {
+      const step = drawCommand(random, setup, steps);
+      steps.push(random.chance(faultChance) ? { ...step, fault: drawFault(random, setup, step, steps) } : step);
+    }
+  }
+  return { seed, setup, steps };
+}

@@ -1,0 +1,54 @@
+// `npm run test:sequences -- --first N --seeds M`. tests/sequences/README.md describes the options.
+import { parseArgs } from 'node:util';
+import { COMMANDS, generate } from './generate.ts';
+import { runSequence, shrink } from './run.ts';
+
+const { values: options } = parseArgs({
+  options: {
+    first: { type: 'string', default: '1' },
+    seeds: { type: 'string', default: '100' },
+    replay: { type: 'string' },
+    trace: { type: 'boolean' },
+    'keep-going': { type: 'boolean' },
+    'no-shrink': { type: 'boolean' },
+    plant: { type: 'string' },
+  },
+});
+const trace = options.trace ? console.log : undefined;
+const STATUSES = ['completed', 'refused', 'failed', 'killed'];
+const counts = Object.fromEntries(
+  COMMANDS.map((each) => [each, Object.fromEntries(STATUSES.map((status) => [status, 0]))]),
+);
+const pairs = new Set();
+let [passed, failed] = [0, 0];
+
+function count(outcomes) {
+  const ran = outcomes.filter(({ status }) => status !== 'skipped');
+  for (const { command, status } of ran) counts[command][status]++;
+  const done = ran.filter(({ status }) => status === 'completed').map(({ command }) => command);
+  for (let at = 1; at < done.length; at++) pairs.add(`${done[at - 1]}, ${done[at]}`);
+}
+
+const seeds = Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
+for (const sequence of options.replay ? [JSON.parse(options.replay)] : seeds.map((seed) => generate(seed))) {
+  const { outcomes, violation } = await runSequence(sequence, trace);
+  count(outcomes);
+  if (violation === null) {
+    passed++;
+    continue;
+  }
+  failed++;
+  console.log(`seed ${sequence.seed}: ${violation.message}`);
+  const shortest = options.replay || options['no-shrink'] || trace ? sequence : await shrink(sequence, violation.rule);
+  console.log(`  --replay '${JSON.stringify(shortest, (_, value) => (value === false ? undefined : value))}'`);
+  if (!options['keep-going']) break;
+}
+
+if (passed + failed > 1 && options.plant === undefined) {
+  console.table(counts);
+  const missing = COMMANDS.flatMap((a) => COMMANDS.map((b) => `${a}, ${b}`)).filter((pair) => !pairs.has(pair));
+  console.log(`${pairs.size} of ${COMMANDS.length ** 2} ordered pairs of commands completed one after the other`);
+  if (missing.length <= 12) for (const pair of missing) console.log(`  never: ${pair}`);
+}
+console.log(`${passed} passed, ${failed} failed`);
+process.exit(failed === 0 ? 0 : 1);

@@ -1,0 +1,183 @@
+// Runs one sequence in the simulator, and returns what happened to each command and the first violation.
+import { acceptanceIn, adviceIn, backUp, commandOf } from './commands.ts';
+import { Process } from './process.ts';
+import { Scene } from './scene.ts';
+
+const SETTLE_MS = 45_000;
+const PAUSE_MS = 60_000;
+const RECOVERY_RUNS = 6;
+const CAUSES = { restore: 'restore', overwrite: 'restore', use: 'use' };
+const REPORTS_LOSS = /came back empty|has lost writes|came back with \d+ key/;
+/** The actions after which a member may rightly start without some writes. */
+const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
+
+class Sequence {
+  outcomes = [];
+  /** The commands that were killed or failed, and have not completed since. */
+  unfinished = [];
+  output = [];
+
+  constructor(scene) {
+    Object.assign(this, { scene, oracle: scene.oracle, database: scene.database });
+  }
+
+  async act(step) {
+    if (step.action === 'back-up')
+      return void (await new Process(this.scene, { command: 'backup' }).run(backUp(this.scene)));
+    const deletesClaims = this.scene.setup.deletesClaims && ['delete-set', 'scale'].includes(step.action);
+    if (HARMFUL.includes(step.action) || deletesClaims) this.oracle.expect('accident');
+    await this.scene.act(step);
+  }
+
+  /** Returns what happens after each write of a command with this fault. `beside` collects work that runs meanwhile. */
+  injector(fault, step, call, beside) {
+    return async (count, process) => {
+      if (count !== fault?.at) return;
+      this.scene.trace?.(`fault: ${JSON.stringify(fault)}`);
+      if (fault.kind === 'kill') process.kill();
+      if (fault.kind === 'interrupt') process.interrupt();
+      if (fault.kind === 'deny') process.denied = fault.permission;
+      if (fault.kind === 'lose-response') throw Object.assign(new Error('connection reset'), { code: 'ECONNRESET' });
+      if (fault.kind === 'action') {
+        beside.push(this.act(fault));
+        // A real command is slower than the model's, so let the action take some effect first.
+        await this.scene.pass(fault.pick * 1000);
+      }
+      if (fault.kind === 'rival') beside.push(this.command(fault.rival));
+      if (fault.kind === 'pause') {
+        const resume = process.pause();
+        const again = this.execute({ ...step, fault: { kind: 'kill', at: fault.rivalKilledAt } }, call);
+        beside.push(again, Promise.race([again, this.scene.pass(PAUSE_MS)]).then(resume));
+      }
+    };
+  }
+
+  async execute(step, call, options = {}) {
+    const { scene, oracle, database } = this;
+    const { command, fault } = step;
+    scene.trace?.(`${command} (${step.pick}) ${JSON.stringify(options)}`);
+    const [wasDown, wasPartial] = [database.whyDown(), database.whyNotWhole()];
+    const beside = [];
+    const process = new Process(scene, step, this.injector(fault, step, call, beside));
+    process.acceptsRisks = Object.keys(options).length > 0;
+    process.denied = fault?.kind === 'deny' && fault.at === 0 ? fault.permission : null;
+    database.acceptsLoss = options.accept?.includes('volatile-data') || options.discard;
+    const expectCause = () => command in CAUSES && oracle.expect(CAUSES[command]);
+    if (options.accept?.includes('data-loss')) oracle.lossEnded();
+    scene.isCommandUnfinished = true;
+    const { status, result } = await process.run(call(options));
+    scene.trace?.(`=> ${status}`);
+    if (status !== 'refused') expectCause();
+    if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded) {
+      // A change must leave the database as whole as it found it. Other data must serve, with all its members.
+      const mustServe = command in CAUSES || wasDown === null;
+      const mustBeWhole = CAUSES[command] === 'restore' || wasPartial === null;
+      const why = (mustServe && database.whyDown()) || (mustBeWhole && database.whyNotWhole());
+      if (why) oracle.fail('false-success', `${command} succeeded, but ${why}`);
+      if (result.restarts?.length > 0) oracle.restarted(command);
+    }
+    // Once the user has chosen other data, and it has begun to serve, the loss is theirs.
+    if (
+      command in CAUSES &&
+      status !== 'refused' &&
+      (status === 'completed' || CAUSES[command] === 'restore' || process.hasSwapped)
+    )
+      oracle.lossEnded();
+    else if (REPORTS_LOSS.test(process.output.join())) oracle.lossReported();
+    await Promise.all(beside);
+    if (status === 'killed' || status === 'failed') this.unfinished.push({ step: { ...step, fault: undefined }, call });
+    scene.isCommandUnfinished = this.unfinished.length > 0;
+    this.output.push(...process.output);
+    return { status, process };
+  }
+
+  async command(step, call = commandOf(step, this.scene)) {
+    if (call === null) return { status: 'skipped' };
+    let outcome = await this.execute(step, call);
+    let options = {};
+    for (let tries = 0; step.insists && outcome.status === 'refused' && tries < 3; tries++) {
+      const offered = acceptanceIn(outcome.process.output.at(-1) ?? '');
+      if (offered === null) break;
+      options = { ...options, ...offered, accept: [...(options.accept ?? []), ...offered.accept] };
+      outcome = await this.execute(step, call, options);
+    }
+    return outcome;
+  }
+
+  async settle() {
+    const { scene, database, oracle } = this;
+    await scene.pass(3000);
+    await scene.until(() => database.whyNotWhole() === null, database.serving ? 10_000 : SETTLE_MS);
+    // An unfinished restore or swap may still change the data, in a later command that completes it.
+    const pending = this.unfinished.flatMap(({ step }) => CAUSES[step.command] ?? []);
+    if (database.serving) oracle.serves(database.serving.data.rows);
+    for (const cause of pending) oracle.expect(cause);
+    if (database.serving && database.whyNotWhole() === null) scene.isUserDeleting = false;
+  }
+
+  async step(step) {
+    if (step.action !== undefined) await this.act(step);
+    else {
+      this.isCrowded = ['rival', 'pause'].includes(step.fault?.kind);
+      const { status } = await this.command(step);
+      this.isCrowded = false;
+      this.outcomes.push({ command: step.command, status });
+      if (status === 'killed' && step.fault.next !== undefined) await this.act(step.fault.next);
+    }
+    await this.settle();
+  }
+
+  /** Once faults stop, running the unfinished commands again and following their advice must bring the database back. */
+  async recover() {
+    const { scene, database, oracle } = this;
+    scene.trace?.('faults stop');
+    const isLocked = () =>
+      ['change', 'restore'].some((kind) => database.object('core/configmaps', `perdure-${kind}-db`));
+    const isBack = () => database.whyDown() === null;
+    const tried = new Set();
+    const again = this.unfinished.toReversed();
+    for (let runs = 0; runs < RECOVERY_RUNS && !oracle.violation; runs++) {
+      await scene.heal();
+      if ((await scene.until(isBack, SETTLE_MS)) && (runs > 0 || !isLocked())) break;
+      const advice = adviceIn(this.output, scene).filter(({ at }) => !tried.has(at));
+      const next = runs === 0 || advice.length === 0 ? (again.shift() ?? advice[0]) : advice[0];
+      if (next === undefined) break;
+      tried.add(next.at);
+      await this.command({ ...next.step, insists: next.step.command !== 'release' }, next.call);
+      await this.settle();
+    }
+    if (!isBack()) await scene.heal();
+    if (!(await scene.until(isBack, 6 * SETTLE_MS))) oracle.fail('dead-end', database.whyDown());
+    else oracle.serves(database.serving.data.rows);
+  }
+}
+
+export async function runSequence({ seed, setup, steps }, trace = undefined) {
+  const scene = await Scene.start(seed, setup, trace);
+  const sequence = new Sequence(scene);
+  const play = async () => {
+    await scene.install();
+    await sequence.act({ action: 'back-up' });
+    for (const step of steps) if (!scene.oracle.violation) await sequence.step(step);
+    if (!scene.oracle.violation) await sequence.recover();
+  };
+  await scene.world.clock.settle(play()).finally(() => scene.stop());
+  return { outcomes: sequence.outcomes, violation: scene.oracle.violation };
+}
+
+/** Drops steps, faults and parts of the set-up, for as long as the same rule is violated. */
+export async function shrink(sequence, rule) {
+  const { setup, steps } = sequence;
+  const simpler = [
+    ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
+    ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
+    ...['hasPolicy', 'hasReaders', 'deletesClaims', 'elects', 'savesSlowly'].flatMap((key) =>
+      setup[key] ? { setup: { ...setup, [key]: false } } : [],
+    ),
+  ];
+  for (const change of simpler) {
+    const candidate = { ...sequence, ...change };
+    if ((await runSequence(candidate)).violation?.rule === rule) return shrink(candidate, rule);
+  }
+  return sequence;
+}

@@ -1,0 +1,271 @@
+// A simulated cluster with the database model installed, and what a user can do to it without Perdure.
+import { sleep } from '../../src/base/clock.ts';
+import { NO_EVENTS } from '../../src/client/events.ts';
+import { InformerFactory } from '../../src/client/informer-factory.ts';
+import { LocalClient } from '../../src/client/local.ts';
+import * as resources from '../../src/client/resources.ts';
+import { targetOf } from '../../src/client/target-of.ts';
+import { judgeWith } from '../../src/cluster/data-guard.ts';
+import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
+import { memberTransport } from '../../src/operations/members/transport.ts';
+import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/index.ts';
+import { MemoryBackupStore } from '../../src/simulator/backup/memory-store.ts';
+import { SELDOM_SIGNS_OF_LIFE } from '../../src/simulator/world/signs-of-life.ts';
+import { World } from '../../src/simulator/world/world.ts';
+import { firstValues, service, statefulSet } from './chart.ts';
+import { Containers, useModelProfile } from './containers.ts';
+import { Database, NAMESPACE } from './database.ts';
+import { Oracle } from './oracle.ts';
+
+const { PODS, STATEFUL_SETS, SECRETS, PERSISTENT_VOLUME_CLAIMS: CLAIMS } = resources;
+const here = (resource) => ({ ...resource, namespace: NAMESPACE });
+/** A user's request may be rejected, for example by a DataPolicy or because a field is immutable. */
+const attempt = (request) => request.catch(() => null);
+
+const storageClass = (name) => ({
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  metadata: { name },
+  provisioner: 'perdure.dev/local',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+});
+
+export class Scene {
+  store = new MemoryBackupStore();
+  /** The process that deleted a claim, by the claim's UID. */
+  deletedClaims = new Map();
+  /** The process that last took each lock. */
+  locks = new Map();
+  processes = 0;
+  /** True while volumes may go because the user deleted or scaled something. */
+  isUserDeleting = false;
+  /** True if the user applied an image while the database was running, which may be one that cannot read the data. */
+  hasOwnImage = false;
+  #backups = new WeakMap();
+
+  static async start(seed, setup, trace) {
+    useModelProfile(setup);
+    const scene = Object.assign(new Scene(), { setup, trace, releases: [firstValues(setup)] });
+    const database = new Database(setup);
+    const oracle = new Oracle(() => [...database.copies(), ...scene.#backedUp()]);
+    const outside = {
+      serverOptions: () => ({}),
+      up: (server) => Object.assign(scene, { server }),
+      down: () => {},
+      controllers: { rootCa: 'simulated' },
+    };
+    const world = await World.start({
+      seed,
+      nodes: [{ name: 'n1' }, { name: 'n2' }],
+      controllerManagers: 1,
+      signsOfLife: SELDOM_SIGNS_OF_LIFE,
+      podOverrides: database.podOverrides,
+      outside,
+    });
+    Object.assign(scene, { world, database, oracle, containers: new Containers(database, oracle) });
+    database.attach(world, oracle);
+    world.journal.on((entry) => entry.kind === 'write' && scene.#written(entry.event.key));
+    return scene;
+  }
+
+  get values() {
+    return this.releases.at(-1);
+  }
+
+  *#backedUp() {
+    for (const [path, bytes] of this.store.files) {
+      if (!this.store.files.has(path.replace(/\/.*/, '/backup.yaml'))) continue;
+      if (!this.#backups.has(bytes))
+        this.#backups.set(bytes, /"rows":(\[[\d,]*\])/.exec(bytes.toString())?.[1] ?? '[]');
+      yield JSON.parse(this.#backups.get(bytes));
+    }
+  }
+
+  #written(key) {
+    const [, name] = /^core\/persistentvolumes\/+(.*)/.exec(key) ?? [];
+    const { history } = this.world;
+    if (name === undefined || history.now(key) !== null || !this.database.volumes.delete(name)) return;
+    const process = this.deletedClaims.get(history.versions(key).at(-2).object.spec.claimRef?.uid);
+    this.trace?.(`  volume ${name} is deleted by ${process?.step.command ?? 'another client'}`);
+    if (process === undefined && this.isUserDeleting) return this.oracle.excuse();
+    const isRelease = process?.step.command === 'release';
+    this.oracle.destroyed(`volume ${name}`, { isRelease, isAccepted: isRelease && process.acceptsRisks });
+  }
+
+  pass = (ms) => sleep(this.world.clock, ms);
+
+  async until(holds, withinMs) {
+    for (let waited = 0; !holds(); waited += 1000) {
+      if (waited >= withinMs) return false;
+      await this.pass(1000);
+    }
+    return true;
+  }
+
+  apply(object) {
+    const isNamespaced = !['StorageClass', 'CustomResourceDefinition'].includes(object.kind);
+    const target = targetOf({ ...object, metadata: isNamespaced ? { namespace: NAMESPACE } : {} });
+    const options = { fieldManager: 'helm', force: true };
+    return this.world.client.patch(target, object.metadata.name, 'apply', object, undefined, options);
+  }
+
+  setSecret(password) {
+    return this.apply({
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 'db' },
+      data: { password: btoa(password) },
+    });
+  }
+
+  async applyServices(label) {
+    for (const name of ['clients', 'db', 'db-headless']) await this.apply(service(name, label));
+  }
+
+  async install() {
+    await this.until(() => this.database.object('core/serviceaccounts', 'default'), 60_000);
+    for (const name of ['fast', 'cheap']) await this.apply(storageClass(name));
+    await this.setSecret('first');
+    await this.#release(this.values);
+    if (this.setup.hasReaders) await this.apply(statefulSet('db-read', this.values, this.setup));
+    if (!(await this.until(() => this.database.whyNotWhole() === null, 120_000))) throw new Error('it did not start');
+    await this.pass(2000);
+    this.database.fill();
+    if (this.setup.hasPolicy) await this.#addPolicy();
+  }
+
+  /** Applies the chart as Helm does. The Services change only if the StatefulSet is accepted. */
+  async #release(values) {
+    const live = this.database.object('apps/statefulsets', 'db');
+    const isStoppedByPerdure = this.isCommandUnfinished && !live?.spec.replicas;
+    this.isUserDeleting ||= live?.spec.replicas > values.replicas;
+    if ((await attempt(this.apply(statefulSet('db', values, this.setup)))) === null) return;
+    this.hasOwnImage ||= !isStoppedByPerdure;
+    await this.applyServices(values.label);
+  }
+
+  async #addPolicy() {
+    const { clock, client } = this.world;
+    if (this.controller === undefined) {
+      await this.apply(DATA_POLICY_CRD);
+      await this.pass(1000);
+      const local = new LocalClient(this.server.resources, { name: 'operator', groups: ['system:masters'] });
+      const transport = memberTransport({ exec: (...args) => this.containers.exec(...args) }, clock);
+      const informers = new InformerFactory(local, clock);
+      this.server.judgeBy(judgeWith(new Guard({ client: local, informers, clock, transport })));
+      this.controller = new DataPolicies({ client: local, informers, clock, transport, events: NO_EVENTS });
+      await this.controller.start();
+    }
+    const policy = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: 'db' }, spec: {} };
+    await attempt(client.create(here(DATA_POLICIES), policy));
+    await this.pass(2000);
+  }
+
+  async #deleteClaim(name) {
+    const volume = this.database.volumes.get(
+      this.database.object('core/persistentvolumeclaims', name)?.spec.volumeName,
+    );
+    if (volume === undefined) return;
+    volume.isDoomed = true;
+    this.oracle.excuse();
+    await attempt(this.world.client.delete(here(CLAIMS), name));
+  }
+
+  async #deleteSet() {
+    this.isUserDeleting = true;
+    await attempt(this.world.client.delete(here(STATEFUL_SETS), 'db'));
+    await this.until(() => !this.database.object('core/pods', 'db-0'), 20_000);
+  }
+
+  /** Carries out an action of the user, or a fault of the database. */
+  async act({ action, pick }) {
+    const { database, oracle } = this;
+    const { client } = this.world;
+    const member = `db-${pick % this.values.replicas}`;
+    this.trace?.(`${action} (${pick})`);
+    switch (action) {
+      case 'apply-new':
+        return this.#release(this.values);
+      case 'roll-back':
+        this.releases.push(this.releases.at(-2) ?? this.values);
+        return this.#release(this.values);
+      case 'reinstall':
+        oracle.lossEnded();
+        await this.#deleteSet();
+        for (const ordinal of [0, 1, 2]) await this.#deleteClaim(`data-db-${ordinal}`);
+        await this.pass(2000);
+        return this.#release(this.values);
+      case 'delete-set':
+        await this.#deleteSet();
+        return this.#release(this.values);
+      case 'scale': {
+        const replicas = this.setup.replicas > 1 ? 1 + (pick % 3) : 1;
+        this.isUserDeleting = true;
+        this.releases.push({ ...this.values, replicas });
+        return attempt(client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas } }));
+      }
+      case 'drain':
+        for (const { metadata, spec } of this.world.history.all('core/pods').values())
+          if (spec.nodeName === `n${1 + (pick % 2)}`) {
+            const eviction = { apiVersion: 'policy/v1', kind: 'Eviction', metadata: { name: metadata.name } };
+            await attempt(client.createSub(here(PODS), metadata.name, 'eviction', eviction));
+          }
+        return;
+      case 'delete-claim':
+        return this.#deleteClaim(`data-${member}`);
+      case 'delete-finalizer':
+        for (const name of ['db-0', 'db-1', 'db-2'])
+          if (database.object('core/pods', name)?.metadata.finalizers)
+            await attempt(client.patch(here(PODS), name, 'merge', { metadata: { finalizers: null } }));
+        return;
+      case 'edit-secret':
+        this.isSecretEdited = true;
+        return attempt(client.patch(here(SECRETS), 'db', 'merge', { stringData: { password: 'first' } }));
+      case 'add-policy':
+        return this.setup.engine === 'files' ? undefined : this.#addPolicy();
+      case 'remove-policy':
+        oracle.lossEnded();
+        return attempt(client.delete(here(DATA_POLICIES), 'db'));
+      case 'slow-saves':
+        database.savesSlowly = true;
+        return database.notify();
+      case 'come-back-empty':
+        return database.comeBackEmpty(pick < 5 ? database.leaderName : member);
+      default:
+        throw new Error(`there is no action ${action}`);
+    }
+  }
+
+  /** Lets the user correct their own mistakes, which no command of Perdure is expected to repair. */
+  async heal() {
+    const { database, setup } = this;
+    const { client } = this.world;
+    const live = database.object('apps/statefulsets', 'db');
+    if (this.controller !== undefined) await attempt(client.delete(here(DATA_POLICIES), 'db'));
+    await this.pass(2000);
+    for (const { metadata, spec } of this.world.history.all('core/pods').values()) {
+      const claims = spec.volumes?.flatMap((each) => each.persistentVolumeClaim?.claimName ?? []) ?? [];
+      const isDoomed = (name) => database.object('core/persistentvolumeclaims', name)?.metadata.deletionTimestamp;
+      if (
+        spec.nodeName === undefined &&
+        claims.some((name) => isDoomed(name) || !database.object('core/persistentvolumeclaims', name))
+      )
+        await attempt(client.delete(here(PODS), metadata.name));
+    }
+    if (live === null) return;
+    await this.applyServices(Object.keys(live.spec.selector.matchLabels)[0]);
+    const claim = database.object('core/persistentvolumeclaims', 'data-db-0');
+    const { format } = database.volumes.get(claim?.spec.volumeName)?.data ?? {};
+    if (!this.hasOwnImage || setup.engine !== 'postgresql' || !format || database.serving) return;
+    const containers = [{ name: 'db', image: `postgres:${format}.1` }];
+    await client.patch(here(STATEFUL_SETS), 'db', 'strategic', { spec: { template: { spec: { containers } } } });
+    await this.pass(1000);
+    for (const name of ['db-0', 'db-1', 'db-2']) await attempt(client.delete(here(PODS), name));
+  }
+
+  stop() {
+    this.controller?.stop();
+    this.world.stop();
+  }
+}
