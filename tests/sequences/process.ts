@@ -34,7 +34,7 @@ export class Process {
 
   /** Returns a function that lets the process continue. */
   pause() {
-    let resume;
+    let resume = () => {};
     this.#paused = new Promise((resolve) => {
       resume = resolve;
     });

@@ -5,6 +5,8 @@ import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus, StatusError } from '../../schema/status.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
+import { deleteUnchanged } from '../custody/effects.ts';
+import { relatedSets } from './database.ts';
 import { nullIfMissing } from './manifests.ts';
 
 export interface Created {
@@ -26,9 +28,13 @@ export interface JournalKey {
   readonly operation: 'restore' | 'backup' | 'change';
   readonly namespace: string;
   readonly workload: string;
+  /** True if the operation also excludes those on the other StatefulSets of the workload's database. */
+  readonly locksDatabase?: boolean | undefined;
 }
 
 const HEARTBEAT_MS = 3000;
+/** A renewal can itself be slow or paused, so it is repeated. This limit lets work continue on a slow API server. */
+const RENEWALS = 2;
 /**
  * An operation counts as dead if its journal has not changed for this long. The process that watches the journal
  * measures this time on its own clock.
@@ -85,19 +91,31 @@ export async function abandonedJournal<State extends JournalState>(
 }
 
 /**
- * Checks that a restore and a change (such as a resize) do not run on the same workload at once.
- * @throws OperationError if an operation of the other kind is running or unfinished
+ * Checks that no other restore or change (such as a resize) is at work on the same workload or database.
+ * @throws OperationError if one is running or unfinished
  */
 export async function checkNoRival(context: Context, key: JournalKey): Promise<void> {
   if (key.operation === 'backup') return;
-  const operation = key.operation === 'restore' ? 'change' : 'restore';
-  const rival = await findJournal<JournalState & { readonly command?: string }>(context, { ...key, operation });
-  if (rival === null) return;
-  const { command = 'perdure restore', startedAt } = rival.state;
-  throw new OperationError(
-    `"${command}" began on ${key.namespace}/${key.workload} at ${startedAt}, and has not finished. Wait for it, or run it again`,
-  );
+  const { namespace, workload, locksDatabase } = key;
+  const related = locksDatabase ? await relatedSets(context, namespace, workload) : [];
+  for (const name of [workload, ...related.map(({ metadata }) => metadata.name ?? '')])
+    for (const operation of ['change', 'restore'] as const) {
+      if (name === workload && operation === key.operation) continue;
+      const rival = await findJournal<JournalState & { readonly command?: string }>(context, {
+        operation,
+        namespace,
+        workload: name,
+      });
+      if (rival === null) continue;
+      const { command = 'perdure restore', startedAt } = rival.state;
+      throw new OperationError(
+        `"${command}" began on ${namespace}/${name} at ${startedAt}, and has not finished. Wait for it, or run it again`,
+      );
+    }
 }
+
+/** The methods of a client that change something. */
+const EFFECTS = ['create', 'createSub', 'update', 'patch', 'delete', 'exec'];
 
 /** The state of an operation, kept in a ConfigMap beside the workload. It is also the lock that keeps two runs apart. */
 export class Journal<State extends JournalState> {
@@ -111,6 +129,8 @@ export class Journal<State extends JournalState> {
   readonly #holder: string;
   #isHeld = false;
   #heartbeat: Timer | undefined;
+  /** When the last write that proved this run to be the holder was sent, on the wall clock. */
+  #renewedAt = 0;
 
   constructor(context: Context, key: JournalKey, state: State) {
     this.state = state;
@@ -125,6 +145,27 @@ export class Journal<State extends JournalState> {
     return this.#isHeld;
   }
 
+  /**
+   * Returns a context that stops when this run loses the lock. A process can be paused for longer than `SILENCE_MS`, so
+   * its client proves that it still holds the lock before it changes anything, unless it has done so just now.
+   */
+  fence(context: Context): Context {
+    const client = new Proxy(context.client, {
+      get: (target, method) => {
+        const value: unknown = Reflect.get(target, method);
+        if (typeof value !== 'function') return value;
+        if (!EFFECTS.includes(method as string)) return value.bind(target);
+        return async (...args: readonly unknown[]): Promise<unknown> => {
+          const isStale = (): boolean => Math.abs(context.clock.now() - this.#renewedAt) > SILENCE_MS / 2;
+          for (let tries = 0; this.#isHeld && isStale() && tries < RENEWALS; tries++) await this.#renew();
+          this.lost.signal.throwIfAborted();
+          return value.apply(target, args);
+        };
+      },
+    });
+    return { ...context, client, signal: AbortSignal.any([context.signal, this.lost.signal]) };
+  }
+
   #data(holder: string): Record<string, string> {
     return { holder, updatedAt: String(this.#context.clock.now()), state: JSON.stringify(this.state) };
   }
@@ -137,6 +178,7 @@ export class Journal<State extends JournalState> {
     if (this.#isHeld) return;
     const { client, warn } = this.#context;
     const data = this.#data(this.#holder);
+    this.#renewedAt = this.#context.clock.now();
     try {
       if (abandoned !== undefined) await client.update(this.#target, { ...abandoned.object, data });
       else
@@ -165,16 +207,27 @@ export class Journal<State extends JournalState> {
       });
   }
 
+  /** Like `acquire`, for an operation that must not run without its lock. @throws OperationError */
+  async lock(abandoned?: FoundJournal<State>): Promise<void> {
+    await this.acquire(abandoned);
+    if (!this.#isHeld)
+      throw new OperationError(`nothing was changed: you may not write ConfigMap ${this.#name}, which is the lock`);
+  }
+
+  #renew(): Promise<void> {
+    return this.#patch([{ op: 'replace', path: '/data/updatedAt', value: String(this.#context.clock.now()) }]);
+  }
+
   #beat(): void {
     this.#heartbeat = this.#context.clock.setTimer(HEARTBEAT_MS, () => {
-      const data = [{ op: 'replace', path: '/data/updatedAt', value: String(this.#context.clock.now()) }];
-      this.#patch(data).catch(() => {});
+      this.#renew().catch(() => {});
       if (this.#isHeld) this.#beat();
     });
   }
 
   async #patch(operations: readonly object[]): Promise<void> {
     if (!this.#isHeld) return;
+    const sentAt = this.#context.clock.now();
     const patch = [{ op: 'test', path: '/data/holder', value: this.#holder }, ...operations];
     await this.#context.client.patch(this.#target, this.#name, 'json', patch).catch((error: unknown) => {
       if (this.#isHeld && error instanceof StatusError && [404, 422].includes(error.code)) {
@@ -186,20 +239,29 @@ export class Journal<State extends JournalState> {
       }
       throw error;
     });
+    this.#renewedAt = sentAt;
   }
 
   save(change: Partial<State>): Promise<void> {
     this.state = { ...this.state, ...change };
+    if (this.lost.signal.aborted) return Promise.reject(this.lost.signal.reason);
     return this.#patch([{ op: 'replace', path: '/data', value: this.#data(this.#holder) }]);
+  }
+
+  /** Deletes the journal, unless another run has taken it over. A late heartbeat can cause one conflict. */
+  async #delete(retries = 1): Promise<void> {
+    const found = await findJournal(this.#context, this.#key);
+    if (found?.holder !== this.#holder) return;
+    await deleteUnchanged(this.#context, this.#target, found.object).catch((error: unknown) =>
+      retries > 0 && isStatus(error, 'Conflict') ? this.#delete(retries - 1) : Promise.reject(error),
+    );
   }
 
   /** Releases the lock. With `keep`, the journal stays, so that a later run can resume from it without waiting. */
   async release(keep: boolean): Promise<void> {
     this.#heartbeat?.cancel();
     if (!this.#isHeld) return;
-    const ending = keep
-      ? this.#patch([{ op: 'replace', path: '/data', value: this.#data('') }])
-      : this.#context.client.delete(this.#target, this.#name);
+    const ending = keep ? this.#patch([{ op: 'replace', path: '/data', value: this.#data('') }]) : this.#delete();
     this.#isHeld = false;
     await ending.catch(() => {});
   }

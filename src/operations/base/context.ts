@@ -36,6 +36,8 @@ export interface Context {
   readonly signal: AbortSignal;
   /** Every message that has been passed to `warn`. */
   readonly warnings: readonly string[];
+  /** The IDs of the risks that the user has accepted for this call (custody/risks.ts). */
+  readonly accepted?: readonly string[];
   report(progress: Progress): void;
   warn(message: string): void;
 }

@@ -11,7 +11,7 @@ import { deniedAmong, permissions } from '../backup/permissions.ts';
 import { readHistory } from '../backup/saved-history.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../base/context.ts';
 import { shortened } from '../base/text.ts';
-import { checkAcceptance } from '../custody/risks.ts';
+import { accepting } from '../custody/risks.ts';
 import {
   type ChangeOptions,
   type ChangePlan,
@@ -52,17 +52,16 @@ export interface Change {
   plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
 }
 
-const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({ operation: 'change', namespace, workload: name });
+const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({
+  operation: 'change',
+  namespace,
+  workload: name,
+  locksDatabase: true,
+});
 
 function runOf(given: Context, options: ChangeOptions, state: ChangeState): Run {
   const journal = new Journal(given, keyOf(options), state);
-  const context = { ...given, signal: AbortSignal.any([given.signal, journal.lost.signal]) };
-  return { context, options, journal, restarts: [] };
-}
-
-async function lock({ journal }: Run, abandoned?: FoundJournal<ChangeState>): Promise<void> {
-  await journal.acquire(abandoned);
-  if (!journal.isHeld) refuse('the progress cannot be recorded in a ConfigMap');
+  return { context: journal.fence(given), options, journal, restarts: [] };
 }
 
 /** Records an event for `kubectl describe` and the timeline of `perdure ui`. A failure does not stop the change. */
@@ -93,7 +92,7 @@ async function recover(
 ): Promise<ChangeState> {
   const run = runOf(context, options, abandoned.state);
   const { name: step, description } = recovery(abandoned.state);
-  await lock(run, abandoned);
+  await run.journal.lock(abandoned);
   try {
     context.report({ kind: 'step', step, description });
     await settle(run);
@@ -114,7 +113,7 @@ async function recover(
 async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void> {
   const { context, journal, options } = run;
   const { command } = journal.state;
-  await lock(run);
+  await journal.lock();
   try {
     const { metadata } = await context.client.get({ ...STATEFUL_SETS, namespace: options.namespace }, options.name);
     if (metadata.uid !== planned.set.metadata.uid || metadata.generation !== planned.set.metadata.generation)
@@ -155,8 +154,7 @@ export async function runChange(
   options: ChangeOptions,
   change: Change,
 ): Promise<ChangeResult> {
-  checkAcceptance(options);
-  const context = contextOf(given);
+  const context = accepting(contextOf(given), options);
   const { namespace, name, dryRun = false } = options;
   const { operation, command } = change;
   const empty = { operation, namespace, name, done: false, keptVolumes: [], restarts: [], warnings: context.warnings };

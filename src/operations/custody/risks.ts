@@ -1,5 +1,5 @@
 // The risks that a user can accept for one run, with `--accept ID`. Every refusal that can be overridden names one.
-import { OperationError } from '../base/context.ts';
+import { type Context, OperationError } from '../base/context.ts';
 
 /** The options that accepted a risk before risks had IDs. They keep their meaning. */
 const FLAGS = {
@@ -56,6 +56,10 @@ export const RISKS = {
     commands: '`rebuild`, `restore --in-place`, `volumes use`',
     option: 'discard',
   },
+  'volatile-data': {
+    harm: 'A member stops although some of its data is only in memory or outside its claims. It has the effect of `rollout.allowDataLoss` for one run.',
+    commands: `${RESTARTS}, \`restore --in-place\`, \`volumes use\``,
+  },
   'later-writes': {
     harm: 'Writes since the volumes were replaced leave service. They stay on kept volumes.',
     commands: '`volumes use`',
@@ -85,9 +89,13 @@ export function flagFor(id: RiskId): string {
   return `--accept ${id}${option === undefined ? '' : ` (or ${FLAGS[option]})`}`;
 }
 
-/** @throws OperationError if an ID is unknown, so that a typing mistake is not taken for a refusal */
-export function checkAcceptance({ accept = [] }: Acceptance): void {
-  const unknown = accept.find((id) => !Object.hasOwn(RISKS, id));
-  if (unknown !== undefined)
-    throw new OperationError(`"${unknown}" is not a risk ID. Choose from: ${Object.keys(RISKS).join(', ')}`);
+/**
+ * Returns a context that carries the accepted risks to the code that stops members.
+ * @throws OperationError if an ID is unknown
+ */
+export function accepting(context: Context, options: Options): Context {
+  const ids = Object.keys(RISKS) as RiskId[];
+  const unknown = options.accept?.find((id) => !ids.includes(id));
+  if (unknown !== undefined) throw new OperationError(`"${unknown}" is not a risk ID. Choose from: ${ids.join(', ')}`);
+  return { ...context, accepted: ids.filter((id) => accepts(options, id)) };
 }

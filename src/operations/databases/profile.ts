@@ -157,6 +157,11 @@ export interface DataProfile {
    * own membership list. It is sent to each remaining member until that member reports fewer `voters`.
    */
   readonly forget?: Request;
+  /**
+   * Built-in profiles only: a command that writes to disk what the member holds only in memory. It prints `sealed` if
+   * the member then refuses writes for `{seconds}`, and otherwise `saved`.
+   */
+  readonly saveBeforeStop?: readonly string[];
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
   /** Built-in profiles only: used instead of `backup` if the user passes `--physical`. */

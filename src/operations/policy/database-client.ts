@@ -81,11 +81,11 @@ export class DatabaseClient {
   }
 
   /** What a command prints in a member's database container. */
-  async exec(target: Target, member: string, command: readonly string[]): Promise<string> {
+  async exec(target: Target, member: string, command: readonly string[], timeoutMs?: number): Promise<string> {
     const session = await openSession(this.#access(target, target.snapshot.profile!), 'action');
     const peer = session.members.find(({ name }) => name === member);
     if (peer === undefined) throw new Error(`${member} is not running`);
-    return session.exec(peer, command);
+    return session.exec(peer, command, timeoutMs === undefined ? {} : { timeoutMs });
   }
 
   requestSwitchover(target: Target, { from, to, id = to, exact }: Switchover): Promise<string | undefined> {

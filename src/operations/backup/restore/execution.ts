@@ -51,9 +51,8 @@ export class Execution {
   constructor(plan: Plan) {
     const { run, state, abandoned, loading, starting } = plan;
     const journal = new Journal(run.context, journalKey(run.target), abandoned?.journal.state ?? state);
-    const signal = AbortSignal.any([run.context.signal, journal.lost.signal]);
     this.#plan = plan;
-    this.#run = { ...run, context: { ...run.context, signal }, journal };
+    this.#run = { ...run, context: journal.fence(run.context), journal };
     this.#steps = [...loading, ...starting];
   }
 

@@ -1,16 +1,18 @@
 // Finds the claims that an in-place restore replaces, and checks that replacing them is safe.
 
 import { quantityValue } from '../../../base/quantity.ts';
+import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { counted, listed } from '../../base/text.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { type Volume, volumesOf } from '../proof/volumes.ts';
 import { nameOf } from '../swap/objects.ts';
-import { checkNotTerminating, checkSwappable, whyNoNewVolumes } from '../swap/preflight.ts';
+import { checkNotTerminating, checkSwappable, missingPermission, whyNoNewVolumes } from '../swap/preflight.ts';
 import { claimsIn } from '../swap/rebind.ts';
 import { typed } from '../swap/stop.ts';
 import { claimsFor } from '../volumes/select.ts';
@@ -42,10 +44,16 @@ export async function replacedClaims(context: Context, target: Target, backup: B
 /**
  * Whether the restore can fill new volumes and then swap them for the current ones. If the current volumes have to be
  * overwritten instead, this warns the user.
+ * @throws OperationError if only a permission is missing, because that must not select a more destructive method
  */
 export async function canSwap(context: Context, target: Target, backup: Backup): Promise<boolean> {
   const claims = await replacedClaims(context, target, backup);
   if (claims.length === 0) return false;
+  const missing = await missingPermission(context, target.namespace);
+  if (missing !== undefined)
+    throw new OperationError(
+      `nothing was changed: ${missing}, which is needed to keep the present volumes. To save them to the store and overwrite them instead, pass --overwrite`,
+    );
   const obstacle = databaseVolumes(target, backup).some(({ persistentVolumeClaim }) => !persistentVolumeClaim)
     ? 'some of the data is on a volume that ends with its pod'
     : await whyNoNewVolumes(context, target.namespace, claims);
@@ -95,6 +103,12 @@ async function checkOverwritable(
   claims: readonly string[],
   isLeftOver: IsLeftOver,
 ): Promise<void> {
+  const denied = await deniedAmong(
+    context,
+    permissions({ ...CONFIG_MAPS, namespace }, 'get', 'create', 'update', 'patch', 'delete'),
+  );
+  if (denied !== undefined && (current !== null || claims.length > 0))
+    throw new OperationError(`nothing was changed: ${denied}, which is needed for the lock and the record of progress`);
   if (current !== null && Object.values(current.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete'))
     throw new OperationError(
       `stopping ${referenceTo(typed(current))} would delete its claims. Set its persistentVolumeClaimRetentionPolicy to Retain first`,

@@ -1,15 +1,16 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, failedTo, OperationError, uncancellable } from '../../base/context.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { scaleToZero } from '../../custody/effects.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
-import { until, untilGone } from '../pods/wait.ts';
+import { until } from '../pods/wait.ts';
 import { preserveLosses } from '../swap/losses.ts';
 import { nameOf } from '../swap/objects.ts';
-import { unblockScaleDown } from '../swap/stop.ts';
+import { saveMembers } from '../swap/save-members.ts';
+import { deleteStopped, unblockScaleDown } from '../swap/stop.ts';
 import { wipe } from '../volumes/commands.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
@@ -67,8 +68,11 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
 }
 
 /**
- * Backs up the database if it is running. Then stops the workload and copies its claims. If the copy fails, the
- * workload is started again.
+ * Backs up the database if it is running. Then stops the workload, copies its claims, and deletes it if it has stayed
+ * stopped. Otherwise, or if the copy fails, it is started again.
+ *
+ * The workload is recreated later, with a new UID. Transaction logs are archived by UID, so the restored database starts
+ * a new archive instead of appending to the old one.
  */
 export async function stopAndCopy(run: Run): Promise<void> {
   const { context, target, stored, journal, undoes } = run;
@@ -76,15 +80,18 @@ export async function stopAndCopy(run: Run): Promise<void> {
   const current = await currentOf(context, target);
   const claims = await boundClaims(context, target, stored.backup);
   if (current === null && claims.length === 0) return;
-  await journal.acquire();
+  await journal.lock();
   if (current !== null) await recordReplaced(run, current);
   else if (journal.state.replaced === undefined) await preserveLosses(context, placeOf(target));
   const { replaced, safetyCopy: earlier } = journal.state;
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
   const stoppedAt = context.clock.monotonic();
-  const scale = ({ client }: Context, count: number): Promise<unknown> =>
-    client.patch(workloadsOf(target), set.metadata.name ?? '', 'merge', { spec: { replicas: count } });
-  if (current !== null) await scale(context, 0).catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
+  if (current !== null) await saveMembers(context, current);
+  const scaled =
+    current &&
+    (await scaleToZero(context, workloadsOf(target), current).catch(
+      failedTo(context, `${referenceTo(set)} could not be stopped`),
+    ));
   try {
     const isStopped = async (): Promise<boolean> => {
       const pods = await podsIn(context, namespace);
@@ -94,7 +101,8 @@ export async function stopAndCopy(run: Run): Promise<void> {
       );
     };
     await until(context, `${referenceTo(set)} has stopped`, isStopped, STOP_MS);
-    if (undoes === 'unused') return;
+    // A workload that exists may have taken writes, even if the restore that is being undone never started one.
+    if (undoes === 'unused' && scaled === null) return;
     const stopped = current ?? set;
     const graceMs = 1000 * (stopped.spec.template.spec.terminationGracePeriodSeconds ?? 30);
     const hasShutDown = stopped.spec.replicas !== 0 && context.clock.monotonic() - stoppedAt < graceMs;
@@ -108,27 +116,32 @@ export async function stopAndCopy(run: Run): Promise<void> {
     if (safetyCopy !== files && claims.length > 0)
       context.warn(`the files that this run found on the claims are in ${files}`);
     await journal.save({ safetyCopy });
+    if (scaled !== null) await deleteStopped(context, namespace, scaled);
   } catch (error) {
-    if (current !== null) await scale(uncancellable(context), replicas);
+    const live = await currentOf(context, target);
+    if (current !== null && live?.metadata.uid === current.metadata.uid) {
+      // The workload keeps its data and takes more writes, so the copy must not be put back.
+      await journal.save({ safetyCopy: earlier });
+      if (live?.spec.replicas === 0)
+        await context.client.patch(workloadsOf(target), nameOf(set), 'merge', { spec: { replicas } });
+    }
     failedTo(context, 'no claim was changed, because the safety copy failed')(error);
   }
 }
 
-/**
- * Deletes the workload and empties its claims. The workload is recreated later, with a new UID. Transaction logs are
- * archived by UID, so the restored database starts a new archive instead of appending to the old one.
- */
+/** Empties the claims, which `stopAndCopy` has saved. @throws OperationError if anything may have written since */
 export async function clearPlace(run: Run): Promise<void> {
   const { context, target, stored } = run;
   const { namespace, set } = target;
-  const name = set.metadata.name ?? '';
-  await context.client.delete(workloadsOf(target), name, { propagationPolicy: 'Background' }).catch(nullIfMissing);
-  await untilGone(context, workloadsOf(target), name);
   await withMovers(run, async (movers) => {
     for (const claim of (await boundClaims(context, target, stored.backup)).map(nameOf)) {
+      const mover = await movers.start({ mounts: [{ volume: 'old', claim }], readOnly: false });
       const [user] = usersOf(claim, await podsIn(context, namespace));
       if (user !== undefined) throw new OperationError(`pod ${user.metadata.name} has started to use claim ${claim}`);
-      const mover = await movers.start({ mounts: [{ volume: 'old', claim }], readOnly: false });
+      if ((await currentOf(context, target)) !== null)
+        throw new OperationError(
+          `another client has recreated ${referenceTo(set)}. Suspend its GitOps controller first`,
+        );
       await wipe(mover, 'old').catch(failedTo(context, `claim ${claim} could not be emptied`));
       await mover.stop(true);
     }

@@ -4,7 +4,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
-import { type Acceptance, accepts, checkAcceptance } from '../../custody/risks.ts';
+import { type Acceptance, accepts } from '../../custody/risks.ts';
 import { backupsIn } from '../catalog.ts';
 import { isMarked } from '../created.ts';
 import { abandonedJournal, type FoundJournal, type JournalKey, journalName } from '../journal.ts';
@@ -87,14 +87,14 @@ export interface Plan {
   readonly starting: readonly Step[];
 }
 
-export const journalKey = ({ namespace, set }: Target): JournalKey => ({
+export const journalKey = ({ namespace, set, inPlace }: Target): JournalKey => ({
   operation: 'restore',
   namespace,
   workload: set.metadata.name ?? '',
+  locksDatabase: inPlace,
 });
 
 export async function requestOf({ clock, random, warn }: Context, options: RestoreOptions): Promise<Request> {
-  checkAcceptance(options);
   const startedAt = rfc3339Micro(clock.now());
   const test = options.test === true || options.testIn !== undefined;
   if (test && options.verify === false) throw new OperationError('a restore test always verifies. Omit --no-verify');

@@ -1,6 +1,7 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
+import { accepting } from '../../custody/risks.ts';
 import type { Omission } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
@@ -50,7 +51,7 @@ async function settledPlans(context: Context, request: Request): Promise<readonl
  * @throws OperationError if the restore would be refused
  */
 export async function planRestore(options: RestoreOptions, given: OperationContext): Promise<RestorePlan> {
-  const context = contextOf(given);
+  const context = accepting(contextOf(given), options);
   const request = await requestOf(context, options);
   const { stored, namespace, test } = request;
   const plans = await plansOf(context, request);
@@ -86,7 +87,7 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
  * @throws OperationError; CheckFailed if the restored data is wrong
  */
 export async function restore(options: RestoreOptions, given: OperationContext): Promise<RestoreResult> {
-  const context = contextOf(given);
+  const context = accepting(contextOf(given), options);
   const request = await requestOf(context, options);
   const { stored, namespace, test, at, startedAt } = request;
   const { metadata, spec } = stored.backup;
@@ -158,7 +159,12 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
       const { safetyCopy, losses } = each;
       if (
         safetyCopy === undefined ||
-        (undoes && (await putBack(uncancellable(context), { ...request, undoes, losses }, safetyCopy)))
+        (undoes &&
+          (await putBack(
+            { ...uncancellable(context), accepted: ['volatile-data'] },
+            { ...request, undoes, losses },
+            safetyCopy,
+          )))
       )
         continue;
       context.warn(

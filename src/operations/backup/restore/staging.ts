@@ -97,7 +97,7 @@ export const podAdapter =
 export async function stage(run: Run): Promise<void> {
   const { namespace } = run.target;
   const { id, claims, configuration } = run.staging!;
-  await run.journal.acquire();
+  await run.journal.lock();
   for (const claim of claims)
     await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, parkedClaim(claim, id)).catch((error: Error) => {
       throw new OperationError(

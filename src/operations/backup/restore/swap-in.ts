@@ -103,7 +103,13 @@ export const memoryHint = (address: string): string =>
 /** Puts a volume set back into service after a restore or swap that did not finish. */
 export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
   context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
-  const kept = await useSet(context, set, 'in service during a restore that was undone', { isUndo: true });
+  // The database that is stopped may be too broken to save, and its volumes are kept.
+  const kept = await useSet(
+    { ...context, accepted: ['volatile-data'] },
+    set,
+    'in service during a restore that was undone',
+    { isUndo: true },
+  );
   if (kept !== undefined)
     context.warn(
       `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --force`,

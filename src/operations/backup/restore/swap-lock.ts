@@ -16,12 +16,17 @@ export async function withSwapLock<T>(
   work: (context: Context) => Promise<T>,
 ): Promise<T> {
   const state: RestoreState = abandoned?.state ?? {
-    ...{ token: '', id: '', path: '', test: false, logPieces: 0, created: [] },
+    token: '',
+    id: '',
+    path: '',
+    test: false,
+    logPieces: 0,
+    created: [],
     startedAt: rfc3339Micro(given.clock.now()),
   };
-  const journal = new Journal(given, { operation: 'restore', namespace, workload }, state);
-  const context = { ...given, signal: AbortSignal.any([given.signal, journal.lost.signal]) };
-  await journal.acquire(abandoned ?? undefined);
+  const journal = new Journal(given, { operation: 'restore', namespace, workload, locksDatabase: true }, state);
+  const context = journal.fence(given);
+  await journal.lock(abandoned ?? undefined);
   try {
     const result = await work(context);
     if (state.swap !== undefined) await discardStaged(context, namespace, workload, state);

@@ -3,10 +3,11 @@
 import { parseTime } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { deleteObject, deleteUnchanged, scaleToZero } from '../../custody/effects.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
 import { volumesOf } from '../proof/volumes.ts';
@@ -15,6 +16,7 @@ import { isDeployment, podsOf, referenceTo } from '../workload.ts';
 import { isWorkloadOwner } from './bindings.ts';
 import { addressOf, liveVersionOf, nameOf } from './objects.ts';
 import { claimsIn } from './rebind.ts';
+import { saveMembers } from './save-members.ts';
 
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
 /** Time allowed for stopping, on top of the pods' grace periods. */
@@ -59,21 +61,21 @@ export async function disownClaims(context: Context, namespace: string, workload
  * Deletes the pods that are not Ready, if there are several. With `OrderedReady`, the StatefulSet controller does not
  * remove an unready pod while a pod with a lower ordinal is unready too, so the scale-down could wait forever.
  */
-export async function unblockScaleDown({ client }: Context, pods: readonly Pod[]): Promise<void> {
+export async function unblockScaleDown(context: Context, pods: readonly Pod[]): Promise<void> {
   const broken = pods.filter((pod) => !isReady(pod));
   if (broken.length < 2 || pods.some(isTerminating)) return;
-  for (const { name = '', namespace = '', uid = '' } of broken.map(({ metadata }) => metadata))
-    await client.delete({ ...PODS, namespace }, name, { preconditions: { uid } }).catch(nullIfMissing);
+  for (const pod of broken) await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod);
 }
 
-/** Scales a workload to zero, and waits for its pods to end. */
-export async function stopWorkload(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+/** Saves a workload's members, scales it to zero, and waits for its pods to end. Returns the scaled workload. */
+export async function stopWorkload(context: Context, namespace: string, workload: KubeObject): Promise<KubeObject> {
   const set = typed(workload);
   await disownClaims(context, namespace, workload);
   const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
-  await context.client
-    .patch(addressOf(workload, namespace), nameOf(workload), 'merge', { spec: { replicas: 0, ...policy } })
-    .catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
+  await saveMembers(context, set);
+  const stopped = await scaleToZero(context, addressOf(workload, namespace), workload, policy || {}).catch(
+    failedTo(context, `${referenceTo(set)} could not be stopped`),
+  );
   let isScaledUp = false;
   const hasStopped = async (): Promise<boolean> => {
     isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
@@ -90,17 +92,31 @@ export async function stopWorkload(context: Context, namespace: string, workload
   };
   const withinMs = STOP_MS + graceMsOf(set) * (workload.status?.replicas || 1);
   await until(context, `${referenceTo(set)} has stopped`, hasStopped, withinMs);
-  if (isScaledUp)
-    throw new OperationError(
-      `${referenceTo(set)} was scaled up again. Suspend its autoscaler, operator or GitOps controller first`,
-    );
+  if (isScaledUp) throw scaledUp(set);
+  return stopped;
 }
 
-export async function deleteWorkload(context: Context, namespace: string, workload: KubeObject): Promise<void> {
-  const address = addressOf(workload, namespace);
-  await context.client.delete(address, nameOf(workload), { propagationPolicy: 'Background' }).catch(nullIfMissing);
+const scaledUp = (set: StatefulSet): OperationError =>
+  new OperationError(
+    `${referenceTo(set)} was scaled up again. Suspend its autoscaler, operator or GitOps controller first`,
+  );
+
+/**
+ * Deletes a workload that was scaled to zero. `stopped` is the workload as it was then. Its generation counts every
+ * change of its spec, so it also reveals a client that has scaled it up and down again.
+ * @throws OperationError if it may have run since
+ */
+export async function deleteStopped(context: Context, namespace: string, stopped: KubeObject): Promise<void> {
+  const { uid, generation } = stopped.metadata;
+  for (let live = await liveVersionOf(context, namespace, stopped); live !== null; ) {
+    if (live.metadata.uid !== uid || live.metadata.generation !== generation) throw scaledUp(typed(stopped));
+    const isChanged = await deleteUnchanged(context, addressOf(stopped, namespace), live).then(
+      () => false,
+      (error: unknown) => isStatus(error, 'Conflict') || Promise.reject(error),
+    );
+    live = isChanged ? await liveVersionOf(context, namespace, stopped) : null;
+  }
   // Compare UIDs instead of waiting for a 404, because a GitOps controller may recreate the workload at once.
-  const isGone = async (): Promise<boolean> =>
-    (await liveVersionOf(context, namespace, workload))?.metadata.uid !== workload.metadata.uid;
-  await until(context, `${referenceTo(typed(workload))} is gone`, isGone);
+  const isGone = async (): Promise<boolean> => (await liveVersionOf(context, namespace, stopped))?.metadata.uid !== uid;
+  await until(context, `${referenceTo(typed(stopped))} is gone`, isGone);
 }

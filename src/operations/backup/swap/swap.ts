@@ -19,7 +19,7 @@ import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers 
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, rebind, restorePolicies, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
 import { saveChangedConfiguration, saveIfRecreated } from './recreated.ts';
-import { deleteWorkload, holdersOf, stopWorkload, typed } from './stop.ts';
+import { deleteStopped, holdersOf, stopWorkload, typed } from './stop.ts';
 import {
   type Binding,
   commandFor,
@@ -146,10 +146,8 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   // soon as its pod stops.
   await retain(context, [...outgoing.bindings, ...inheritingRetain(incoming.bindings, outgoing.bindings)]);
   const current = await liveVersionOf(context, namespace, workload);
-  if (current !== null) {
-    await saveIfRecreated(context, swap, current);
-    await stopWorkload(context, namespace, current);
-  }
+  if (current !== null) await saveIfRecreated(context, swap, current);
+  const stopped = current && (await stopWorkload(context, namespace, current));
   outgoing = await refreshed(context, { incoming, outgoing });
   const bindings = [...incoming.bindings, ...parkedBindings(outgoing)];
   const names = [...bindings, ...outgoing.bindings, ...parkedBindings(incoming)].map(({ claim }) => nameOf(claim));
@@ -166,14 +164,13 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   if (!deepEqual(outgoing, swap.outgoing)) await updateSet(context, outgoing);
   // Delete the workload so that it is recreated with a new UID. Archived logs are keyed by that UID, so the new data
   // never appends to the log of the previous data.
-  if (current !== null) await deleteWorkload(context, namespace, current);
+  if (stopped !== null) await deleteStopped(context, namespace, stopped);
   for (const { target, object } of records) await context.client.delete(target, nameOf(object)).catch(nullIfMissing);
   const keepStopped = async (): Promise<void> => {
     const recreated = await liveVersionOf(context, namespace, workload);
     if (recreated === null) return;
     await saveIfRecreated(context, swap, recreated);
-    await stopWorkload(context, namespace, recreated);
-    await deleteWorkload(context, namespace, recreated);
+    await deleteStopped(context, namespace, await stopWorkload(context, namespace, recreated));
   };
   await rebind(context, namespace, bindings, keepStopped);
   // Delete the incoming set's remaining temporary claims. They never got a volume, so `rebind` did not touch them.

@@ -8,24 +8,44 @@ import { OperationError, pause } from '../../base/context.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
-import { accepts } from '../../custody/risks.ts';
+import type { Reason } from '../../base/reason.ts';
+import {
+  needsSaving,
+  SAVE_TIMEOUT_MS,
+  saveCommand,
+  sealedUntil,
+  sealSecondsFor,
+  unlessLossAccepted,
+  whyStopLostWrites,
+} from '../../custody/clean-stop.ts';
+import { accepts, flagFor } from '../../custody/risks.ts';
+import { containerFor } from '../../members/index.ts';
 import { refusalReason } from '../../policy/refusal.ts';
 import { allMembers } from '../../policy/sets.ts';
+import { reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
-import { hold, release } from './hold.ts';
+import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
 import { whyStuck } from './stuck.ts';
-import { look, memberIn, type View } from './view.ts';
+import { databaseOf, look, memberIn, type View } from './view.ts';
 
 const MAX_SWITCHOVERS = 3;
 const PLANNING_TRIES = 3;
 const RETRY_MS = 1000;
 /** Refusal reasons that clear without intervention. */
 const PASSING = ['PreparingToStop', 'SwitchoverPending', 'ActionInProgress', 'ChangingTooFast'];
+
+/** The refusals to stop a leader whose data would not survive. */
+const VOLATILE = [
+  'LeaderNotPersistent',
+  'LeaderPersistenceUnknown',
+  'LeaderDataNotOnVolume',
+  'PossibleLeaderMayRestartEmpty',
+];
 
 export interface Gate {
   /** Decides whether the member may stop. Default: `judgeRestart`. Set only by changes that repair a member. */
@@ -81,14 +101,23 @@ function whyPermitIsStuck({ snapshot }: View): string | null {
   return why ? `${why}. See: perdure why pod/${holder.name} -n ${snapshot.facts.namespace}` : null;
 }
 
-async function obstacleTo(run: Run, view: View, name: string, { judge = usualJudge(run), answers = [] }: Gate) {
+/** The refusals of a DataPolicy that this restart overrides. */
+const answersOf = ({ options }: Run, { answers = [] }: Gate): readonly string[] =>
+  accepts(options, 'volatile-data') ? [...answers, ...VOLATILE] : answers;
+
+const withOverride = ({ reason, message }: Pick<Reason, 'reason' | 'message'>): string =>
+  VOLATILE.includes(reason) ? `${message}. For one run, pass ${flagFor('volatile-data')}` : message;
+
+async function obstacleTo(run: Run, view: View, name: string, gate: Gate) {
+  const { judge = usualJudge(run) } = gate;
+  const answers = answersOf(run, gate);
   const member = memberIn(view, name);
   const verdict = judge(member, view.snapshot);
   const why = verdict.kind === 'refused' ? verdict.why : await evict(run, member.pod!, true);
   const isAnswered = verdict.kind !== 'refused' && answers.includes(why?.reason ?? '');
   if (why === null || isAnswered) return null;
   if (why.reason === 'PermitInUse') return whyPermitIsStuck(view);
-  return PASSING.includes(why.reason) ? null : why.message;
+  return PASSING.includes(why.reason) ? null : withOverride(why);
 }
 
 /**
@@ -161,11 +190,37 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
 }
 
 /**
- * Waits until a member may safely stop, and evicts it. If `holds` is true, a finalizer keeps the stopped pod from being
- * replaced until the caller calls `release`.
+ * Saves what a leader holds only in memory. Returns the time until which it has no unsaved writes, or undefined if the
+ * user has accepted that it cannot be saved. @throws OperationError
  */
-export async function evictMember(run: Run, name: string, gate: Gate, holds: boolean): Promise<void> {
-  const { judge = usualJudge(run), answers = [] } = gate;
+async function save(run: Run, view: View, name: string): Promise<number | undefined> {
+  const { context } = run;
+  const seconds = sealSecondsFor([memberIn(view, name).pod!]);
+  context.report({ kind: 'waiting', reason: `saving the data of ${name}` });
+  try {
+    const printed = await databaseOf(run).exec(
+      view,
+      name,
+      saveCommand(view.snapshot.profile!, seconds),
+      SAVE_TIMEOUT_MS,
+    );
+    return sealedUntil(printed, seconds, context.clock.now());
+  } catch (error) {
+    context.signal.throwIfAborted();
+    return void unlessLossAccepted(context, name, error as Error);
+  }
+}
+
+/**
+ * Waits until a member may safely stop, and evicts it. If `holds` is true, or the member had to be saved, this waits
+ * until it has stopped, and a finalizer keeps its pod from being replaced until the caller calls `release`.
+ * @returns the time of the eviction, on the monotonic clock
+ * @throws OperationError if it may have lost writes as it stopped
+ */
+export async function evictMember(run: Run, name: string, gate: Gate, holds: boolean): Promise<number> {
+  const { judge = usualJudge(run) } = gate;
+  const answers = answersOf(run, gate);
+  let saved: { readonly container: string | undefined; readonly until: number } | undefined;
   const isRepair = gate.judge !== undefined;
   const { journal } = run;
   let switchovers = 0;
@@ -184,7 +239,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
     const member = memberIn(view, name);
     const verdict = judge(member, view.snapshot);
-    if (verdict.kind === 'refused') return verdict.why.message;
+    if (verdict.kind === 'refused') return withOverride(verdict.why);
     if (verdict.kind === 'switchover') {
       if (++switchovers > MAX_SWITCHOVERS)
         throw new OperationError(`${name} leads again after ${MAX_SWITCHOVERS} switchovers`);
@@ -193,7 +248,10 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     }
     const pod = member.pod!;
     await recordDisruption(run, member, view);
-    const expected = verdict.kind === 'prepare' || answers.length > 0 ? await evict(run, pod, true) : null;
+    const report = reportOf(name, view.snapshot);
+    // A follower gets its data from the leader again.
+    const saves = report?.role === 'leader' && needsSaving(view.snapshot.profile, report);
+    const expected = verdict.kind === 'prepare' || answers.length > 0 || saves ? await evict(run, pod, true) : null;
     // `prepare` means that the profile's `beforeStop` action must run before the eviction. Normally a DataPolicy runs
     // it. Run it here instead in two cases:
     // - The dry-run eviction was accepted, so no DataPolicy is holding the pod back for the action.
@@ -205,9 +263,18 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
       await annotatePolicy(run, overrides, name);
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
-    if (holds) await hold(run, pod);
+    if (holds || saves) await hold(run, pod);
+    const until = saves ? await save(run, view, name) : undefined;
+    const container = containerFor(facts.set, view.snapshot.profile, pod.spec.containers)?.name;
+    saved = until === undefined ? undefined : { container, until };
     const refusal = await evict(run, pod, false);
     await withdrawOverride(run);
     return refusal?.message ?? null;
   });
+  const evictedAt = run.context.clock.monotonic();
+  if (!holds && saved === undefined) return evictedAt;
+  const pod = await untilStopped(run, name);
+  const loss = saved && whyStopLostWrites(pod, saved.container, saved.until, run.context.clock.now());
+  if (loss) throw new OperationError(`${loss}. Check its data, and raise its terminationGracePeriodSeconds`);
+  return evictedAt;
 }

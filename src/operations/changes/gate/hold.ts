@@ -44,13 +44,16 @@ const hasStopped = (pod: Pod): boolean =>
   containersOf(pod).every(({ status }) => status?.state?.running === undefined);
 
 /**
- * Waits until the member's containers have exited.
+ * Waits until the member's containers have exited, and returns its pod.
  * @throws OperationError if our finalizer is gone, because a replacement pod may then have written to the member's
  * volumes
  */
-export const untilStopped = (run: Run, member: string): Promise<void> =>
-  waitUntil(run, `${member} has stopped`, async () => {
-    const pod = await heldPod(run);
+export async function untilStopped(run: Run, member: string): Promise<Pod> {
+  let pod: Pod | null = null;
+  await waitUntil(run, `${member} has stopped`, async () => {
+    pod = await heldPod(run);
     if (pod === null) throw new OperationError(`another client removed the finalizer that kept ${member} stopped`);
     return hasStopped(pod) ? null : `${member} is shutting down`;
   });
+  return pod!;
+}

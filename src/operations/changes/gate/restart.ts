@@ -12,7 +12,7 @@ import type { Disruption, Run, Step } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
 import { evictMember, type Gate, withdrawOverride } from './evict.ts';
-import { podNamed, release, untilStopped } from './hold.ts';
+import { podNamed, release } from './hold.ts';
 import { whyNotBack } from './judge.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
 import { crashesOf, soak, whyUnsteady } from './soak.ts';
@@ -135,13 +135,9 @@ export async function restart(
 ): Promise<void> {
   const { clock } = run.context;
   if (gate.judge === undefined) await untilNoSideEffects(run, member, gate);
-  await evictMember(run, member, gate, whileDown !== undefined);
-  const stoppedAt = clock.monotonic();
-  if (whileDown !== undefined) {
-    await untilStopped(run, member);
-    await whileDown();
-    await release(run);
-  }
+  const stoppedAt = await evictMember(run, member, gate, whileDown !== undefined);
+  await whileDown?.();
+  await release(run);
   if (gate.staysBroken) return;
   await untilPodIs(run, member, 'running');
   const disruption = run.journal.state.disruption!;

@@ -68,7 +68,12 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     found.pods.find(({ metadata }) => metadata.name === member),
     found,
   );
-  const answered = withAnswers(target.snapshot, data, clock.now());
+  const allowDataLoss = target.snapshot.spec.allowDataLoss || accepts(options, 'volatile-data');
+  const answered = withAnswers(
+    { ...target.snapshot, spec: { ...target.snapshot.spec, allowDataLoss } },
+    data,
+    clock.now(),
+  );
   const {
     spec,
     status: { history, formats, members },

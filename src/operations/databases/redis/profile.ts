@@ -4,6 +4,7 @@ import { shell } from '../shell/script.ts';
 import { redisBackup } from './backup.ts';
 import { DISCOVER, LOGIN } from './login.ts';
 import { derive } from './replication.ts';
+import { SAVE_BEFORE_STOP } from './save-before-stop.ts';
 import REDIS_STORAGE from './storage.sh?raw' with { type: 'text' };
 import { whyDiscarded, whyUnreadable } from './template.ts';
 import WRITES from './writes.sh?raw' with { type: 'text' };
@@ -90,5 +91,6 @@ export const redis: DataProfile = {
   // The command takes no `{candidate}`, because Sentinel chooses the new leader.
   handOver: { exec: { command: shell([...LOGIN, HAND_OVER_REDIS]) } },
   forget: { exec: { command: shell([...LOGIN, FORGET_REDIS]) } },
+  saveBeforeStop: SAVE_BEFORE_STOP,
   backup: redisBackup,
 };

@@ -6,6 +6,7 @@ import type { DataProfile } from '../../profile.ts';
 import { clusterBackup } from '../backup/cluster.ts';
 import { DISCOVER } from '../login.ts';
 import { cluster as why } from '../reasons.ts';
+import { SAVE_BEFORE_STOP } from '../save-before-stop.ts';
 import { whyDiscarded, whyUnreadable } from '../template.ts';
 import { addressOf, run, survey } from './client.ts';
 import { isAlone, isFailing, knows, masterOf, type Node } from './nodes.ts';
@@ -153,5 +154,6 @@ export const redisCluster: DataProfile = {
   // container to a fraction of a core.
   timeoutSeconds: 10,
   driver: { observe, actions: { beforeStop, drain, cancelDrain, afterLeave } },
+  saveBeforeStop: SAVE_BEFORE_STOP,
   clusterBackup,
 };

@@ -1,0 +1,40 @@
+import type { Context } from '../../base/context.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import {
+  needsSaving,
+  SAVE_TIMEOUT_MS,
+  saveCommand,
+  sealedUntil,
+  sealSecondsFor,
+  unlessLossAccepted,
+} from '../../custody/clean-stop.ts';
+import { clusterAccess } from '../cluster-access.ts';
+import { workloadOf } from '../source.ts';
+
+/**
+ * Saves what the members of a workload hold only in memory, before all of them stop. Any of them may lead when the
+ * volumes are next used, so followers are saved too. They go last, once their leader has stopped taking writes.
+ * @throws OperationError if a member cannot be saved, and the user has not accepted that
+ */
+export async function saveMembers(context: Context, set: StatefulSet): Promise<void> {
+  const { profile } = await workloadOf(context, set);
+  if (profile?.saveBeforeStop === undefined || set.spec.replicas === 0) return;
+  const access = clusterAccess(context, set, profile);
+  const [{ members: reports }, session] = [await access.facts(), await access.session()];
+  const seconds = sealSecondsFor(session.members.map(({ pod }) => pod));
+  const save = async (name: string): Promise<void> => {
+    context.report({ kind: 'waiting', reason: `saving the data of ${name}` });
+    const peer = session.members.find((each) => each.name === name);
+    try {
+      if (peer === undefined) return;
+      const printed = await session.exec(peer, saveCommand(profile, seconds), { timeoutMs: SAVE_TIMEOUT_MS });
+      sealedUntil(printed, seconds, context.clock.now());
+    } catch (error) {
+      context.signal.throwIfAborted();
+      unlessLossAccepted(context, name, error as Error);
+    }
+  };
+  const unsaved = reports.filter((report) => needsSaving(profile, report));
+  await Promise.all(unsaved.filter(({ role }) => role === 'leader').map(({ name }) => save(name)));
+  await Promise.all(unsaved.filter(({ role }) => role !== 'leader').map(({ name }) => save(name)));
+}
