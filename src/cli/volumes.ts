@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
-import { withCommon } from './common.ts';
+import type { RiskId } from '../operations/index.ts';
+import { withAccept, withCommon } from './common.ts';
 import { operate, printResult } from './operation.ts';
 import type { ReachOptions } from './reach.ts';
 
@@ -8,6 +9,7 @@ interface Options extends ReachOptions {
   readonly allNamespaces?: boolean;
   readonly force?: boolean;
   readonly discard?: boolean;
+  readonly accept?: readonly RiskId[];
 }
 
 const NAME = 'as "perdure volumes kept" lists it';
@@ -25,11 +27,13 @@ export function registerVolumes(program: Command): void {
     .option('-A, --all-namespaces', 'in all namespaces')
     .action(listAll);
   subcommand('kept', 'list the volumes that are kept').option('-A, --all-namespaces', 'in all namespaces').action(list);
-  subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn')
+  withAccept(
+    subcommand('use', 'stop a workload or member, and start it on kept volumes; its present ones are kept in turn'),
+  )
     .argument('<name>', NAME)
     .option('--discard', 'even if recent writes may be lost')
     .action(use);
-  subcommand('release', 'delete kept volumes')
+  withAccept(subcommand('release', 'delete kept volumes'))
     .argument('<name>', NAME)
     .option('--force', 'even if they may have the only copy of some data')
     .action(release);
@@ -77,19 +81,22 @@ async function use(name: string, options: Options, command: Command): Promise<vo
   const [{ useVolumes }, { keptLines }] = await modules();
   const result = await operate(options, command, async (context, own) => {
     const { namespace = own } = options;
-    return { namespace, ...(await useVolumes({ namespace, name, discard: options.discard }, context)) };
+    return {
+      namespace,
+      ...(await useVolumes({ namespace, name, discard: options.discard, accept: options.accept }, context)),
+    };
   });
   const { namespace, workload, kept } = result;
-  printResult(options, result, [
-    `${workload} has the volumes ${name} again. To see whether it has started: perdure why ${workload} -n ${namespace}`,
-    ...keptLines(kept, namespace),
-  ]);
+  printResult(options, result, [`${workload} has the volumes ${name} again`, ...keptLines(kept, namespace)]);
 }
 
 async function release(name: string, options: Options, command: Command): Promise<void> {
   const [{ releaseVolumes }] = await modules();
   const result = await operate(options, command, (context, own) =>
-    releaseVolumes({ namespace: options.namespace ?? own, name, force: options.force }, context),
+    releaseVolumes(
+      { namespace: options.namespace ?? own, name, force: options.force, accept: options.accept },
+      context,
+    ),
   );
   printResult(options, result, [...result.deleted.map((claim) => `deleted claim ${claim}`), `released ${name}`]);
 }

@@ -10,8 +10,10 @@ import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
 import { runChange } from '../../src/operations/changes/run.ts';
 import { cutOver } from '../../src/operations/changes/upgrade/postgresql/cut-over.ts';
+import { planStart } from '../../src/operations/changes/upgrade/postgresql/plan.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
+import { readLedger } from '../../src/operations/custody/ledger.ts';
 import {
   explain,
   listKeptVolumes,
@@ -832,7 +834,7 @@ describe('after a run that failed', () => {
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
     await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--discard');
     await run(useVolumes, { name, discard: true }, emptied);
-    expect(await names(CONFIG_MAPS)).not.toContain('perdure-history-db');
+    expect(await readLedger(cluster, { namespace, name: 'db' })).toMatchObject({ history: [], losses: [] });
   });
 
   it('the only member can go back if it later crashes on its new volume', async () => {
@@ -853,7 +855,7 @@ describe('after a run that failed', () => {
     await cluster.client.delete(here(PODS), 'db-0');
     await cluster.advance(30_000);
     await ready();
-    await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the new volumes');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the volume');
     await run(useVolumes, { name, discard: true }, emptied);
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
   });
@@ -1059,18 +1061,9 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       upgraded: (set) => withImage(set, OLD.image, NEW.image),
     };
     const isDone = planned.set.spec.template.spec.containers[0].image === NEW.image;
-    return { steps: isDone ? [] : [{ run: (within) => cutOver(within, order, {}) }] };
+    return { steps: [...(isDone ? [] : [{ run: (within) => cutOver(within, order, {}) }]), ...planStart(NEW).steps] };
   }
   const major = (options, context) => runChange(context, options, { operation: 'upgrade', command: 'upgrade', plan });
-
-  /** The converted volume set, if the cut-over is not committed but has given its volume to the member's claim. */
-  async function uncommittedInService() {
-    const records = await list(CONFIG_MAPS);
-    const set = records.map(({ data }) => JSON.parse(data.set ?? '{}')).find(({ isUnused }) => isUnused);
-    if (set === undefined || JSON.stringify(records).includes('isCommitted')) return [];
-    const { spec } = await cluster.client.get(VOLUMES, set.bindings[0].volume.name);
-    return spec.claimRef.name === 'data-db-0' ? [`db-${set.id}`] : [];
-  }
 
   it('is finished by a second run after a kill at any write', async () => {
     let count = 0;
@@ -1079,14 +1072,11 @@ describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
       wasKilled = await run(killed(++count, major));
       await cluster.advance(20_000);
       await write();
-      const converted = await uncommittedInService();
       const { keptVolumes } = await run(major);
       await expectWhole();
       // If the first run had deleted its journal, the second run does not name the old volumes.
       const [old = expect.stringMatching(/-old$/)] = keptVolumes;
-      expect(await run(listKeptVolumes), `write ${count}`).toMatchObject(
-        [...converted, old].map((name) => ({ name, state: 'Kept' })),
-      );
+      expect(await run(listKeptVolumes), `write ${count}`).toMatchObject([{ name: old, state: 'Kept' }]);
       await expectTidy();
       await expectApplies(NEW);
     }

@@ -1,8 +1,10 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { VOLUME_SET_LABEL } from '../../src/operations/backup/swap/volume-set.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
+import { readLedger } from '../../src/operations/custody/ledger.ts';
+import { historyIn } from '../../src/operations/custody/losses.ts';
 import {
   backup,
   listKeptVolumes,
@@ -88,6 +90,7 @@ async function applyAsHelm(...objects) {
   for (const each of objects)
     await cluster.client.patch(here(RESOURCES[each.kind]), each.metadata.name, 'apply', each, undefined, {
       fieldManager: 'helm',
+      force: each.metadata.name.startsWith('perdure-'),
     });
 }
 const ready = () =>
@@ -222,6 +225,8 @@ describe('after every write', { timeout: 600_000 }, () => {
       await goBack();
       expect(await inService(), `write ${count}`).toEqual(LATER);
       expect((await get(STATEFUL_SETS)).spec).toMatchObject(DELETING);
+      // The volumes of the unfinished restore may have taken writes, so they have no proof.
+      for (const { name } of await kept()) await run(releaseVolumes, { name, force: true });
       await run(restore, inPlace());
       expect(await inService(), `write ${count}`).toEqual(SAVED);
       await expectTidy();
@@ -451,9 +456,9 @@ describe('kept volumes', () => {
 
   it('are not released while their replacement is down or being deleted', async () => {
     await cluster.client.delete(here(CLAIMS), 'data-db-0');
-    await expect(run(releaseVolumes, { name })).rejects.toThrow('is being deleted');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the volume');
     await cluster.client.delete(here(STATEFUL_SETS), 'db');
-    await expect(run(releaseVolumes, { name })).rejects.toThrow('is not Ready');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('may have its only usable data');
     expect((await run(releaseVolumes, { name, force: true })).deleted).toHaveLength(2);
   });
 
@@ -628,7 +633,12 @@ describe('a database with data that its claims may lack', () => {
 
 async function recordLoss() {
   const status = JSON.stringify({ history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, lost: {} }] });
-  await cluster.client.create(here(CONFIG_MAPS), { metadata: { name: 'perdure-history-db' }, data: { status } });
+  await applyAsHelm({
+    apiVersion: 'v1',
+    kind: 'ConfigMap',
+    metadata: { name: 'perdure-history-db' },
+    data: { status },
+  });
 }
 
 describe('before it overwrites a database that has lost data', () => {
@@ -664,29 +674,35 @@ describe('before it overwrites a database that has lost data', () => {
     await arrange();
     await cluster.advance(60_000);
     await overwrite();
-    await cluster.client.delete(here(CONFIG_MAPS), 'perdure-history-db');
     await expect(run(releaseVolumes, (await kept())[0])).rejects.toThrow('may have data');
   });
 
-  it('warns a user who may neither read the history nor protect the volumes', async () => {
-    const denied = intercepted((call, verb, [target, name]) =>
-      name === 'perdure-history-db' || (verb === 'list' && name?.labelSelector === VOLUME_SET_LABEL)
+  it('stops nothing if the ledger cannot be written', async () => {
+    const denied = intercepted((call, verb, [target, object]) =>
+      verb === 'update' && object.metadata.name === 'perdure-history-db'
         ? Promise.reject(forbidden(target, 'db', 'denied'))
         : call(),
     );
-    expect(await overwrite(denied)).toMatch(/not known whether data was lost.*Check any kept volumes/);
+    const before = await list(PODS);
+    await expect(run(restore, { ...inPlace(), safetyCopy: true, overwrite: true }, denied)).rejects.toThrow('denied');
+    expect(await list(PODS)).toEqual(before);
   });
 });
 
-it('finishes a swap, with a warning, if a loss cannot be recorded again', async () => {
+it('finishes a restore, with a warning, if the new data cannot be recorded', async () => {
   await install();
-  await recordLoss();
-  const { keptVolumes: name } = await run(restore, inPlace());
+  let isFinishing = false;
   const failing = intercepted((call, verb, args) =>
-    verb === 'patch' && args[1] === 'perdure-history-db' ? Promise.reject(new Error('planted')) : call(),
+    isFinishing && verb === 'update' && args[1].metadata.name === 'perdure-history-db'
+      ? Promise.reject(new Error('planted'))
+      : call(),
   );
-  expect((await run(useVolumes, { name }, failing)).warnings.join()).toContain('could not be recorded (planted)');
-  expect(await inService()).toEqual(LATER);
+  const { warnings, keptVolumes: name } = await run(restore, inPlace(), (context) =>
+    failing(onStep('finish', () => (isFinishing = true))(context)),
+  );
+  expect(warnings.join()).toContain('could not be recorded (planted)');
+  expect(await inService()).toEqual(SAVED);
+  await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
 });
 
 it('protects all kept volumes when it replaces a database that has lost data', async () => {
@@ -726,10 +742,12 @@ describe.each(['DataPolicy', 'ConfigMap'])('a loss that a %s records', (kind) =>
   const status = async () => ({
     history: [{ setUid: (await get(STATEFUL_SETS)).metadata.uid, member: 'db-0', lost: { reason: 'LeaderRewound' } }],
   });
-  const stored = async () =>
-    kind === 'DataPolicy'
-      ? (await get(DATA_POLICIES)).status
-      : JSON.parse((await get(CONFIG_MAPS, 'perdure-history-db')).data.status);
+  const stored = async () => {
+    if (kind === 'DataPolicy') return (await get(DATA_POLICIES)).status;
+    const ledger = await run(({ namespace }, context) => readLedger(context, { namespace, name: 'db' }), {});
+    const volumes = [(await get(CLAIMS, 'data-db-0')).spec.volumeName];
+    return { history: historyIn(ledger, volumes, (await get(STATEFUL_SETS)).metadata.uid) };
+  };
 
   it('returns with the old volumes', async () => {
     await install();

@@ -86,3 +86,12 @@ export function valuesFor({ command, pick }, values, { engine }) {
   if (pick === 1) return { ...values, serviceName: values.serviceName === 'db' ? 'db-headless' : 'db' };
   return { ...values, podManagementPolicy: values.podManagementPolicy === 'Parallel' ? 'OrderedReady' : 'Parallel' };
 }
+
+export const storageClass = (name) => ({
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  metadata: { name },
+  provisioner: 'perdure.dev/local',
+  volumeBindingMode: 'WaitForFirstConsumer',
+  allowVolumeExpansion: true,
+});

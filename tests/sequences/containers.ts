@@ -1,6 +1,8 @@
 // Answers the commands that Perdure runs in members, movers, loaders and the converter, from the database model.
+
 import { createHash } from 'node:crypto';
 import { sleep } from '../../src/base/clock.ts';
+import { isFindFile } from '../../src/operations/changes/set/find-file.ts';
 import { askEach } from '../../src/operations/databases/driver.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
@@ -50,7 +52,7 @@ export class Containers {
     const had = volume.data;
     volume.data = data;
     if (had === null) return;
-    if (what === 'a wipe' && !process.step.command.startsWith('overwrite'))
+    if (what === 'a wipe' && !process.mayOverwrite)
       this.oracle.fail('overwritten', `${process.step.command} wiped a volume without being asked to overwrite`);
     this.oracle.destroyed(`the volume that ${what} overwrote`);
   }
@@ -166,6 +168,10 @@ export class Containers {
     const { containerStatuses = [], initContainerStatuses = [] } = pod?.status ?? {};
     if (![...containerStatuses, ...initContainerStatuses].some(({ state }) => state?.running))
       throw new Error(`pod ${name} is not running`);
+    if (isFindFile(command) && command.includes(DATA) && this.database.volumeOf(pod, 'data').data) {
+      output.write(`${DATA}/file`);
+      throw new Error('command terminated with exit code 1');
+    }
     if (command.at(-1) !== 'perdure') {
       const printed = this.#answer(pod, command, input?.read()?.toString() ?? '', process) ?? '';
       return void output?.write(printed + (command.join().includes(END_OF_OUTPUT) ? END_OF_OUTPUT : ''));

@@ -46,7 +46,7 @@ const PERMISSIONS = [
 /** About how many API writes each command makes. Faults fall within this range. */
 const WRITES = { restore: 62, overwrite: 45, resize: 45, move: 50, upgrade: 55, use: 30, rebuild: 22, rotate: 20 };
 
-function drawSetup(random, engines) {
+function drawSetup(random, engines, canElect) {
   const engine = random.weighted(engines);
   const replicates = engine === 'postgresql' || engine === 'redis';
   const hasReaders = replicates && random.chance(0.2);
@@ -55,7 +55,7 @@ function drawSetup(random, engines) {
     engine,
     replicas,
     hasReaders,
-    elects: replicas > 1 && random.chance(0.6),
+    elects: replicas > 1 && random.chance(0.6) && canElect,
     hasPolicy: engine !== 'files' && random.chance(0.2),
     deletesClaims: random.chance(0.1),
     isEphemeral: engine === 'files' && random.chance(0.2),
@@ -104,6 +104,7 @@ function drawFault(random, setup, { command }, earlier) {
   return { kind, at, ...(kind === 'kill' && random.chance(0.5) && { next: drawAction(random) }) };
 }
 
+const LENGTH = 6;
 const ENGINES = [
   ['postgresql', 5],
   ['redis', 3],
@@ -111,12 +112,12 @@ const ENGINES = [
   ['files', 1],
 ];
 
-export function generate(seed, { engines = ENGINES, length = 6 } = {}) {
+export function generate(seed, { engines = ENGINES, canElect = true } = {}) {
   const random = new SeededRandom(seed);
-  const setup = drawSetup(random, engines);
+  const setup = drawSetup(random, engines, canElect);
   const faultChance = random.pick([0, 0.3, 0.6]);
   const steps = [];
-  while (steps.length < length) {
+  while (steps.length < LENGTH) {
     if (steps.length > 0 && random.chance(0.25)) steps.push(drawAction(random));
     else {
       const step = drawCommand(random, setup, steps);

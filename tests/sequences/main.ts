@@ -7,6 +7,7 @@ const { values: options } = parseArgs({
   options: {
     first: { type: 'string', default: '1' },
     seeds: { type: 'string', default: '100' },
+    only: { type: 'string' },
     replay: { type: 'string' },
     trace: { type: 'boolean' },
     'keep-going': { type: 'boolean' },
@@ -29,9 +30,11 @@ function count(outcomes) {
   for (let at = 1; at < done.length; at++) pairs.add(`${done[at - 1]}, ${done[at]}`);
 }
 
-const seeds = Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
+const seeds =
+  options.only?.split(',').map(Number) ??
+  Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
 for (const sequence of options.replay ? [JSON.parse(options.replay)] : seeds.map((seed) => generate(seed))) {
-  const { outcomes, violation } = await runSequence(sequence, trace);
+  const { outcomes, violation } = await runSequence(sequence, options.replay && trace);
   count(outcomes);
   if (violation === null) {
     passed++;
@@ -39,12 +42,13 @@ for (const sequence of options.replay ? [JSON.parse(options.replay)] : seeds.map
   }
   failed++;
   console.log(`seed ${sequence.seed}: ${violation.message}`);
-  const shortest = options.replay || options['no-shrink'] || trace ? sequence : await shrink(sequence, violation.rule);
+  const shortest = options.replay || options['no-shrink'] ? sequence : await shrink(sequence, violation.rule);
   console.log(`  --replay '${JSON.stringify(shortest, (_, value) => (value === false ? undefined : value))}'`);
+  if (trace && !options.replay) await runSequence(shortest, trace);
   if (!options['keep-going']) break;
 }
 
-if (passed + failed > 1 && options.plant === undefined) {
+if (passed + failed > 1 && (options.plant ?? options.only) === undefined) {
   console.table(counts);
   const missing = COMMANDS.flatMap((a) => COMMANDS.map((b) => `${a}, ${b}`)).filter((pair) => !pairs.has(pair));
   console.log(`${pairs.size} of ${COMMANDS.length ** 2} ordered pairs of commands completed one after the other`);

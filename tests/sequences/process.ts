@@ -60,6 +60,7 @@ export class Process {
       ((verb === 'delete' && third?.propagationPolicy !== 'Orphan') || body?.spec?.replicas === 0)
     )
       for (const pod of database.servers.keys()) if (pod.replace(/-\d+$/, '') === name) stop(pod);
+    this.hasSwapped ||= resource === 'persistentvolumes';
     if (resource === 'persistentvolumeclaims' && verb === 'delete')
       deletedClaims.set(database.object('core/persistentvolumeclaims', name)?.metadata.uid, this);
   }

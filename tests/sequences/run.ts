@@ -10,6 +10,7 @@ const CAUSES = { restore: 'restore', overwrite: 'restore', use: 'use' };
 const REPORTS_LOSS = /came back empty|has lost writes|came back with \d+ key/;
 /** The actions after which a member may rightly start without some writes. */
 const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
+const LOSES_MEMORY = ['volatile-data', 'dropped-files', 'side-effects'];
 
 class Sequence {
   outcomes = [];
@@ -25,7 +26,9 @@ class Sequence {
     if (step.action === 'back-up')
       return void (await new Process(this.scene, { command: 'backup' }).run(backUp(this.scene)));
     const deletesClaims = this.scene.setup.deletesClaims && ['delete-set', 'scale'].includes(step.action);
-    if (HARMFUL.includes(step.action) || deletesClaims) this.oracle.expect('accident');
+    // If a follower is cut off, it may take over with older data when the user restarts the leader.
+    const isFragile = this.database.serving !== undefined && this.database.whyNotWhole() !== null;
+    if (HARMFUL.includes(step.action) || deletesClaims || isFragile) this.oracle.expect('accident');
     await this.scene.act(step);
   }
 
@@ -60,8 +63,11 @@ class Sequence {
     const beside = [];
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
     process.acceptsRisks = Object.keys(options).length > 0;
+    process.mayOverwrite = [step, ...this.unfinished.map((each) => each.step)].some(
+      (each) => each.command === 'overwrite',
+    );
     process.denied = fault?.kind === 'deny' && fault.at === 0 ? fault.permission : null;
-    database.acceptsLoss = options.accept?.includes('volatile-data') || options.discard;
+    database.acceptsLoss = options.accept?.some((id) => LOSES_MEMORY.includes(id)) || options.discard;
     const expectCause = () => command in CAUSES && oracle.expect(CAUSES[command]);
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
     scene.isCommandUnfinished = true;

@@ -12,7 +12,7 @@ import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/
 import { MemoryBackupStore } from '../../src/simulator/backup/memory-store.ts';
 import { SELDOM_SIGNS_OF_LIFE } from '../../src/simulator/world/signs-of-life.ts';
 import { World } from '../../src/simulator/world/world.ts';
-import { firstValues, service, statefulSet } from './chart.ts';
+import { firstValues, service, statefulSet, storageClass } from './chart.ts';
 import { Containers, useModelProfile } from './containers.ts';
 import { Database, NAMESPACE } from './database.ts';
 import { Oracle } from './oracle.ts';
@@ -21,15 +21,6 @@ const { PODS, STATEFUL_SETS, SECRETS, PERSISTENT_VOLUME_CLAIMS: CLAIMS } = resou
 const here = (resource) => ({ ...resource, namespace: NAMESPACE });
 /** A user's request may be rejected, for example by a DataPolicy or because a field is immutable. */
 const attempt = (request) => request.catch(() => null);
-
-const storageClass = (name) => ({
-  apiVersion: 'storage.k8s.io/v1',
-  kind: 'StorageClass',
-  metadata: { name },
-  provisioner: 'perdure.dev/local',
-  volumeBindingMode: 'WaitForFirstConsumer',
-  allowVolumeExpansion: true,
-});
 
 export class Scene {
   store = new MemoryBackupStore();

@@ -4,26 +4,32 @@
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
+import { mayDestroy } from '../custody/decide.ts';
+import { deleteObject, type Permit } from '../custody/effects.ts';
+import { readLedger } from '../custody/ledger.ts';
+import { type Acceptance, accepting, accepts, flagFor } from '../custody/risks.ts';
 import { uidsOf } from './claims.ts';
+import { observe, placeOf, recordReplaced } from './custodian.ts';
 import { abandonedJournal } from './journal.ts';
-import { nullIfMissing, unlessForbidden } from './manifests.ts';
+import { unlessForbidden } from './manifests.ts';
 import { warnOfNewerSecrets } from './passwords.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
-import { historyOf, recordsLoss } from './saved-history.ts';
 import { parkedBindings } from './swap/bindings.ts';
+import { confirmServing } from './swap/confirm.ts';
+import { withProofOf } from './swap/format-1.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
-import { whyDataInDoubt } from './swap/present-data.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
 import { examineReplicas } from './swap/replica-data.ts';
+import { checkReplicaSets } from './swap/replica-sets.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
-import { claimsOfWorkload, holdersOf, typed } from './swap/stop.ts';
+import { holdersOf, typed } from './swap/stop.ts';
 import { releaseSet, useSet } from './swap/swap.ts';
 import { whyStopMayLoseData } from './swap/volatile-data.ts';
-import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet } from './swap/volume-set.ts';
+import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet, volumeNames } from './swap/volume-set.ts';
 import { referenceTo } from './workload.ts';
 
 export interface KeptVolumes {
@@ -41,7 +47,7 @@ export interface KeptVolumes {
   readonly claims: readonly { readonly name: string; readonly volume: string; readonly size: string }[];
 }
 
-export interface VolumesOptions {
+export interface VolumesOptions extends Acceptance {
   readonly namespace: string;
   /** The name that `listKeptVolumes` returns. */
   readonly name: string;
@@ -53,7 +59,7 @@ export interface UseVolumesOptions extends VolumesOptions {
 }
 
 export interface ReleaseVolumesOptions extends VolumesOptions {
-  /** Releases the kept volumes even if the workload is not Ready on its new volumes, or may have lost data. */
+  /** Releases the kept volumes even if nothing proves that the database has superseded them. */
   readonly force?: boolean | undefined;
 }
 
@@ -76,8 +82,12 @@ export async function listKeptVolumes(
     const losses = await Promise.all(set.bindings.map((each) => whyLost(context, set, each))).catch(unlessForbidden);
     const state = losses === null ? 'Unknown' : losses.some((each) => each !== null) ? 'Incomplete' : 'Kept';
     return {
-      ...{ name: setName(set), namespace: set.namespace, workload: referenceTo(typed(set.workload)) },
-      ...{ keptAt: set.createdAt, reason: set.reason, state: isSwapping(set, sets) ? 'Swapping' : state },
+      name: setName(set),
+      namespace: set.namespace,
+      workload: referenceTo(typed(set.workload)),
+      keptAt: set.createdAt,
+      reason: set.reason,
+      state: isSwapping(set, sets) ? 'Swapping' : state,
       claims: parkedBindings(set).map(({ claim, volume }) => ({
         name: nameOf(claim),
         volume: volume!.name,
@@ -109,7 +119,7 @@ async function unmount(context: Context, set: VolumeSet): Promise<void> {
     if (metadata.deletionTimestamp) continue;
     if (metadata.labels?.[MOVER_LABEL] === undefined)
       throw new OperationError(`pod ${metadata.name} uses a claim of ${setName(set)}. Delete it first`);
-    await context.client.delete({ ...PODS, namespace }, metadata.name ?? '').catch(nullIfMissing);
+    await deleteObject(context, { ...PODS, namespace }, { metadata });
   }
 }
 
@@ -132,7 +142,10 @@ async function locked<T>(
 async function checkReplicas(context: Context, { namespace, workload }: VolumeSet): Promise<void> {
   const current = await liveVersionOf(context, namespace, workload);
   const why = current && (await examineReplicas(context, { set: typed(current), profile: undefined }));
-  if (why) throw new OperationError(`nothing was changed: ${why}. Save what you need, and then pass --discard`);
+  if (why)
+    throw new OperationError(
+      `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
+    );
 }
 
 export interface UsedVolumes {
@@ -143,11 +156,13 @@ export interface UsedVolumes {
 
 /**
  * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
- * volumes. This function does not wait for the pods.
+ * volumes. This function waits until the database serves from them.
  * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
  */
 export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
-  return locked(contextOf(given), options, async (context, { set, sets }) => {
+  const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
+  const outer = accepting(contextOf(given), { ...options, accept });
+  return locked(outer, options, async (context, { set, sets }) => {
     const workload = referenceTo(typed(set.workload));
     if (set.isUnused)
       throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
@@ -157,16 +172,18 @@ export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationC
       if (!isSwapping(set, sets)) throw new OperationError(`nothing was changed: ${danger}`);
       context.warn(danger);
     }
-    const volatile = options.discard ? undefined : await whyStopMayLoseData(context, set);
+    const volatile = accept.includes('volatile-data') ? undefined : await whyStopMayLoseData(context, set);
     if (volatile !== undefined) {
       const loss = `${volatile}, so stopping ${workload} may lose writes`;
       if (!isSwapping(set, sets))
         throw new OperationError(
-          `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass --discard`,
+          `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass ${flagFor('volatile-data')} (or --discard)`,
         );
       context.warn(loss);
     }
-    if (!options.discard && !isSwapping(set, sets)) await checkReplicas(context, set);
+    if (!accepts(options, 'replica-data') && !isSwapping(set, sets)) await checkReplicas(context, set);
+    const current = isSwapping(set, sets) ? null : await liveVersionOf(context, set.namespace, set.workload);
+    if (current !== null) await checkReplicaSets(context, typed(current));
     await unmount(context, set);
     context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
     const kept = await useSet(context, set, `replaced by ${options.name}`);
@@ -174,7 +191,26 @@ export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationC
       context.warn(`${workload} did not exist with these volumes, so it is not started`);
     else await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);
     if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
-    return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
+    return { set, kept };
+  }).then(({ set, kept }) => confirmUse(outer, set, kept));
+}
+
+/** Waits until the workload serves from the volumes that have returned. `kept` has those that they replaced. */
+async function confirmUse(context: Context, set: VolumeSet, kept: VolumeSet | undefined): Promise<UsedVolumes> {
+  const { namespace, workload: manifest } = set;
+  const workload = referenceTo(typed(manifest));
+  const result = { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
+  if (set.workloadUid === undefined || manifest.spec.replicas === 0) return result;
+  return withSwapLock(context, namespace, nameOf(manifest), null, async (locked) => {
+    locked.report({ kind: 'step', step: 'check', description: 'check that the whole database serves' });
+    const shortfall = await confirmServing(locked, typed(manifest));
+    if (shortfall !== undefined && !shortfall.isStarting)
+      throw new OperationError(
+        `${workload} has the volumes ${setName(set)} again, but ${shortfall.why}. See: perdure why ${workload} -n ${namespace}${kept ? `\nTo return to the other volumes: ${commandFor('use', kept)}` : ''}`,
+      );
+    if (shortfall !== undefined) locked.warn(`${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
+    await recordReplaced(locked, set, false);
+    return result;
   });
 }
 
@@ -195,28 +231,32 @@ export async function isReplacementGone(
   });
 }
 
-/**
- * Explains why the kept volumes may still be needed, for example because the workload is not Ready on its new volumes.
- * Returns undefined if there is no such reason.
- */
-async function whyUnproven(
+/** The reason that allows deleting a volume set. @throws OperationError if there is none */
+async function permitFor(
   context: Context,
   set: VolumeSet,
+  options: ReleaseVolumesOptions,
   abandoned: RestoreState | undefined,
-): Promise<string | undefined> {
-  const { namespace, workload, member, isOutdated } = set;
-  if ((abandoned?.reached ?? abandoned?.replaced) !== undefined) return 'is in the middle of a restore';
-  if (member !== undefined && !isOutdated) return `has not been seen with ${member} healthy on its new volumes`;
-  const current = await liveVersionOf(context, namespace, workload);
-  if (current === null || (current.status?.readyReplicas ?? 0) < (current.spec.replicas || 1)) return 'is not Ready';
-  const history = await historyOf(context, current);
-  if (history === null) return 'could not be checked for data loss (you may not read DataPolicies)';
-  if (recordsLoss(history)) return 'has lost data';
-  if (await isReplacementGone(context, set)) return `no longer has the new volumes of ${member}`;
-  const claims = claimsOfWorkload(typed(current), await claimsIn(context, namespace));
-  return [current, ...claims].some(({ metadata }) => metadata.deletionTimestamp)
-    ? 'or one of its claims is being deleted'
-    : whyDataInDoubt(context, typed(current), set, history);
+): Promise<Permit> {
+  if (accepts(options, 'only-copy')) return 'accepted';
+  const workload = referenceTo(typed(set.workload));
+  const override = `pass ${flagFor('only-copy')}`;
+  const ledger = await readLedger(context, placeOf(set));
+  const now = await observe(context, set, ledger);
+  const verdict = mayDestroy(volumeNames(set), withProofOf(set, ledger, now), now);
+  if (verdict.kind === 'unique')
+    throw new OperationError(`${options.name} may have data that ${workload} lacks. To delete it anyway, ${override}`);
+  const current = await liveVersionOf(context, set.namespace, set.workload);
+  const doubt =
+    (abandoned?.reached ?? abandoned?.replaced) !== undefined
+      ? 'is in the middle of a restore'
+      : verdict.kind === 'unproved'
+        ? verdict.why
+        : (current?.status?.readyReplicas ?? 0) < (current?.spec.replicas || 1) && 'is not Ready';
+  if (!doubt) return 'proved';
+  throw new OperationError(
+    `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
+  );
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
@@ -224,23 +264,14 @@ export function releaseVolumes(
   options: ReleaseVolumesOptions,
   given: OperationContext,
 ): Promise<{ readonly deleted: readonly string[]; readonly warnings: readonly string[] }> {
-  return locked(contextOf(given), options, async (context, { set, sets }, abandoned) => {
-    const workload = referenceTo(typed(set.workload));
+  return locked(accepting(contextOf(given), options), options, async (context, { set, sets }, abandoned) => {
     const unfinished = unfinishedSwap(sets, nameOf(set.workload));
     if (unfinished !== undefined)
       throw new OperationError(
-        `a swap of the volumes of ${workload} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
+        `a swap of the volumes of ${referenceTo(typed(set.workload))} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
       );
-    if (set.mayHaveMore && !options.force)
-      throw new OperationError(
-        `${options.name} may have data that ${workload} lacks. To delete it anyway, pass --force`,
-      );
-    const doubt = options.force ? undefined : await whyUnproven(context, set, abandoned);
-    if (doubt !== undefined)
-      throw new OperationError(
-        `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, pass --force`,
-      );
+    const permit = await permitFor(context, set, options, abandoned);
     await unmount(context, set);
-    return { deleted: await releaseSet(context, set), warnings: context.warnings };
+    return { deleted: await releaseSet(context, set, permit), warnings: context.warnings };
   });
 }

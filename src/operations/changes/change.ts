@@ -4,11 +4,13 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Journal, JournalState } from '../backup/journal.ts';
 import type { Permission } from '../backup/permissions.ts';
 import type { PlannedStep } from '../backup/restore/steps.ts';
-import type { VolumeSet } from '../backup/swap/volume-set.ts';
+import type { Swap } from '../backup/swap/volume-set.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { ActionStatus, Connection, PolicyStatus } from '../base/data-policy.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
+import type { KnownData } from '../base/member-facts.ts';
 import { listed, shellQuote } from '../base/text.ts';
+import type { Standing } from '../custody/outcome.ts';
 import type { Acceptance } from '../custody/risks.ts';
 
 export interface ChangeOptions extends Acceptance {
@@ -95,9 +97,14 @@ export interface ChangeState extends JournalState {
   readonly command: string;
   /** Earlier observations of the database, for the safety checks. They stand in for a DataPolicy's status. */
   readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
+  /** What worked before the change. It must work again at the end. */
+  readonly standing?: Standing | undefined;
   readonly disruption?: Disruption | undefined;
-  /** Present while the volumes of the stopped member are being swapped. */
-  readonly swap?: { readonly outgoing: VolumeSet; readonly incoming: VolumeSet } | undefined;
+  /**
+   * Present while the volumes of the stopped member are being swapped. `isReversed` means that the member is getting
+   * its own volumes back, because it may have run on them since.
+   */
+  readonly swap?: (Swap & { readonly isReversed?: boolean }) | undefined;
   /** The leader that was asked to step down. */
   readonly formerLeader?: string;
   readonly keptVolumes?: readonly string[];
@@ -113,11 +120,21 @@ export interface ChangeState extends JournalState {
   readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
   /** The address of the backup from before an upgrade. */
   readonly backup?: string | undefined;
-  /**
-   * Present while all members are switching to new volumes. `id` identifies their `VolumeSet`. If the change is
-   * interrupted before the switch is committed, the switch is undone.
-   */
-  readonly cutOver?: { readonly id: string; readonly isCommitted?: boolean } | undefined;
+  /** Present while all members are switching to new volumes. */
+  readonly cutOver?: CutOverState | undefined;
+}
+
+export interface CutOverState {
+  /** The ID of the new `VolumeSet`. */
+  readonly id: string;
+  /** What the old volumes held when they were copied, and how to read that again. */
+  readonly copied?: {
+    readonly digests: Readonly<Record<string, string>>;
+    readonly checksums?: boolean | undefined;
+    readonly moverImage?: string | undefined;
+  };
+  /** Only the new version remains to be started. */
+  readonly isCommitted?: boolean;
 }
 
 /** A member's restart during this change. `healthyAt` and `crashedAt` are readings of the monotonic clock. */
@@ -136,6 +153,8 @@ export interface Run {
   readonly options: ChangeOptions;
   readonly journal: Journal<ChangeState>;
   readonly restarts: Restart[];
+  /** The history that the ledger had when the run began. */
+  readonly recalled: readonly KnownData[];
 }
 
 export interface Step extends PlannedStep {

@@ -1,15 +1,62 @@
 // A change keeps a history of the leader's data (its identity and log position) to detect data loss. If the change
-// fails, the history is saved for the next change.
-import { forgetHistory, lossAdvice, recordsLoss, saveHistory } from '../backup/saved-history.ts';
-import type { Run } from './change.ts';
+// fails, the ledger keeps that history for the next change.
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { volumesInService } from '../backup/custodian.ts';
+import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
+import { ACCEPT_DATA, DATA_POLICIES, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
+import type { KnownData } from '../base/member-facts.ts';
+import { lastingUid } from '../base/set-identity.ts';
+import { ledgerName, readLedger, updateLedger } from '../custody/ledger.ts';
+import { historyIn, LOSS_ADVICE, recordsLoss, withHistoryOf } from '../custody/losses.ts';
+import { accepts, flagFor } from '../custody/risks.ts';
+import { readPolicyOf } from '../policy/reader.ts';
+import { type Run, refuse } from './change.ts';
 import { whyNotBack } from './gate/judge.ts';
 import { look } from './gate/view.ts';
+import { waitUntil } from './wait.ts';
+
+type History = readonly KnownData[];
+type Scope = Pick<Run, 'context' | 'options'>;
+
+const ACCEPT_MS = 60_000;
+
+/** The StatefulSet's lasting UID and the names of its volumes. Null if it does not exist. */
+async function holdingsOf({ context, options: { namespace, name } }: Scope) {
+  const workload = await context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch(nullIfMissing);
+  if (workload === null) return null;
+  const volumes = Object.values(await volumesInService(context, { namespace, workload }));
+  return { uid: lastingUid(workload) ?? '', volumes };
+}
+
+/** The history in the ledger. @throws OperationError if the ledger is damaged, unless the user accepts any loss in it */
+export async function recall(scope: Scope): Promise<History> {
+  const { context, options } = scope;
+  // A user who may not read ConfigMaps is refused later, with the missing permission.
+  const ledger = await readLedger(context, options).catch(unlessForbidden);
+  if (ledger?.isDamaged && !accepts(options, 'data-loss'))
+    refuse(
+      `ConfigMap ${ledgerName(options)} is damaged, so it is not known whether data was lost. To go on without it, pass ${flagFor('data-loss')}`,
+    );
+  const holdings = ledger && ledger.history.length + ledger.losses.length > 0 ? await holdingsOf(scope) : null;
+  return ledger && holdings ? historyIn(ledger, holdings.volumes, holdings.uid) : [];
+}
+
+async function store(scope: Scope, history: History): Promise<void> {
+  const { volumes = [] } = (await holdingsOf(scope)) ?? {};
+  await updateLedger(scope.context, scope.options, (ledger) => withHistoryOf(ledger, volumes, history));
+}
 
 /** Saves the history of an unfinished change. Call it before the journal is deleted. */
-export async function keepMemory({ context, options, journal }: Run): Promise<void> {
+export async function keepMemory(run: Run): Promise<void> {
+  const { context, options, journal } = run;
   const { history = [] } = journal.state.memory ?? {};
-  if (history.length > 0 && !options.dryRun) await saveHistory(context, options, history);
-  if (recordsLoss(history)) context.warn(lossAdvice(options));
+  if (history.length > 0 && !options.dryRun) {
+    // A DataPolicy keeps the losses that it has seen itself, so that its annotation can still accept them.
+    const policy = await readPolicyOf(context.client, options.namespace, options.name).catch(unlessForbidden);
+    if (!recordsLoss(policy?.status?.history)) await store(run, history);
+  }
+  if (recordsLoss(history)) context.warn(LOSS_ADVICE);
 }
 
 /** Saves the history if it shows a loss of data, which new writes could hide from a later run. */
@@ -17,21 +64,38 @@ export async function keepLoss(run: Run): Promise<void> {
   if (recordsLoss(run.journal.state.memory?.history)) await keepMemory(run);
 }
 
+/** Ends the recorded losses, in the ledger and in a DataPolicy. The kept volumes do not regain their proof. */
+export async function acceptLoss(run: Run): Promise<void> {
+  const { context, options, journal } = run;
+  const { namespace, name } = options;
+  journal.state = { ...journal.state, memory: { ...journal.state.memory, history: [] } };
+  if (options.dryRun) return;
+  await store(run, []);
+  const read = () => readPolicyOf(context.client, namespace, name).catch(unlessForbidden);
+  const policy = await read();
+  if (policy === null || !recordsLoss(policy.status?.history)) return;
+  const metadata = { annotations: { [OVERRIDE_ANNOTATION]: ACCEPT_DATA } };
+  await context.client.patch({ ...DATA_POLICIES, namespace }, policy.metadata.name ?? '', 'merge', { metadata });
+  const whyPending = async (): Promise<string | null> =>
+    recordsLoss((await read())?.status?.history) ? 'its controller has not seen the annotation' : null;
+  await waitUntil(run, 'the DataPolicy has accepted the loss', whyPending, ACCEPT_MS);
+}
+
 /**
- * Removes the history entries that were recorded while this member was the leader. Call it when the user has chosen to
- * give the member older data.
+ * Removes the history entries that were recorded while this member was the leader. Call it once the member has the older
+ * data that the user chose.
  */
-export async function forgetDataOf({ context, options, journal }: Run, name: string): Promise<void> {
-  const { memory } = journal.state;
+export async function forgetDataOf(run: Run, name: string): Promise<void> {
+  const { memory } = run.journal.state;
   const history = (memory?.history ?? []).filter(({ member }) => member !== name);
-  await journal.save({ memory: { ...memory, history } });
-  if (history.length === 0) await forgetHistory(context, options);
+  await run.journal.save({ memory: { ...memory, history } });
+  await store(run, history);
 }
 
 /** Deletes a saved history once all members are healthy and have the data that it describes. */
 export async function dropMemory(run: Run): Promise<void> {
   const { snapshot } = await look(run);
   const { members } = snapshot.facts;
-  if (members.length > 0 && members.every((each) => whyNotBack(each, snapshot) === null))
-    await forgetHistory(run.context, run.options);
+  if (snapshot.spec.allowDataLoss) return;
+  if (members.length > 0 && members.every((each) => whyNotBack(each, snapshot) === null)) await store(run, []);
 }

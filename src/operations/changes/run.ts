@@ -6,12 +6,11 @@ import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../backup/journal.ts';
-import { unlessForbidden } from '../backup/manifests.ts';
 import { deniedAmong, permissions } from '../backup/permissions.ts';
-import { readHistory } from '../backup/saved-history.ts';
 import { type Context, contextOf, type OperationContext, OperationError, uncancellable } from '../base/context.ts';
 import { shortened } from '../base/text.ts';
-import { accepting } from '../custody/risks.ts';
+import { merged } from '../custody/losses.ts';
+import { accepting, accepts } from '../custody/risks.ts';
 import {
   type ChangeOptions,
   type ChangePlan,
@@ -22,10 +21,11 @@ import {
   refuse,
   type Work,
 } from './change.ts';
+import { confirmOutcome, standingIn } from './gate/outcome.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
-import { awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
+import { advanceLedger, awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
-import { dropMemory, keepLoss, keepMemory } from './memory.ts';
+import { acceptLoss, dropMemory, keepLoss, keepMemory, recall } from './memory.ts';
 import { settle } from './settle.ts';
 
 export interface Change {
@@ -59,9 +59,9 @@ const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({
   locksDatabase: true,
 });
 
-function runOf(given: Context, options: ChangeOptions, state: ChangeState): Run {
+function runOf(given: Context, options: ChangeOptions, state: ChangeState, recalled: Run['recalled'] = []): Run {
   const journal = new Journal(given, keyOf(options), state);
-  return { context: journal.fence(given), options, journal, restarts: [] };
+  return { context: journal.fence(given), options, journal, restarts: [], recalled };
 }
 
 /** Records an event for `kubectl describe` and the timeline of `perdure ui`. A failure does not stop the change. */
@@ -71,10 +71,17 @@ async function recordEvent({ context, options }: Run, reason: string, message: s
   const set = await client.get({ ...STATEFUL_SETS, namespace }, name).catch(() => null);
   const time = rfc3339(clock.now());
   const event = {
-    ...{ apiVersion: 'v1', kind: 'Event', metadata: { generateName: `${name}-` }, source: { component: 'perdure' } },
+    apiVersion: 'v1',
+    kind: 'Event',
+    metadata: { generateName: `${name}-` },
+    source: { component: 'perdure' },
     involvedObject: { apiVersion: 'apps/v1', kind: 'StatefulSet', namespace, name, uid: set?.metadata.uid },
-    ...{ type: reason === 'ChangeFailed' ? 'Warning' : 'Normal', reason, message: shortened(message, 1000) },
-    ...{ firstTimestamp: time, lastTimestamp: time, count: 1 },
+    type: reason === 'ChangeFailed' ? 'Warning' : 'Normal',
+    reason,
+    message: shortened(message, 1000),
+    firstTimestamp: time,
+    lastTimestamp: time,
+    count: 1,
   };
   await client.create({ ...EVENTS, namespace }, event).catch(() => {});
 }
@@ -84,12 +91,30 @@ const recovery = ({ command }: ChangeState) => ({
   description: `finish or undo the step in which "${command}" was interrupted`,
 });
 
+/** The plan for an interrupted change. It comes first, and is confirmed by itself. */
+function recoveryPlan({ namespace, name }: ChangeOptions, { operation }: Change, state: ChangeState): ChangePlan {
+  return {
+    operation,
+    namespace,
+    name,
+    steps: [recovery(state)],
+    downtime: state.cutOver ? 'all' : state.disruption ? 'member' : 'none',
+    profile: null,
+    risks: ['the remaining steps can be planned only after this one'],
+  };
+}
+
+async function confirm({ confirm }: ChangeOptions, plan: ChangePlan): Promise<void> {
+  if ((await confirm?.(plan)) === false) throw new OperationError('cancelled; nothing was changed');
+}
+
 async function recover(
   context: Context,
   options: ChangeOptions,
   abandoned: FoundJournal<ChangeState>,
   change: Change,
 ): Promise<ChangeState> {
+  await confirm(options, recoveryPlan(options, change, abandoned.state));
   const run = runOf(context, options, abandoned.state);
   const { name: step, description } = recovery(abandoned.state);
   await run.journal.lock(abandoned);
@@ -105,7 +130,7 @@ async function recover(
   const isRepair = change.isRepair || (change.mayUndo && change.command !== command);
   if (disruption !== undefined)
     await awaitReturn(run, { ...disruption, wasHealthy: disruption.wasHealthy && !isRepair });
-  if (cutOver !== undefined && !cutOver.isCommitted)
+  if (cutOver !== undefined && !isRepair)
     for (const { name } of (await look(run, { query: false })).snapshot.facts.members) await untilHealthy(run, name);
   return run.journal.state;
 }
@@ -119,6 +144,7 @@ async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void>
     if (metadata.uid !== planned.set.metadata.uid || metadata.generation !== planned.set.metadata.generation)
       refuse(`sts/${options.name} was updated after the plan was made. Run the command again`);
     await recordEvent(run, 'ChangeStarted', command);
+    await advanceLedger(run, false);
     for (const step of steps) {
       context.signal.throwIfAborted();
       context.report({ kind: 'step', step: step.name, description: step.description });
@@ -126,6 +152,7 @@ async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void>
     }
     await confirmRestarts(run, planned.snapshot.spec.soakMs);
     await settle(run);
+    await confirmOutcome(run, journal.state.standing!);
     await recordEvent(run, 'ChangeComplete', command);
     await journal.release(false);
   } catch (error) {
@@ -159,26 +186,32 @@ export async function runChange(
   const { operation, command } = change;
   const empty = { operation, namespace, name, done: false, keptVolumes: [], restarts: [], warnings: context.warnings };
   const abandoned = await abandonedJournal<ChangeState>(context, keyOf(options));
-  if (abandoned !== null && dryRun) {
-    const risks = ['the remaining steps can be planned only after this one'];
-    return { ...empty, steps: [recovery(abandoned.state)], downtime: 'none', profile: null, risks };
-  }
+  if (abandoned !== null && dryRun) return { ...empty, ...recoveryPlan(options, change, abandoned.state) };
   const earlier = abandoned === null ? undefined : await recover(context, options, abandoned, change);
   await checkNoRival(context, keyOf(options));
-  // A user who may not read ConfigMaps is refused below, with the missing permission.
-  const history = await readHistory(context, options).catch(unlessForbidden);
-  const memory = earlier?.memory ?? (history ? { history } : undefined);
-  const run = runOf(context, options, {
-    ...{ command, token: nameSuffix(context.random, 12), startedAt: rfc3339Micro(context.clock.now()), created: [] },
-    ...{ memory, keptVolumes: earlier?.command === command ? (earlier.keptVolumes ?? []) : [] },
-  });
+  const recalled = await recall({ context, options });
+  const isRerun = earlier?.command === command;
+  const state: ChangeState = {
+    command,
+    token: nameSuffix(context.random, 12),
+    startedAt: rfc3339Micro(context.clock.now()),
+    created: [],
+    memory: { ...earlier?.memory, history: merged(earlier?.memory?.history ?? [], recalled) },
+    keptVolumes: isRerun ? (earlier.keptVolumes ?? []) : [],
+  };
+  const run = runOf(context, options, state, recalled);
+  if (accepts(options, 'data-loss')) await acceptLoss(run);
   const first = await look(run);
-  if (history) await keepLoss(run);
+  await keepLoss(run);
   const view = change.needsHealth ? await rereadIfUnhealthy(run, first) : first;
   if (view.set.metadata.deletionTimestamp) refuse(`sts/${name} is being deleted`);
-  const work = inSequence(await change.plan(run, view, earlier?.command === command ? earlier : undefined));
+  const work = inSequence(await change.plan(run, view, isRerun ? earlier : undefined));
   const plan: ChangePlan = {
-    ...{ operation, namespace, name, downtime: work.downtime, risks: work.risks },
+    operation,
+    namespace,
+    name,
+    downtime: work.downtime,
+    risks: work.risks,
     steps: work.steps.map(({ run: _, ...step }) => step),
     profile: view.snapshot.profile?.name ?? null,
   };
@@ -186,11 +219,14 @@ export async function runChange(
     const forJournal = permissions({ ...CONFIG_MAPS, namespace }, 'get', 'create', 'update', 'patch', 'delete');
     const denied = await deniedAmong(context, [...forJournal, ...work.needs]);
     if (denied !== undefined) refuse(denied);
-    if (!dryRun && (await options.confirm?.(plan)) === false)
-      throw new OperationError('cancelled; nothing was changed');
-    if (!dryRun) await carryOut(run, work, view);
   }
-  if (history && !dryRun) await dropMemory(run);
+  const standing = (isRerun ? earlier.standing : undefined) ?? (await standingIn(run, view));
+  run.journal.state = { ...run.journal.state, standing };
+  if (work.steps.length > 0 && !dryRun) {
+    await confirm(options, plan);
+    await carryOut(run, work, view);
+  } else if (isRerun) await confirmOutcome(run, standing);
+  if (recalled.length > 0 && !dryRun) await dropMemory(run);
   return {
     ...empty,
     ...plan,

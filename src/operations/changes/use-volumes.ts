@@ -1,4 +1,5 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
+import { observe } from '../backup/custodian.ts';
 import {
   isReplacementGone,
   type UsedVolumes,
@@ -6,13 +7,17 @@ import {
   useWorkloadVolumes,
 } from '../backup/kept-volumes.ts';
 import { parkedBindings } from '../backup/swap/bindings.ts';
+import { withProofOf } from '../backup/swap/format-1.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/swap.ts';
-import { commandFor, setName, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
+import { commandFor, setName, setsIn, type VolumeSet, volumeNames } from '../backup/swap/volume-set.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { crashed } from '../base/facts/followers.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
+import { mayDestroy } from '../custody/decide.ts';
+import { readLedger } from '../custody/ledger.ts';
+import { accepts, flagFor } from '../custody/risks.ts';
 import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
 import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
@@ -54,8 +59,14 @@ function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, 
   const isHarmless = !hasServed && (isUnreadySince(kept, pod) || followsHealthyLeader(member, snapshot));
   if (!discard && !isHarmless)
     refuse(
-      `${name} may have accepted writes since ${rfc3339(parseTime(kept.createdAt))}, which ${setName(kept)} would lack. To go back anyway, pass --discard; its present volumes are kept`,
+      `${name} may have accepted writes since ${rfc3339(parseTime(kept.createdAt))}, which ${setName(kept)} would lack. To go back anyway, pass ${flagFor('later-writes')}; its present volumes are kept`,
     );
+}
+
+async function isSuperseded({ context, options }: Run, kept: VolumeSet): Promise<boolean> {
+  const ledger = await readLedger(context, options);
+  const now = await observe(context, kept, ledger);
+  return mayDestroy(volumeNames(kept), withProofOf(kept, ledger, now), now).kind === 'proved';
 }
 
 const parkedNames = (kept: VolumeSet): readonly string[] => parkedBindings(kept).map(({ claim }) => nameOf(claim));
@@ -67,8 +78,9 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
   if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
-  const isAloneAndDown = allMembers(snapshot).length === 1 && crashed(member);
-  const isLost = hasLostData || isAloneAndDown || (await isReplacementGone(run.context, kept));
+  // The only member has no follower that its older data could overwrite, and its present volumes are kept.
+  const isAloneAndInDoubt = allMembers(snapshot).length === 1 && (crashed(member) || !(await isSuperseded(run, kept)));
+  const isLost = hasLostData || isAloneAndInDoubt || (await isReplacementGone(run.context, kept));
   checkWrites(member, snapshot, kept, { discard, isLost });
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);
@@ -79,12 +91,14 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
     checkWrites(latest, state, kept, { discard, isLost });
     return back.judge!(latest, state);
   };
-  const mayHaveMore = discard || !isUnreadySince(kept, member.pod);
+  const supersedes = !discard && isUnreadySince(kept, member.pod);
   const gate = { ...back, judge, answers: [...(back.answers ?? []), ...(discard && isLost ? LOSSES : [])] };
-  const exchange = { set, member: member.name, incoming: kept, reason, mayHaveMore, gate };
+  const exchange = { set, member: member.name, incoming: kept, reason, supersedes, gate };
   const step: Step = {
-    ...{ name: 'swap', description: `restart ${member.name} on ${setName(kept)}` },
-    run: (within) => restartOnVolumes(within, exchange, discard ? () => forgetDataOf(within, member.name) : undefined),
+    name: 'swap',
+    description: `restart ${member.name} on ${setName(kept)}`,
+    run: (within) =>
+      restartOnVolumes(within, exchange, discard ? { afterSwap: () => forgetDataOf(within, member.name) } : {}),
   };
   return inSequence(await planStops(run, view, [member], gate), { steps: [step] });
 }
@@ -95,7 +109,8 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
  * @throws OperationError
  */
 export async function useVolumes(options: UseVolumesOptions, context: OperationContext): Promise<UsedVolumes> {
-  const { namespace, discard = false } = options;
+  const { namespace, accept } = options;
+  const discard = accepts(options, 'later-writes');
   const kept = (await setsIn(contextOf(context), namespace)).find((each) => setName(each) === options.name);
   if (kept?.member === undefined) return useWorkloadVolumes(options, context);
   const {
@@ -103,7 +118,7 @@ export async function useVolumes(options: UseVolumesOptions, context: OperationC
     warnings,
   } = await runChange(
     context,
-    { namespace, name: nameOf(kept.workload) },
+    { namespace, name: nameOf(kept.workload), accept },
     {
       operation: 'use',
       isRepair: true,

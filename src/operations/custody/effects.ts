@@ -1,6 +1,8 @@
 // The only code in backups and changes that deletes an object, stops a workload or empties a volume. Each function acts
 // on the object that its caller has read and judged, never on a later object of the same name.
+
 import type { Target } from '../../client/client.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
@@ -45,3 +47,28 @@ export const scaleToZero = (
     metadata: { uid: metadata.uid },
     spec: { ...spec, replicas: 0 },
   });
+
+/** Deletes an object that only Perdure creates, under a name that no user's object has: a helper pod or a record. */
+export const deleteOwn = ({ client }: Actor, target: Target, name: string): Promise<void> =>
+  client.delete(target, name).then(() => {}, unlessGone);
+
+/**
+ * Why a claim may be deleted:
+ * - `retained`: it has no volume, or its volume outlives it.
+ * - `never-served`: this operation created it, and no workload has had it.
+ * - `proved`: `mayDestroy` found that the database has superseded it.
+ * - `accepted`: the user has accepted the loss of its data.
+ */
+export type Permit = 'retained' | 'never-served' | 'proved' | 'accepted';
+
+/** Deletes a claim. `retained` is checked again. @throws Error if it does not hold */
+export async function deleteClaim(context: Actor, claim: KubeObject, permit: Permit): Promise<void> {
+  const { namespace = '', name, uid } = claim.metadata;
+  const { volumeName } = claim.spec;
+  if (volumeName && permit === 'retained') {
+    const volume = await context.client.get<KubeObject>(PERSISTENT_VOLUMES, volumeName).catch(unlessGone);
+    if (volume && volume.spec.claimRef?.uid === uid && volume.spec.persistentVolumeReclaimPolicy !== 'Retain')
+      throw new Error(`claim ${name} was not deleted, because that would delete its volume ${volumeName}`);
+  }
+  await deleteObject(context, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
+}

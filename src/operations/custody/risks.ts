@@ -65,6 +65,19 @@ export const RISKS = {
     commands: '`volumes use`',
     option: 'discard',
   },
+  'stale-replicas': {
+    harm: 'Replicas in another StatefulSet go on serving the data that the primary had before.',
+    commands: '`restore --in-place`, `volumes use`',
+  },
+  'data-loss': {
+    harm: 'A recorded loss of data is accepted for good, also in a DataPolicy. Followers may then discard the lost writes.',
+    commands: 'every change',
+  },
+  'only-copy': {
+    harm: 'Kept volumes are deleted although they may hold the only copy of some data.',
+    commands: '`volumes release`',
+    option: 'force',
+  },
 } as const satisfies Readonly<Record<string, Risk>>;
 
 export type RiskId = keyof typeof RISKS;

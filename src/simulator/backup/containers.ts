@@ -5,6 +5,7 @@ import type { Client } from '../../client/client.ts';
 import type { ExecRequest, ExecStreams, PodExec } from '../../client/exec.ts';
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../client/resources.ts';
 import { isFindFile } from '../../operations/changes/set/find-file.ts';
+import { END_OF_OUTPUT } from '../../operations/members/transport.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type RowsMember, runCommand } from './rows.ts';
 
@@ -70,6 +71,13 @@ export class SimulatedContainers implements PodExec {
     const member = await this.member(namespace, pod);
     // A simulated container has no files outside its volumes.
     if (isFindFile(command)) return;
+    // A simulated volume has one file for each row, which Perdure samples to recognize the data later.
+    if (['sample', 'stat'].includes(command[4] ?? '')) {
+      const files = member.rows.map(
+        (row) => `1 0 ${member.mountPath}/${createHash('sha256').update(row).digest('hex')}\n`,
+      );
+      return void output?.write(`${files.join('')}${END_OF_OUTPUT}`);
+    }
     if (input === undefined) return void output?.write(runCommand(member, command[1], ''));
     const { words, data } = await readRequest(input);
     signal?.throwIfAborted();

@@ -1,9 +1,4 @@
-import { PODS } from '../../../client/resources.ts';
-import { isReady } from '../../base/facts/pod-facts.ts';
-import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing } from '../manifests.ts';
-import { stateOf } from '../pods/stuck.ts';
-import { untilPod } from '../pods/wait.ts';
+import { confirmServing } from '../swap/confirm.ts';
 import { CheckFailed } from './checks.ts';
 import type { Run } from './run.ts';
 
@@ -14,29 +9,25 @@ import type { Run } from './run.ts';
 const WATCH_MS = 90_000;
 
 /**
- * Checks that the replicas start after the first member has been restored. This matters because a leader with
+ * Checks that the restored leader accepts writes, and that all replicas of the database follow it. A leader with
  * synchronous replicas accepts no writes until they join.
  */
-export async function checkMembers({ context, target, found, patienceMs }: Run): Promise<void> {
+export async function checkMembers({ context, target, found }: Run): Promise<void> {
   const { namespace, set } = target;
-  const { name: owner } = set.metadata;
-  const { replicas = 1, ordinals } = set.spec;
   const check = { name: 'members', proves: 'placement' } as const;
-  for (let index = 1; index < replicas; index++) {
-    const name = `${owner}-${(ordinals?.start ?? 0) + index}`;
-    try {
-      await untilPod(context, { namespace, name, owner, withinMs: WATCH_MS, patienceMs, holds: isReady });
-    } catch (error) {
-      context.signal.throwIfAborted();
-      const pod = (await context.client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
-      if (stateOf(pod, []).state === 'failed') {
-        context.warn(`synchronous commits may wait until ${name} has joined`);
-        throw new CheckFailed([...found.checks, { ...check, result: 'failed', detail: (error as Error).message }]);
-      }
-      const detail = `${name} is not Ready yet, and synchronous commits may wait for it. See: perdure why sts/${owner} -n ${namespace}`;
-      found.checks.push({ ...check, result: 'unknown', detail });
-      return context.warn(detail);
-    }
+  const shortfall = await confirmServing(context, set, WATCH_MS * Math.max(1, (set.spec.replicas ?? 1) - 1));
+  if (shortfall === undefined)
+    return void found.checks.push({
+      ...check,
+      result: 'passed',
+      detail: 'every member is Ready, and leads or follows',
+    });
+  const advice = `See: perdure why sts/${set.metadata.name} -n ${namespace}`;
+  if (!shortfall.isStarting) {
+    context.warn('synchronous commits may wait until every replica has joined');
+    throw new CheckFailed([...found.checks, { ...check, result: 'failed', detail: `${shortfall.why}. ${advice}` }]);
   }
-  found.checks.push({ ...check, result: 'passed', detail: `all ${replicas} members are Ready` });
+  const detail = `${shortfall.why} yet, and synchronous commits may wait for it. ${advice}`;
+  found.checks.push({ ...check, result: 'unknown', detail });
+  context.warn(detail);
 }

@@ -1,14 +1,17 @@
 import { OperationError } from '../../base/context.ts';
 import { listed, shortened } from '../../base/text.ts';
+import { withStates } from '../../custody/decide.ts';
+import { updateLedger } from '../../custody/ledger.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
+import { placeOf } from '../custodian.ts';
 import type { Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
-import { setsIn, updateSet } from '../swap/volume-set.ts';
+import { setsIn, volumeNames } from '../swap/volume-set.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import { restoreAccess } from './driver.ts';
@@ -200,7 +203,8 @@ async function noteDoubts({ context, target, journal, found, swaps }: DatabaseRu
   if (target.test || doubts.length === 0) return;
   for (const { detail } of doubts) context.warn(`the restored contents are not verified: ${detail}`);
   for (const kept of swaps ? await setsIn(context, target.namespace) : [])
-    if (kept.id === journal.state.swap?.kept) await updateSet(context, { ...kept, mayHaveMore: true });
+    if (kept.id === journal.state.swap?.kept)
+      await updateLedger(context, placeOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
 }
 
 export async function checkServer(run: DatabaseRun): Promise<void> {

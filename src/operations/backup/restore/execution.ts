@@ -1,15 +1,15 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES } from '../../../client/resources.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
+import { ordinalIn } from '../../base/facts/owner.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
+import { deleteIfMarked } from '../created.ts';
 import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
-import { recordLossesOf } from '../swap/losses.ts';
 import { MoverUnavailable } from '../volumes/mover.ts';
-import { resourceOf } from '../workload.ts';
-import { placeOf } from './in-place.ts';
+import { isDeployment, resourceOf } from '../workload.ts';
 import { explainKill } from './killed.ts';
 import { journalKey, type Plan } from './plan.ts';
 import { type RestoreResult, resultOf } from './result.ts';
@@ -41,7 +41,6 @@ export class Execution {
   readonly #run: Run;
   readonly #steps: Step[];
   #hasBegun = false;
-  #hasRecordedLosses = false;
   /** The names of the steps that have begun. */
   readonly #begun = new Set<string>();
   #sweep: (() => Promise<void>) | undefined;
@@ -86,25 +85,14 @@ export class Execution {
       context.signal.throwIfAborted();
       this.#begun.add(step.name);
       this.#announce(step);
-      await step
-        .run(this.#run)
-        .catch(async (error: unknown) => {
-          this.hasJudged =
-            step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
-          context.signal.throwIfAborted();
-          await explainKill(context, this.#run.target.set.metadata, error);
-          throw error;
-        })
-        .finally(() => this.#plan.starting.includes(step) && this.#recordLosses());
+      await step.run(this.#run).catch(async (error: unknown) => {
+        this.hasJudged = step.judgesBackup === true && !context.signal.aborted && !(error instanceof MoverUnavailable);
+        context.signal.throwIfAborted();
+        await explainKill(context, this.#run.target.set.metadata, error);
+        throw error;
+      });
       if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: found.checks });
     }
-  }
-
-  /** If this restore returns to a safety copy, records the data losses that the workload had when the copy was taken. */
-  async #recordLosses(): Promise<void> {
-    const { context, target, stored, losses: given } = this.#run;
-    const losses = stored.address === this.safetyCopy ? (this.losses ?? given) : given;
-    this.#hasRecordedLosses ||= await recordLossesOf(uncancellable(context), { ...placeOf(target), losses });
   }
 
   /** Whether clients may have written to the restored workload. If so, a failed restore does not delete it. */
@@ -143,12 +131,6 @@ export class Execution {
     return safetyCopy ?? (replaced?.filesSuffice === 'never' ? replaced.databaseCopy : undefined);
   }
 
-  /** The data losses in the history of the workload that this restore replaced. */
-  get losses(): Run['losses'] {
-    const { swap, replaced } = this.#run.journal.state;
-    return (swap ?? replaced)?.losses;
-  }
-
   async #abortSwap(): Promise<Run['undoes']> {
     const { context, journal } = this.#run;
     // A failed restore normally swaps the old volumes back in. The restored volumes stay if:
@@ -181,6 +163,14 @@ export class Execution {
       await this.#cleanUp();
       return canUndo ? (this.#begun.has('clear') ? 'unused' : 'used') : undefined;
     }
+    // A loader beside the workload would keep its claims in use.
+    for (const pod of journal.state.created.filter(
+      ({ target: where, name }) => where.resource === 'pods' && ordinalIn(set, name) < 0,
+    ))
+      if (!isDeployment(set))
+        await deleteIfMarked(context, pod, journal.state.token).catch(({ message }: Error) =>
+          context.warn(`pod ${pod.name} may be left behind: ${message}`),
+        );
     await journal.release(true);
     // Do not undo the restore once its last step has begun, because the restored data has then passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';

@@ -2,12 +2,12 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { scaleToZero } from '../../custody/effects.ts';
+import { recordReplacing } from '../custodian.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
-import { preserveLosses } from '../swap/losses.ts';
 import { nameOf } from '../swap/objects.ts';
 import { saveMembers } from '../swap/save-members.ts';
 import { deleteStopped, unblockScaleDown } from '../swap/stop.ts';
@@ -63,8 +63,8 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   if (saved?.databaseCopy !== undefined)
     context.warn(`the database as it ran before the stop is in ${saved.databaseCopy}`);
   if (isUnfinished || (replaced !== undefined && replicas === 0)) return;
-  const { losses } = await preserveLosses(context, placeOf(run.target));
-  await journal.save({ replaced: { uid, replicas, ...saved, losses }, safetyCopy: undefined });
+  await recordReplacing(context, placeOf(run.target), []);
+  await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
 }
 
 /**
@@ -82,7 +82,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   if (current === null && claims.length === 0) return;
   await journal.lock();
   if (current !== null) await recordReplaced(run, current);
-  else if (journal.state.replaced === undefined) await preserveLosses(context, placeOf(target));
+  else if (journal.state.replaced === undefined) await recordReplacing(context, placeOf(target), []);
   const { replaced, safetyCopy: earlier } = journal.state;
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
   const stoppedAt = context.clock.monotonic();

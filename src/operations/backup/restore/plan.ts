@@ -26,7 +26,7 @@ import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
-import { checkReplicaData, warnOfSideEffects } from './side-effects.ts';
+import { checkReplicaData, checkReplicasOf, warnOfSideEffects } from './side-effects.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
 import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
@@ -70,7 +70,6 @@ export interface Request extends FoundBackup {
   readonly test: boolean;
   readonly startedAt: string;
   readonly undoes?: Run['undoes'];
-  readonly losses?: Run['losses'];
 }
 
 export interface Plan {
@@ -194,6 +193,7 @@ async function startOf(
   await checkSecrets(context, target);
   if (target.inPlace && !accepts(options, 'replica-data') && undoes === undefined)
     await checkReplicaData(context, target);
+  if (target.inPlace && undoes === undefined) await checkReplicasOf(context, target);
   if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {
@@ -292,7 +292,6 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     moverImage,
     keyFile,
     undoes: request.undoes,
-    losses: request.losses,
     found,
   };
   return {

@@ -114,7 +114,7 @@ export async function restore(options: RestoreOptions, given: OperationContext):
  */
 async function putBack(
   context: Context,
-  { stored: { store }, options, undoes, losses }: Request,
+  { stored: { store }, options, undoes }: Request,
   safetyCopy: string,
 ): Promise<boolean> {
   const { keyFile, moverImage, pendingTimeoutMs } = options;
@@ -126,7 +126,6 @@ async function putBack(
     const request = {
       ...(await requestOf(context, { backup, inPlace: true, overwrite: true, keyFile, moverImage, pendingTimeoutMs })),
       undoes,
-      losses,
     };
     await execute(context, request, await settledPlans(context, request));
     context.warn(`the restore failed, and the workload has its previous data again, from ${safetyCopy}`);
@@ -156,13 +155,13 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();
-      const { safetyCopy, losses } = each;
+      const { safetyCopy } = each;
       if (
         safetyCopy === undefined ||
         (undoes &&
           (await putBack(
             { ...uncancellable(context), accepted: ['volatile-data'] },
-            { ...request, undoes, losses },
+            { ...request, undoes },
             safetyCopy,
           )))
       )

@@ -6,7 +6,7 @@ import type { Journal } from '../journal.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { Check } from './checks.ts';
 import type { Staging } from './staging.ts';
-import type { Replaced, RestoreState } from './state.ts';
+import type { RestoreState } from './state.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
 /** A user's query that checks the restored database. It must succeed, with a result that is not false, 0 or empty. */
@@ -41,8 +41,6 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
    * failed restore. `unused` data is replaced without being saved first.
    */
   readonly undoes?: 'used' | 'unused' | undefined;
-  /** With `undoes`: the data losses that were on record before the failed restore. */
-  readonly losses?: Replaced['losses'];
   /** Set during an in-place restore, until the new volumes are filled. */
   readonly staging?: Staging | undefined;
   /**

@@ -10,6 +10,7 @@ import { manifestOf } from '../manifests.ts';
 import { warnOfNewerSecrets } from '../passwords.ts';
 import { nameOf } from '../swap/objects.ts';
 import { examineReplicas } from '../swap/replica-data.ts';
+import { checkReplicaSets } from '../swap/replica-sets.ts';
 import { currentOf } from './in-place.ts';
 import { changedObjects } from './place.ts';
 import type { Target } from './target.ts';
@@ -22,6 +23,12 @@ export async function checkReplicaData(context: Context, target: Target): Promis
     throw new OperationError(
       `nothing was changed: ${why}. Undoing the restore would not bring that back. Save what you need, and then pass ${flagFor('replica-data')}`,
     );
+}
+
+/** @throws OperationError if replicas in another StatefulSet would keep the present data */
+export async function checkReplicasOf(context: Context, target: Target): Promise<void> {
+  const set = await currentOf(context, target);
+  if (set !== null) await checkReplicaSets(context, set);
 }
 
 export async function warnOfSideEffects(context: Context, target: Target, backup: Backup): Promise<void> {

@@ -15,7 +15,6 @@ import { nullIfMissing } from '../manifests.ts';
 import { warnOfRejectedPasswords } from '../passwords.ts';
 import { claimIn } from '../pods/claims.ts';
 import { until, untilPod } from '../pods/wait.ts';
-import { recordLaterData } from '../swap/present-data.ts';
 import { typed } from '../swap/stop.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
@@ -24,6 +23,7 @@ import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoaders } from './load.ts';
 import { matchPasswords } from './match-passwords.ts';
 import { applyPolicy } from './place.ts';
+import { recordRestored } from './record.ts';
 import { releaseFields } from './release-fields.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { firstMember } from './storage.ts';
@@ -168,7 +168,7 @@ export async function startOthers(run: Run): Promise<void> {
   const { replicas = 1 } = set.spec;
   const live = await client.get<KubeObject>(sets, name);
   const workload = { set: typed(live), profile: target.profile };
-  if (run.swaps) await recordLaterData(context, workload);
+  if (target.inPlace) await recordRestored(run);
   if (replicas > 0) await warnOfRejectedPasswords(context, workload);
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
   // is still 1.

@@ -1,5 +1,5 @@
+import type { KnownData } from '../../base/member-facts.ts';
 import type { JournalState } from '../journal.ts';
-import type { VolumeSet } from '../swap/volume-set.ts';
 import type { Check } from './checks.ts';
 
 /** The facts that the database reported after recovery. Empty if its profile does not report them. */
@@ -50,8 +50,6 @@ interface SwapState {
   readonly staged: string;
   readonly kept: string;
   readonly isUndoing?: boolean;
-  /** The data losses that were recorded with the old volumes. Set when the undo begins. */
-  readonly losses?: VolumeSet['losses'];
   /**
    * The UID of the old database pod. Set only if that pod held data outside its claims, such as in memory. Once the pod
    * has stopped, undoing the swap does not bring that data back. It must be loaded from `RestoreState.safetyCopy`.
@@ -67,8 +65,8 @@ export interface Replaced {
   readonly uid: string | undefined;
   /** The replica count before the workload was stopped. */
   readonly replicas: number;
-  /** The data losses in the workload's history. */
-  readonly losses?: VolumeSet['losses'];
+  /** The data losses in the workload's history, in a journal of format 1. They are now recorded in the ledger. */
+  readonly losses?: readonly KnownData[];
   /** The address of the database-native backup that was taken just before the workload was stopped. */
   readonly databaseCopy?: string;
   /**

@@ -206,9 +206,9 @@ function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
     },
     { name: 'check', description: 'check the restored database', judgesBackup: true, run: on(target, checkServer) },
     ...finish(others > 0 ? `start ${counted(others, 'more member')}` : 'finish'),
-    ...when(target.inPlace && verify && (set.spec.replicas ?? 1) > 1, {
+    ...when(target.inPlace && verify && set.spec.replicas !== 0, {
       name: 'check-members',
-      description: 'wait for the other members',
+      description: 'check that the whole database serves',
       run: checkMembers,
     }),
   ];

@@ -1,11 +1,13 @@
 // Swaps in the volumes of an in-place restore, and rolls that swap back.
+
 import { rfc3339Micro } from '../../../base/time.ts';
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { shellQuote } from '../../base/text.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { deleteIfMarked } from '../created.ts';
-import { nullIfMissing, unlessForbidden } from '../manifests.ts';
+import { unlessForbidden } from '../manifests.ts';
 import { claimIn, podsIn } from '../pods/claims.ts';
 import { untilGone } from '../pods/wait.ts';
 import { bindingOf } from '../swap/bindings.ts';
@@ -63,13 +65,15 @@ async function recordSwap(run: Run): Promise<Swap> {
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
   if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
   const incoming: VolumeSet = {
-    ...{
-      namespace,
-      id,
-      createdAt: rfc3339Micro(context.clock.now()),
-      reason: `loaded from ${stored.backup.metadata.name}`,
-    },
-    ...{ workload: set as unknown as KubeObject, isUnused: true, bindings, templates, objects: [] },
+    namespace,
+    id,
+    createdAt: rfc3339Micro(context.clock.now()),
+    reason: `loaded from ${stored.backup.metadata.name}`,
+    workload: set as unknown as KubeObject,
+    isUnused: true,
+    bindings,
+    templates,
+    objects: [],
   };
   await createSet(context, incoming);
   const outgoing = await recordOutgoing(context, incoming, {
@@ -108,7 +112,6 @@ export async function swapBack(context: Context, set: VolumeSet): Promise<void> 
     { ...context, accepted: ['volatile-data'] },
     set,
     'in service during a restore that was undone',
-    { isUndo: true },
   );
   if (kept !== undefined)
     context.warn(
@@ -128,15 +131,16 @@ export async function discardStaged(
 ): Promise<void> {
   await deleteTemporary(context, state, ['persistentvolumeclaims', 'configmaps', 'secrets']);
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
-  for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set);
+  for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set, 'never-served');
   const id = state.swap?.kept;
   // Delete any orphaned Secret. `createSet` stores a volume set in a ConfigMap and, if needed, a Secret. The Secret is
   // created first and deleted last, so an interruption can leave it behind.
   if (id && !sets.some((each) => each.id === id))
-    await context.client
-      .delete({ ...SECRETS, namespace }, recordName({ id, workload: { metadata: { name: workload } } as KubeObject }))
-      .catch(nullIfMissing)
-      .catch(unlessForbidden);
+    await deleteOwn(
+      context,
+      { ...SECRETS, namespace },
+      recordName({ id, workload: { metadata: { name: workload } } as KubeObject }),
+    ).catch(unlessForbidden);
 }
 
 /**
@@ -159,7 +163,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
       );
     const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
     if (kept !== undefined) {
-      await journal.save({ swap: { ...swap, isUndoing: true, losses: kept.losses } });
+      await journal.save({ swap: { ...swap, isUndoing: true } });
       await swapBack(context, kept);
     }
     context.warn(

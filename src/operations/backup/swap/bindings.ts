@@ -5,6 +5,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { FORMER_UIDS_ANNOTATION } from '../../base/set-identity.ts';
+import type { Exchange } from '../../custody/decide.ts';
 import { isClaimOf, RESTORE_ANNOTATION, uidsOf } from '../claims.ts';
 import { detached, nameOf } from './objects.ts';
 import { type Binding, parkedName, type Swap, VOLUME_SET_LABEL, type VolumeSet } from './volume-set.ts';
@@ -109,3 +110,11 @@ export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly 
 
 export const parkedBindings = ({ bindings, id }: VolumeSet): readonly Binding[] =>
   bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : { claim: parkedClaim(claim, id), volume }));
+
+/** For each incoming claim, its volume before and after the swap. */
+export const exchangesOf = ({ outgoing, incoming }: Swap): readonly Exchange[] =>
+  incoming.bindings.map(({ claim, volume }) => ({
+    claim: nameOf(claim),
+    from: outgoing.bindings.find((each) => nameOf(each.claim) === nameOf(claim))?.volume?.name,
+    to: volume?.name,
+  }));

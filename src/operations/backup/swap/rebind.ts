@@ -1,8 +1,10 @@
 // Moves PersistentVolumes between claims. Each function can be interrupted after any write and called again.
+
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import { deleteClaim } from '../../custody/effects.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
@@ -133,10 +135,7 @@ export async function rebind(
   await retain(context, bindings);
   const obsolete = await reserve(context, namespace, bindings);
   const uids = obsolete.map(({ metadata }) => metadata.uid);
-  for (const { name = '', uid = '' } of obsolete.map(({ metadata }) => metadata))
-    await context.client
-      .delete({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name, { preconditions: { uid } })
-      .catch(nullIfMissing);
+  for (const claim of obsolete) await deleteClaim(context, claim, 'retained');
   const areGone = async (): Promise<boolean> => {
     const left = (await claimsIn(context, namespace)).filter(({ metadata }) => uids.includes(metadata.uid));
     if (left.length === 0) return true;

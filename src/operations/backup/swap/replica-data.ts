@@ -3,7 +3,7 @@
 import type { Context } from '../../base/context.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
 import { isDisconnected, whySplit, whyUnique } from '../../members/health.ts';
-import { clusterAccess } from '../cluster-access.ts';
+import { queryWhole, relatedSets } from '../database.ts';
 import { type Workload, workloadOf } from '../source.ts';
 
 /** Returns a message if a replica is known to have data that a restart would discard. */
@@ -43,7 +43,8 @@ export function replicaWarnings(data: SetDataFacts): readonly string[] {
  */
 export async function examineReplicas(context: Context, given: Workload): Promise<string | undefined> {
   const { set } = given;
-  if ((set.spec.replicas ?? 1) < 2) return undefined;
+  const { namespace = '', name = '' } = set.metadata;
+  if ((set.spec.replicas ?? 1) < 2 && (await relatedSets(context, namespace, name)).length === 0) return undefined;
   const { profile } = await workloadOf(context, set).catch(({ message }: Error) => {
     context.signal.throwIfAborted();
     if (given.profile === undefined)
@@ -51,7 +52,7 @@ export async function examineReplicas(context: Context, given: Workload): Promis
     return given;
   });
   if (profile === undefined || profile.verdicts) return undefined;
-  const data = await clusterAccess(context, set, profile).facts();
+  const data = await queryWhole(context, set, profile);
   for (const warning of replicaWarnings(data)) context.warn(warning);
   return data.members.flatMap((each) => whyRestartLoses(each) ?? [])[0];
 }

@@ -8,13 +8,16 @@ import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
+import { withReturning, withStates } from '../../custody/decide.ts';
+import { deleteClaim, deleteObject, type Permit } from '../../custody/effects.ts';
+import { updateLedger } from '../../custody/ledger.ts';
+import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { workloadOf } from '../source.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
-import { preserveLosses, recordLossesOf } from './losses.ts';
+import { withLossesOf } from './format-1.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, rebind, restorePolicies, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
@@ -34,6 +37,7 @@ import {
   updateSet,
   VOLUME_SET_LABEL,
   type VolumeSet,
+  volumeNames,
 } from './volume-set.ts';
 
 const UNUSED_MS = 60_000;
@@ -70,10 +74,16 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
+  await recordReplacing(context, incoming, volumeNames({ bindings }));
   const outgoing = {
-    ...(await preserveLosses(context, incoming, incoming.id)),
-    ...{ namespace, createdAt: rfc3339Micro(context.clock.now()), ...details, templates, bindings },
-    ...{ workload: detached(current ?? workload), workloadUid: current?.metadata.uid, replacedBy: incoming.id },
+    namespace,
+    createdAt: rfc3339Micro(context.clock.now()),
+    ...details,
+    templates,
+    bindings,
+    workload: detached(current ?? workload),
+    workloadUid: current?.metadata.uid,
+    replacedBy: incoming.id,
     objects: await liveCopiesOf(context, namespace, objects),
   };
   await createSet(context, outgoing);
@@ -103,8 +113,8 @@ async function recordAgain(
   });
   const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
-  const preserved = await preserveLosses(context, outgoing, incoming.id);
-  const set = { ...outgoing, ...preserved, workload, objects: [...latest.values()] };
+  if (current.spec.replicas !== 0) await recordReplacing(context, outgoing, volumeNames(outgoing));
+  const set = { ...outgoing, workload, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
   const secret = secretOf(set);
   if (secret !== undefined) await putObject(context, namespace, secret);
@@ -165,7 +175,7 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
   // Delete the workload so that it is recreated with a new UID. Archived logs are keyed by that UID, so the new data
   // never appends to the log of the previous data.
   if (stopped !== null) await deleteStopped(context, namespace, stopped);
-  for (const { target, object } of records) await context.client.delete(target, nameOf(object)).catch(nullIfMissing);
+  for (const { target, object } of records) await deleteObject(context, target, object);
   const keepStopped = async (): Promise<void> => {
     const recreated = await liveVersionOf(context, namespace, workload);
     if (recreated === null) return;
@@ -173,31 +183,42 @@ export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeS
     await deleteStopped(context, namespace, await stopWorkload(context, namespace, recreated));
   };
   await rebind(context, namespace, bindings, keepStopped);
-  // Delete the incoming set's remaining temporary claims. They never got a volume, so `rebind` did not touch them.
-  await deleteClaims(context, incoming);
+  // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
+  await deleteClaims(context, incoming, incoming.isUnused ? 'never-served' : 'retained');
   return outgoing;
 }
 
 /** Deletes the out-of-service claims of a volume set, and returns their names. */
-async function deleteClaims(context: Context, { namespace, id }: VolumeSet): Promise<readonly string[]> {
+async function deleteClaims(
+  context: Context,
+  { namespace, id }: VolumeSet,
+  permit: Permit,
+): Promise<readonly string[]> {
   const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
   const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
-  for (const { name = '', uid = '' } of items.map(({ metadata }) => metadata))
-    await context.client.delete(claims, name, { preconditions: { uid } }).catch(nullIfMissing);
+  for (const claim of items) await deleteClaim(context, claim, permit);
   for (const claim of items) await untilGone(context, claims, nameOf(claim));
   return items.map(nameOf);
 }
 
 /** Deletes a volume set that is not in service, and returns the names of its claims. */
-export async function releaseSet(context: Context, set: VolumeSet): Promise<readonly string[]> {
+export async function releaseSet(context: Context, set: VolumeSet, permit: Permit): Promise<readonly string[]> {
   await restorePolicies(context, set.namespace, parkedBindings(set));
-  const claims = await deleteClaims(context, set);
+  const claims = await deleteClaims(context, set, permit);
+  const names = volumeNames(set);
+  await updateLedger(context, placeOf(set), (ledger) => ({
+    ...withStates(ledger, names, undefined),
+    losses: ledger.losses.filter(({ volumes }) => volumes.some((name) => !names.includes(name))),
+  }));
   await forgetSet(context, set);
   for (const { name, reclaimPolicy } of set.bindings.flatMap(({ volume }) => volume ?? []))
     if (reclaimPolicy === 'Retain')
       context.warn(`PersistentVolume ${name} remains, because its reclaim policy is Retain`);
   return claims;
 }
+
+export const imagesOf = (workload: KubeObject) =>
+  typed(workload).spec.template.spec.containers.map(({ image }) => image);
 
 /**
  * Whether this volume set is still in service. That includes the case in which a swap has scaled the workload down, but
@@ -209,6 +230,8 @@ async function isInPlace(
 ): Promise<boolean> {
   const current = await liveVersionOf(context, namespace, workload);
   if (current === null || current.metadata.uid !== workloadUid || current.metadata.deletionTimestamp) return false;
+  // Another image may have been applied for the other volumes, and may not be able to read these.
+  if (!deepEqual(imagesOf(current), imagesOf(workload))) return false;
   const claims = (await claimsIn(context, namespace)).filter(({ metadata }) => !metadata.deletionTimestamp);
   return bindings.every(({ volume }) => !volume || claims.some(({ spec }) => spec.volumeName === volume.name));
 }
@@ -244,12 +267,7 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
  * @param reason is recorded with the outgoing volume set
  * @returns the outgoing volume set, or undefined if that set was deleted because no workload had used it
  */
-export async function useSet(
-  context: Context,
-  incoming: VolumeSet,
-  reason: string,
-  { isUndo = false } = {},
-): Promise<VolumeSet | undefined> {
+export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
   const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
@@ -263,7 +281,11 @@ export async function useSet(
     );
   let outgoing =
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
-  if (await isInPlace(context, incoming)) await scaleBack(context, { outgoing, incoming });
+  if (!incoming.isUnused)
+    await updateLedger(context, placeOf(incoming), (ledger) =>
+      withLossesOf(incoming, withReturning(ledger, volumeNames(incoming))),
+    );
+  if (!incoming.isUnused && (await isInPlace(context, incoming))) await scaleBack(context, { outgoing, incoming });
   else {
     if (unfinished !== undefined) outgoing = await recordAgain(context, { outgoing, incoming }, objects);
     // Save any configuration that was edited during the unfinished swap. Skip this if the outgoing volumes are unused
@@ -274,9 +296,6 @@ export async function useSet(
     // before the swap rebinds the volumes, because a later run could then no longer tell that they were in service.
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
-    // Clients may have written to the outgoing volumes. In an automatic undo, the user has not agreed to lose those
-    // writes, so set `mayHaveMore` to protect the volumes from being released.
-    if (isUndo && !outgoing.isUnused) outgoing = await updateSet(context, { ...outgoing, mayHaveMore: true });
     outgoing = await swapVolumes(context, { outgoing, incoming });
     const started = incoming.workloadUid === undefined ? [] : [workload];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
@@ -286,10 +305,10 @@ export async function useSet(
           `${nameOf(workload)} may be down until "${commandFor('use', incoming)}" succeeds. ${each.kind} ${nameOf(each)} could not be put back`,
         ),
       );
-    await recordLossesOf(context, incoming);
+    await returnLosses(context, incoming);
   }
   await forgetSet(context, incoming);
   if (!outgoing.isUnused) return outgoing;
-  await releaseSet(context, outgoing);
+  await releaseSet(context, outgoing, 'never-served');
   return undefined;
 }

@@ -5,8 +5,7 @@ import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import type { KnownData } from '../../base/member-facts.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { nameOf } from './objects.ts';
 
 /** The label on a volume set's record and claims. Its value is the set's `id`. */
@@ -40,16 +39,8 @@ export interface VolumeSet {
   readonly member?: string;
   /** True if `member` got empty volumes in place of these volumes. */
   readonly isRebuilt?: boolean;
-  /** True if these volumes may hold data that the running database lacks. */
-  readonly mayHaveMore?: boolean | undefined;
-  /** The data losses that were on record when these volumes left service. They apply again if the volumes return. */
-  readonly losses?: readonly KnownData[] | undefined;
   /** True if `member` has since been healthy on other volumes. */
   readonly isOutdated?: boolean;
-  /** The data that the leaders had when the workload, or `member`, was first healthy on other volumes. */
-  readonly laterData?: readonly KnownData[] | undefined;
-  /** The UID of the workload that `laterData` describes, if a later restore or swap found no loss in its history. */
-  readonly checkedUid?: string | undefined;
   /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
   readonly unreadyPod?: string | undefined;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */
@@ -88,6 +79,10 @@ export const parkedName = (claim: string, id: string): string => `${claim}-${id}
 
 export const commandFor = (verb: 'use' | 'release', set: VolumeSet): string =>
   `perdure volumes ${verb} ${setName(set)} -n ${set.namespace}`;
+
+/** The names of a volume set's PersistentVolumes. */
+export const volumeNames = ({ bindings }: Pick<VolumeSet, 'bindings'>): readonly string[] =>
+  bindings.flatMap(({ volume }) => volume?.name ?? []);
 
 const isSecret = ({ kind }: KubeObject): boolean => kind === 'Secret';
 
@@ -132,9 +127,9 @@ export async function updateSet({ client }: Context, set: VolumeSet): Promise<Vo
 }
 
 /** Deletes a volume set's record, but not its claims. */
-export async function forgetSet({ client }: Context, set: VolumeSet): Promise<void> {
+export async function forgetSet(context: Context, set: VolumeSet): Promise<void> {
   for (const resource of [CONFIG_MAPS, ...(set.objects.some(isSecret) ? [SECRETS] : [])])
-    await client.delete({ ...resource, namespace: set.namespace }, recordName(set)).catch(nullIfMissing);
+    await deleteOwn(context, { ...resource, namespace: set.namespace }, recordName(set));
 }
 
 /** The volume set's `objects`, with the content of Secrets. */

@@ -47,6 +47,12 @@ const VOLATILE = [
   'PossibleLeaderMayRestartEmpty',
 ];
 
+/** For `Gate.answers`: overrides a DataPolicy whatever its reason. */
+export const ANY_REFUSAL: readonly string[] = ['*'];
+
+const isAmong = (answers: readonly string[], reason = ''): boolean =>
+  answers.includes(reason) || (reason !== '' && answers.includes('*'));
+
 export interface Gate {
   /** Decides whether the member may stop. Default: `judgeRestart`. Set only by changes that repair a member. */
   readonly judge?: Judge;
@@ -77,7 +83,9 @@ function evict(
 ): Promise<{ reason: string; message: string } | null> {
   const { namespace = '', name = '', uid } = metadata;
   const eviction = {
-    ...{ apiVersion: 'policy/v1', kind: 'Eviction', metadata: { namespace, name } },
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name },
     deleteOptions: { preconditions: { uid }, ...(dryRun && { dryRun: ['All'] }) },
   };
   return context.client.createSub({ ...PODS, namespace }, name, 'eviction', eviction, { dryRun }).then(
@@ -114,7 +122,7 @@ async function obstacleTo(run: Run, view: View, name: string, gate: Gate) {
   const member = memberIn(view, name);
   const verdict = judge(member, view.snapshot);
   const why = verdict.kind === 'refused' ? verdict.why : await evict(run, member.pod!, true);
-  const isAnswered = verdict.kind !== 'refused' && answers.includes(why?.reason ?? '');
+  const isAnswered = verdict.kind !== 'refused' && isAmong(answers, why?.reason);
   if (why === null || isAnswered) return null;
   if (why.reason === 'PermitInUse') return whyPermitIsStuck(view);
   return PASSING.includes(why.reason) ? null : withOverride(why);
@@ -152,11 +160,9 @@ export async function planStops(
   const risk =
     'no profile that you can read matches this workload, so only readiness and disruption budgets decide when a member may stop';
   return {
-    ...{
-      steps: [],
-      downtime: downtimeOf(members, snapshot),
-      risks: [...(snapshot.profile === undefined ? [risk] : []), ...effects],
-    },
+    steps: [],
+    downtime: downtimeOf(members, snapshot),
+    risks: [...(snapshot.profile === undefined ? [risk] : []), ...effects],
     needs: [...permissions(pods, 'patch'), ...permissions({ ...pods, subresource: 'eviction' }, 'create')],
   };
 }
@@ -256,9 +262,9 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     // it. Run it here instead in two cases:
     // - The dry-run eviction was accepted, so no DataPolicy is holding the pod back for the action.
     // - We are about to override the DataPolicy's refusal, so the policy will skip the action.
-    if (verdict.kind === 'prepare' && (expected === null || answers.includes(expected.reason)))
+    if (verdict.kind === 'prepare' && (expected === null || isAmong(answers, expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
-    if (expected !== null && answers.includes(expected.reason)) {
+    if (expected !== null && isAmong(answers, expected.reason)) {
       const { name: overrides = '' } = view.policy.metadata;
       await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
       await annotatePolicy(run, overrides, name);

@@ -1,6 +1,8 @@
 // Takes one member down, and waits until it is healthy again.
 
 import { parseTime } from '../../../base/time.ts';
+import { STATEFUL_SETS } from '../../../client/resources.ts';
+import { advance } from '../../backup/custodian.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
@@ -66,10 +68,17 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
       throw new SecondLeader(`${name} has started as a second leader`);
     return why?.message ?? null;
   });
-  const laterData = run.journal.state.memory?.history;
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
-    if (kept.member === name && !kept.isOutdated)
-      await updateSet(run.context, { ...kept, isOutdated: true, laterData });
+    if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
+}
+
+/** Keeps the proof of the kept volumes up to date. `isWatched` means that this run has just restarted a member. */
+export async function advanceLedger({ context, options: { namespace, name } }: Run, isWatched: boolean): Promise<void> {
+  await advance(
+    context,
+    { namespace, workload: await context.client.get({ ...STATEFUL_SETS, namespace }, name) },
+    isWatched,
+  );
 }
 
 /** Waits until a member is healthy and not in a crash loop. Use it for members that an earlier run restarted. */
@@ -143,6 +152,7 @@ export async function restart(
   const disruption = run.journal.state.disruption!;
   if (disruption.action !== undefined) await complete(run, 'afterStart');
   await untilHealthy(run, member);
+  await advanceLedger(run, true);
   await run.journal.save({ disruption: undefined });
   const healthyAt = clock.monotonic();
   const pod = await podNamed(run, member);

@@ -1,6 +1,6 @@
 // Finds the effects of restarting a member, other than the requested change.
 
-import { isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
+import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { shortened } from '../../base/text.ts';
@@ -9,6 +9,7 @@ import { responds } from '../../members/verdicts.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse } from '../change.ts';
+import { whyNotEmpty } from '../set/dropped-files.ts';
 import { waitUntil } from '../wait.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
 import { SETTINGS_CHECKS, type SideEffects } from './settings.ts';
@@ -58,13 +59,27 @@ async function bySettings(run: Run, view: View, { name }: Member): Promise<SideE
     );
 }
 
+/** A workload with neither a profile nor a claim keeps whatever data it has in its emptyDirs, which a restart deletes. */
+async function byFiles(run: Run, { snapshot }: View, { name, pod }: Member): Promise<SideEffects> {
+  const { containers, volumes = [] } = pod!.spec;
+  if (snapshot.profile || claimNames(pod!).length > 0 || accepts(run.options, 'dropped-files')) return NONE;
+  const dangers: string[] = [];
+  for (const { name: container, volumeMounts = [] } of containers)
+    for (const { name: volume, mountPath: path } of volumeMounts) {
+      if (!volumes.some((each) => each.name === volume && 'emptyDir' in each)) continue;
+      const why = await whyNotEmpty(run, name, { container, path, nested: [] });
+      if (why !== null) dangers.push(`${name} has no claim, and a restart drops its files at ${path} (${why})`);
+    }
+  return { dangers, notes: [] };
+}
+
 async function sideEffectsOf(run: Run, view: View, members: readonly Member[], intent: Intent): Promise<SideEffects> {
   const { set = view.snapshot.facts.set, getsVolumes } = intent;
   const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
   const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
   const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
   for (const member of serving) {
-    found.push(await bySettings(run, view, member));
+    found.push(await bySettings(run, view, member), await byFiles(run, view, member));
     if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
   }
   return {

@@ -5,6 +5,7 @@ import { OperationError } from '../../base/context.ts';
 import { type DataPolicy, policySpec } from '../../base/data-policy.ts';
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { merged } from '../../custody/losses.ts';
 import { accepts } from '../../custody/risks.ts';
 import { memberTransport } from '../../members/index.ts';
 import { DatabaseClient } from '../../policy/database-client.ts';
@@ -57,7 +58,19 @@ export async function look(run: Run, { member = '', query = true } = {}): Promis
     return null;
   });
   const { memory, disruption } = journal.state;
-  const status = { ...memory, ...stored?.status, ...(disruption?.action && { action: disruption.action }) };
+  // A DataPolicy's history is the newer one, but a policy that was created after a loss has not seen that loss.
+  const ofPolicy = stored?.status?.history;
+  const lost =
+    memory?.history?.filter(
+      (each) => each.lost && run.recalled.some(({ shard, lost }) => lost && shard === each.shard),
+    ) ?? [];
+  const isAccepting = options.dryRun && accepts(options, 'data-loss');
+  const status = {
+    ...memory,
+    ...stored?.status,
+    ...(ofPolicy && { history: isAccepting ? [] : merged(ofPolicy, lost) }),
+    ...(disruption?.action && { action: disruption.action }),
+  };
   const policy = { ...(stored ?? { metadata: { namespace, name } }), status } as DataPolicy;
   const sets = await reader.sets(policy);
   if (!sets.some(({ metadata }) => metadata.name === name))

@@ -22,7 +22,11 @@ const SEARCH_TIMEOUT_MS = 30_000;
  * Returns null if the path has no files. The exit status decides that, because a runtime may drop the output of an
  * exec.
  */
-async function whyNotEmpty({ context, options }: Run, pod: string, place: VolatilePath): Promise<string | null> {
+export async function whyNotEmpty(
+  { context, options }: Run,
+  pod: string,
+  place: Pick<VolatilePath, 'container' | 'path' | 'nested'>,
+): Promise<string | null> {
   const { container, path, nested } = place;
   let file = '';
   const output = new Writable({

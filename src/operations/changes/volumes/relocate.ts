@@ -175,5 +175,9 @@ export const relocate = (
 ): Promise<void> =>
   withCopies(run, set, relocation, options, async ({ incoming, begin, finish }) => {
     await begin();
-    await restartOnVolumes(run, { set, member: relocation.member, incoming, reason }, finish);
+    await restartOnVolumes(
+      run,
+      { set, member: relocation.member, incoming, reason, supersedes: true },
+      { beforeSwap: finish },
+    );
   });

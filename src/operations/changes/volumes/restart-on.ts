@@ -1,6 +1,8 @@
 import type { KubeObject } from '../../../schema/object.ts';
+import { observe } from '../../backup/custodian.ts';
 import { commandFor, setName, type VolumeSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
+import { readLedger } from '../../custody/ledger.ts';
 import { health } from '../../policy/reasons.ts';
 import type { Run } from '../change.ts';
 import type { Gate } from '../gate/evict.ts';
@@ -8,15 +10,16 @@ import { heldPod } from '../gate/hold.ts';
 import { verdictFrom } from '../gate/judge.ts';
 import { restart, SecondLeader, Unschedulable } from '../gate/restart.ts';
 import { recordUnreadyPod } from './first-start.ts';
-import { swapMember } from './swap.ts';
+import { type Incoming, swapMember } from './swap.ts';
 
 interface Exchange {
   readonly set: KubeObject;
   readonly member: string;
-  readonly incoming: Pick<VolumeSet, 'id' | 'bindings'>;
+  readonly incoming: Incoming;
   /** Why the volumes are replaced. This text is recorded with the old volumes, which are kept. */
   readonly reason: string;
-  readonly mayHaveMore?: boolean;
+  /** True if the incoming volumes will have all the data of the present ones, which can then be released. */
+  readonly supersedes: boolean;
   readonly gate?: Gate;
 }
 
@@ -48,20 +51,30 @@ const returnUnscheduled = (run: Run, { set, member }: Exchange, kept: VolumeSet)
   restart(run, member, { ...gateBackTo(kept), staysBroken: !run.journal.state.disruption?.wasHealthy }, async () => {
     if ((await heldPod(run))?.spec.nodeName)
       throw new OperationError(`${member} got a node late, and stays on its new volumes`);
-    await swapMember(run, set, member, kept, { reason: `${member} could not be scheduled with them` });
+    await swapMember(run, set, member, kept, {
+      reason: `${member} could not be scheduled with them`,
+      supersedes: true,
+    });
   });
 
-/** Restarts a member on other volumes. `beforeSwap` runs while it is down. */
+/** Restarts a member on other volumes. `beforeSwap` and `afterSwap` run while it is down. */
 export async function restartOnVolumes(
   run: Run,
   exchange: Exchange,
-  beforeSwap?: () => Promise<unknown>,
+  { beforeSwap, afterSwap }: Readonly<Partial<Record<'beforeSwap' | 'afterSwap', () => Promise<unknown>>>> = {},
 ): Promise<void> {
-  const { set, member, incoming, reason, mayHaveMore, gate } = exchange;
+  const { set, member, incoming, reason, supersedes, gate } = exchange;
   let kept: VolumeSet | undefined;
+  const { context, options } = run;
+  const found = await observe(
+    context,
+    { namespace: options.namespace, workload: set },
+    await readLedger(context, options),
+  );
   await restart(run, member, { ...gate, getsVolumes: true }, async () => {
     await beforeSwap?.();
-    kept = await swapMember(run, set, member, incoming, { reason, mayHaveMore });
+    kept = await swapMember(run, set, member, incoming, { reason, supersedes, found });
+    await afterSwap?.();
   }).catch(async (error: Error) => {
     if (!kept?.bindings.some(({ volume }) => volume)) throw error;
     if (error instanceof Unschedulable && (!kept.isRebuilt || run.journal.state.disruption?.wasHealthy)) {
@@ -77,7 +90,7 @@ export async function restartOnVolumes(
         incoming: kept,
         gate: gateBackTo(kept),
         reason: error.message,
-        mayHaveMore: true,
+        supersedes: false,
       });
       throw new OperationError(`${error.message}, instead of copying the data. It has its old volumes again`);
     }

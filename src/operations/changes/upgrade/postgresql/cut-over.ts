@@ -1,29 +1,35 @@
 // Switches PostgreSQL to a new major version: copies the primary's volumes, stops all members, converts the copy, and
 // starts the new version on the copy. The old volumes are never written to.
+import { deepEqual } from '../../../../base/json.ts';
 import { rfc3339Micro } from '../../../../base/time.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
 import { untilGone } from '../../../backup/pods/wait.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
-import { bindingOf } from '../../../backup/swap/bindings.ts';
+import { bindingOf, exchangesOf, parkedBindings } from '../../../backup/swap/bindings.ts';
 import { detached, liveVersionOf, nameOf, putObject } from '../../../backup/swap/objects.ts';
+import { rebind, volumeNamed } from '../../../backup/swap/rebind.ts';
 import { stopWorkload, typed } from '../../../backup/swap/stop.ts';
-import { newSetId, recordOutgoing, releaseSet, swapVolumes, useSet } from '../../../backup/swap/swap.ts';
+import { imagesOf, newSetId, recordOutgoing, releaseSet, swapVolumes, useSet } from '../../../backup/swap/swap.ts';
 import {
   commandFor,
   createSet,
   forgetSet,
   parkedName,
+  type Swap,
   setName,
   setsIn,
   type VolumeSet,
+  volumeNames,
 } from '../../../backup/swap/volume-set.ts';
 import { Movers } from '../../../backup/volumes/mover.ts';
 import { VOLUMES } from '../../../backup/volumes/mover-pod.ts';
-import { OperationError } from '../../../base/context.ts';
+import { type Context, OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
+import { beforeCopying, withStates } from '../../../custody/decide.ts';
+import { updateLedger } from '../../../custody/ledger.ts';
 import { leadersOf } from '../../../policy/snapshot.ts';
-import type { Run } from '../../change.ts';
+import type { CutOverState, Run } from '../../change.ts';
 import { podNamed } from '../../gate/hold.ts';
 import type { View } from '../../gate/view.ts';
 import { digestOf } from '../../volumes/copy.ts';
@@ -45,24 +51,20 @@ const startedAgain = ({ options }: Run): OperationError =>
     `another client changed sts/${options.name} while it was stopped. Suspend its autoscaler or GitOps controller, and run the command again`,
   );
 
-/** Checks that the old volumes have not changed since they were copied. Call it after they have been swapped out. */
-async function checkUntouched(
-  run: Run,
-  kept: VolumeSet,
-  claims: readonly KubeObject[],
-  digests: readonly string[],
-  options: CopyOptions,
-): Promise<void> {
-  const mounts = claims.map((claim, index) => ({
+/** Whether the old volumes are known not to have changed since they were copied. They must have been swapped out. */
+async function areUntouched(run: Run, kept: VolumeSet, { copied }: CutOverState): Promise<boolean> {
+  if (copied === undefined) return false;
+  const mounts = Object.keys(copied.digests).map((claim, index) => ({
     volume: `old-${index}`,
-    claim: parkedName(nameOf(claim), kept.id),
+    claim: parkedName(claim, kept.id),
     readOnly: true,
   }));
-  const mover = await new Movers(run, typed(kept.workload), options, null).start({ mounts, readOnly: true });
+  const mover = await new Movers(run, typed(kept.workload), copied, null).start({ mounts, readOnly: true });
   try {
-    for (const [index, { volume }] of mounts.entries())
-      if ((await digestOf({ mover, path: `${VOLUMES}/${volume}` }, options.checksums === true)) !== digests[index])
-        throw startedAgain(run);
+    for (const [index, digest] of Object.values(copied.digests).entries())
+      if ((await digestOf({ mover, path: `${VOLUMES}/old-${index}` }, copied.checksums === true)) !== digest)
+        return false;
+    return true;
   } finally {
     await mover.stop();
   }
@@ -81,25 +83,22 @@ export async function cutOver(
     // Mounting a volume may change the group and mode of its files. So start the converter pod, which mounts the new
     // volumes, before any files are copied to them.
     const convert = await startConverter(run, conversion, {
-      ...{ set: typed(planned.set), node: (await podNamed(run, copies.mover))?.spec.nodeName },
+      set: typed(planned.set),
+      node: (await podNamed(run, copies.mover))?.spec.nodeName,
       claimOf: (volume) => parkedName(nameOf(claims[conversion.volumes.indexOf(volume)]!), id),
     });
     await copies.begin();
     const { set, snapshot } = await stillFit(run, planned);
     if (leadersOf(snapshot).join() !== member) throw new OperationError(`${member} is no longer the primary`);
     const incoming: VolumeSet = {
-      ...{
-        namespace,
-        id,
-        createdAt: rfc3339Micro(context.clock.now()),
-        reason: `converted to PostgreSQL ${conversion.to}`,
-      },
-      ...{
-        workload: upgraded(typed(detached(set))) as unknown as KubeObject,
-        templates: conversion.volumes,
-        objects: [],
-        isUnused: true,
-      },
+      namespace,
+      id,
+      createdAt: rfc3339Micro(context.clock.now()),
+      reason: `converted to PostgreSQL ${conversion.to}`,
+      workload: upgraded(typed(detached(set))) as unknown as KubeObject,
+      templates: conversion.volumes,
+      objects: [],
+      isUnused: true,
       bindings: [...bindings, ...emptyClaims.map((claim) => bindingOf(claim, null))],
     };
     await journal.save({ cutOver: { id } });
@@ -112,43 +111,118 @@ export async function cutOver(
       (pod) => isMarked(pod, journal.state.token),
     );
     context.report({ kind: 'waiting', reason: 'stopping all members' });
-    await stopWorkload(context, namespace, set);
+    const stopped = await stopWorkload(context, namespace, set);
     const digests = await copies.finish();
     await convert();
-    if ((await liveVersionOf(context, namespace, set))?.spec.replicas !== 0) throw startedAgain(run);
+    if ((await liveVersionOf(context, namespace, set))?.metadata.generation !== stopped.metadata.generation)
+      throw startedAgain(run);
+    const { checksums, moverImage } = options;
+    const byClaim = Object.fromEntries(claims.map((claim, index) => [nameOf(claim), digests[index]!]));
+    await journal.save({ cutOver: { id, copied: { digests: byClaim, checksums, moverImage } } });
     context.report({ kind: 'waiting', reason: 'swapping the volumes' });
     await swapVolumes(context, { incoming, outgoing });
-    await checkUntouched(run, outgoing, claims, digests, options);
-    if ((await liveVersionOf(context, namespace, set)) !== null) throw startedAgain(run);
-    await journal.save({ cutOver: { id, isCommitted: true }, keptVolumes: [setName(outgoing)] });
-    await settleCutOver(run);
+    if (!(await settleCutOver(run))) throw startedAgain(run);
   });
 }
 
+/** How many of the new volumes have been reserved for the members' claims, and so may have served. */
+async function progressOf(context: Context, { bindings }: VolumeSet): Promise<'none' | 'some' | 'all'> {
+  const states = await Promise.all(
+    bindings
+      .filter(({ volume }) => volume)
+      .map(async ({ claim, volume }) => {
+        const { spec, status } = (await volumeNamed(context, volume?.name)) ?? ({} as KubeObject);
+        return spec?.claimRef?.name !== nameOf(claim)
+          ? 'none'
+          : spec.claimRef.uid && status.phase === 'Bound'
+            ? 'all'
+            : 'some';
+      }),
+  );
+  return states.every((each) => each === states[0]) ? (states[0] ?? 'none') : 'some';
+}
+
 /**
- * Finishes or undoes the cut-over that the journal records. A committed cut-over is finished by starting the new
- * version. An uncommitted one is undone by starting the old version on the old volumes.
+ * Finishes a swap that has passed its commit point, at which the new volumes got the members' claims. Returns false if
+ * the old version has taken writes since it was copied, and the new version has not been started.
  */
-export async function settleCutOver({ context, options: { namespace, name }, journal }: Run): Promise<void> {
-  const { cutOver, created, token } = journal.state;
-  if (cutOver === undefined) return;
+async function goForward(run: Run, swap: Swap, state: CutOverState, isBound: boolean): Promise<boolean> {
+  const { context, journal } = run;
+  const { incoming, outgoing } = swap;
+  const { namespace, workload } = incoming;
+  const live = await liveVersionOf(context, namespace, workload);
+  // Another client may have applied the new version. It may have taken writes, so it is never undone.
+  const isStarted =
+    live !== null &&
+    live.metadata.uid !== outgoing.workloadUid &&
+    !deepEqual(imagesOf(live), imagesOf(outgoing.workload));
+  if (!isStarted && state.copied === undefined) return false;
+  const kept = isBound && (isStarted || live === null) ? outgoing : await swapVolumes(context, swap);
+  await rebind(
+    context,
+    namespace,
+    [...incoming.bindings.filter(({ volume }) => volume), ...parkedBindings(kept)],
+    async () => {},
+  );
+  if (await areUntouched(run, kept, state))
+    await updateLedger(context, run.options, (ledger) =>
+      beforeCopying(ledger, exchangesOf({ incoming, outgoing: kept }), undefined),
+    );
+  else {
+    if (!isStarted) return false;
+    await updateLedger(context, run.options, (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
+    context.warn(
+      `${setName(kept)} may have writes that the new version lacks, because the old version may have run after it was copied`,
+    );
+  }
+  await journal.save({ cutOver: { id: incoming.id, isCommitted: true }, keptVolumes: [setName(kept)] });
+  return true;
+}
+
+async function undo(
+  { context, options, journal }: Run,
+  incoming: VolumeSet,
+  outgoing: VolumeSet | undefined,
+): Promise<void> {
+  // Clear the record of the copy first, so that a later run does not go forward from a half-finished undo.
+  await journal.save({ cutOver: { id: incoming.id } });
+  let kept: VolumeSet | undefined;
+  if (outgoing !== undefined) kept = await useSet(context, outgoing, incoming.reason);
+  else if (incoming.isUnused) await releaseSet(context, incoming, 'never-served');
+  else kept = incoming;
+  const hint = kept
+    ? `. The converted volumes are kept as ${setName(kept)}, because a pod may have written to them. To delete them: ${commandFor('release', kept)} --force`
+    : '';
+  context.warn(`the upgrade is undone: sts/${options.name} has its former image and volumes${hint}`);
+}
+
+/** Finishes or undoes the cut-over that the journal records, and returns whether the new version has been started. */
+export async function settleCutOver(run: Run): Promise<boolean> {
+  const { context, options, journal } = run;
+  const { cutOver: state, created, token } = journal.state;
+  if (state === undefined) return false;
+  const { namespace } = options;
   const sets = await setsIn(context, namespace);
-  const incoming = sets.find(({ id }) => id === cutOver.id);
-  const outgoing = sets.find(({ replacedBy }) => replacedBy === cutOver.id);
-  if (incoming !== undefined && cutOver.isCommitted) {
-    await putObject(context, namespace, incoming.workload);
-    await forgetSet(context, incoming);
-  } else if (incoming !== undefined) {
+  const incoming = sets.find(({ id }) => id === state.id);
+  const outgoing = sets.find(({ replacedBy }) => replacedBy === state.id);
+  let isForward = state.isCommitted === true;
+  if (incoming !== undefined && !isForward) {
     for (const pod of created.filter(({ target }) => target.resource === 'pods'))
       if (await deleteIfMarked(context, pod, token)) await untilGone(context, pod.target, pod.name);
-    let kept: VolumeSet | undefined;
-    if (outgoing !== undefined) kept = await useSet(context, outgoing, incoming.reason, { isUndo: true });
-    else if (incoming.isUnused) await releaseSet(context, incoming);
-    else kept = incoming;
-    const hint = kept
-      ? `. The converted volumes are kept as ${setName(kept)}, because a pod may have written to them. To delete them: ${commandFor('release', kept)} --force`
-      : '';
-    context.warn(`the upgrade is undone: sts/${name} has its former image and volumes${hint}`);
+    const progress = await progressOf(context, incoming);
+    if (outgoing !== undefined && incoming.isUnused && progress !== 'none')
+      isForward = await goForward(run, { incoming, outgoing }, state, progress === 'all');
+    if (!isForward) await undo(run, incoming, outgoing);
+  }
+  if (incoming !== undefined && isForward) {
+    const live = await liveVersionOf(context, namespace, incoming.workload);
+    // Keep a StatefulSet that another client has applied for the new version. One for the old version cannot start.
+    const isForOldVersion =
+      live !== null && outgoing !== undefined && deepEqual(imagesOf(live), imagesOf(outgoing.workload));
+    if (isForOldVersion) await swapVolumes(context, { incoming, outgoing });
+    if (live === null || isForOldVersion) await putObject(context, namespace, incoming.workload);
+    await forgetSet(context, incoming);
   }
   await journal.save({ cutOver: undefined });
+  return isForward;
 }

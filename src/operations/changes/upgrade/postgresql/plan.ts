@@ -1,6 +1,7 @@
 // Plans an upgrade of PostgreSQL to another major version, which cannot open the present data directory.
 
 import { CONFIG_MAPS, PODS } from '../../../../client/resources.ts';
+import { record } from '../../../backup/custodian.ts';
 import { namesNeeded, nullIfMissing } from '../../../backup/manifests.ts';
 import { permissions } from '../../../backup/permissions.ts';
 import { surveyOf } from '../../../backup/proof/survey.ts';
@@ -11,11 +12,11 @@ import { firstMember } from '../../../backup/restore/storage.ts';
 import { successorOf } from '../../../backup/swap/bindings.ts';
 import { nameOf } from '../../../backup/swap/objects.ts';
 import { checkSwappable } from '../../../backup/swap/preflight.ts';
-import { recordLaterData } from '../../../backup/swap/present-data.ts';
 import { memberOf } from '../../../backup/transfer/member.ts';
 import { Movers, PENDING_MS } from '../../../backup/volumes/mover.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { listed } from '../../../base/text.ts';
+import { converted } from '../../../custody/decide.ts';
 import { CLONES_PRIMARY } from '../../../databases/postgresql/index.ts';
 import { psql } from '../../../databases/postgresql/login.ts';
 import { containerFor } from '../../../members/index.ts';
@@ -89,9 +90,9 @@ export function planStart(target: Target): Work {
   const run = async (within: Run): Promise<void> => {
     const wayBack = commandLine(`volumes use ${within.journal.state.keptVolumes?.at(-1)}`, within.options);
     try {
-      const { facts, profile } = (await look(within, { query: false })).snapshot;
-      for (const { name } of facts.members) await confirmUpgraded(within, name, target);
-      await recordLaterData(within.context, { set: facts.set, profile });
+      const { set, snapshot } = await look(within, { query: false });
+      for (const { name } of snapshot.facts.members) await confirmUpgraded(within, name, target);
+      await record(within.context, { namespace: within.options.namespace, workload: set }, converted);
     } catch (error) {
       within.context.warn(
         `the new version stays in service, since clients may have written to it. To go back without those writes: ${wayBack}`,

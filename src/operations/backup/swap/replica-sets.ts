@@ -1,0 +1,162 @@
+// A chart's read replicas are a StatefulSet of their own. When the primary gets other data, they cannot follow it, and
+// would keep serving the data that it had. So they get empty volumes, as the primary's own replicas do.
+import { rfc3339Micro } from '../../../base/time.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, OperationError } from '../../base/context.ts';
+import { ordinalIn } from '../../base/facts/owner.ts';
+import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import { listed } from '../../base/text.ts';
+import { flagFor } from '../../custody/risks.ts';
+import { isDisconnected } from '../../members/health.ts';
+import { whyDiverged } from '../../members/lineage.ts';
+import { recordReplaced } from '../custodian.ts';
+import { queryWhole, relatedSets } from '../database.ts';
+import { until } from '../pods/wait.ts';
+import { templateNames } from '../proof/volumes.ts';
+import { workloadOf } from '../source.ts';
+import { isDeployment, referenceTo } from '../workload.ts';
+import { bindingOf, successorOf } from './bindings.ts';
+import { detached, nameOf } from './objects.ts';
+import { whyNoNewVolumes } from './preflight.ts';
+import { claimsIn } from './rebind.ts';
+import { claimsOfWorkload } from './stop.ts';
+import { newSetId, useSet } from './swap.ts';
+import { commandFor, createSet, forgetSet, setName, setsIn, unfinishedSwap, type VolumeSet } from './volume-set.ts';
+
+/** How long a replica gets to reconnect by itself. PostgreSQL tries every five seconds. */
+const RECONNECT_MS = 20_000;
+
+/** The reasons that are recorded with the replicas' old volumes, and with their new ones. */
+const [REASON, EMPTY] = ['its primary got other data', 'empty volumes for replicas'];
+
+const membersOf = (set: StatefulSet, { members }: SetDataFacts): readonly MemberFacts[] =>
+  members.filter(({ name }) => ordinalIn(set, name) >= 0);
+
+/** Whether a follower is connected to a server outside this database. */
+const followsAnother = ({ link }: MemberFacts): boolean =>
+  link?.known === true && link.value.receiving && link.value.upstream === null;
+
+/** The related StatefulSets whose members report that they are followers, and what all members report. */
+export async function replicaSetsOf(context: Context, set: StatefulSet) {
+  const related = isDeployment(set) ? [] : await relatedSets(context, set.metadata.namespace ?? '', nameOf(set));
+  const { profile } = related.length === 0 ? { profile: undefined } : await workloadOf(context, set);
+  if (profile === undefined || profile.votes || profile.verdicts) return undefined;
+  const data = await queryWhole(context, set, profile);
+  const areReplicas = (members: readonly MemberFacts[]): boolean =>
+    members.some(({ role }) => role === 'follower') &&
+    !members.some((each) => each.role === 'leader' || followsAnother(each));
+  return { data, sets: related.filter((each) => areReplicas(membersOf(each, data))) };
+}
+
+const identityKinds = ({ members }: SetDataFacts) =>
+  members.map(({ identity }) => (identity?.known ? identity.value.of : undefined));
+
+/** Why the replicas cannot be given empty volumes. */
+async function whyNotRefilled(context: Context, set: StatefulSet, data: SetDataFacts): Promise<string | undefined> {
+  if (identityKinds(data).includes('server')) return 'an empty replica gets only what the binary logs still have';
+  if (templateNames(set).length !== 1) return 'it does not have exactly one volumeClaimTemplate';
+  const { namespace = '' } = set.metadata;
+  return whyNoNewVolumes(context, namespace, claimsOfWorkload(set, await claimsIn(context, namespace)));
+}
+
+/** A Redis replica discards its own data when it connects, so it needs no new volume. */
+const resyncs = (data: SetDataFacts): boolean => identityKinds(data).includes('stream');
+
+const leftBehind = (set: StatefulSet, why: string): string =>
+  `the replicas in ${referenceTo(set)} keep their present data, because ${why}. Seed them again from the primary`;
+
+/** @throws OperationError if replacing the data of `set` would leave replicas on the present data */
+export async function checkReplicaSets(context: Context, set: StatefulSet): Promise<void> {
+  const found = await replicaSetsOf(context, set);
+  if (found === undefined || found.sets.length === 0 || resyncs(found.data)) return;
+  const refilled: string[] = [];
+  for (const each of found.sets) {
+    const why = await whyNotRefilled(context, each, found.data);
+    if (why === undefined) refilled.push(referenceTo(each));
+    else if (context.accepted?.includes('stale-replicas')) context.warn(leftBehind(each, why));
+    else
+      throw new OperationError(
+        `nothing was changed: the replicas in ${referenceTo(each)} would go on serving the present data, because ${why}. Scale them to 0 first and seed them again afterwards, or pass ${flagFor('stale-replicas')}`,
+      );
+  }
+  if (refilled.length > 0)
+    context.warn(
+      `the replicas in ${listed(refilled)} get empty volumes if they cannot follow, and copy the primary again`,
+    );
+}
+
+async function emptySetFor(context: Context, set: StatefulSet): Promise<VolumeSet> {
+  const { namespace = '', uid } = set.metadata;
+  const claims = claimsOfWorkload(set, await claimsIn(context, namespace));
+  const templates = templateNames(set);
+  const incoming: VolumeSet = {
+    namespace,
+    id: newSetId(context, 'new'),
+    createdAt: rfc3339Micro(context.clock.now()),
+    reason: EMPTY,
+    workload: detached(set as unknown as KubeObject),
+    workloadUid: uid,
+    isUnused: true,
+    bindings: claims
+      .filter((claim) => nameOf(claim).startsWith(`${templates[0]}-${nameOf(set)}-`))
+      .map((claim) => bindingOf(successorOf(claim), null)),
+    templates,
+    objects: [],
+  };
+  for (const leftover of await setsIn(context, namespace))
+    if (leftover.reason === EMPTY && leftover.isUnused && nameOf(leftover.workload) === nameOf(set))
+      await forgetSet(context, leftover);
+  await createSet(context, incoming);
+  return incoming;
+}
+
+/** Gives empty volumes to the replica sets that do not follow `set`, and returns the replica sets that should now. */
+export async function refillReplicaSets(context: Context, set: StatefulSet): Promise<readonly StatefulSet[]> {
+  const { namespace = '' } = set.metadata;
+  const isCutOff = (each: StatefulSet, data: SetDataFacts): boolean =>
+    membersOf(each, data).some((member) => isDisconnected(member) || whyDiverged(member, data) !== null);
+  const swapIn = async (incoming: VolumeSet): Promise<void> => {
+    context.report({ kind: 'waiting', reason: `giving empty volumes to sts/${nameOf(incoming.workload)}` });
+    const kept = await useSet(context, incoming, REASON);
+    if (kept)
+      context.warn(
+        `the replicas' volumes are kept as ${setName(kept)}. To delete them: ${commandFor('release', kept)}`,
+      );
+  };
+  // An interrupted run may have left a replica set stopped or deleted, so that it no longer answers.
+  const records = await setsIn(context, namespace);
+  const resumed = records.flatMap(({ reason, workload }) =>
+    reason === REASON ? (unfinishedSwap(records, nameOf(workload))?.incoming ?? []) : [],
+  );
+  const unfinished = [...new Set(resumed)].filter(({ isUnused }) => isUnused);
+  for (const incoming of unfinished) await swapIn(incoming);
+
+  let found = await replicaSetsOf(context, set);
+  const began = context.clock.monotonic();
+  await until(context, 'the replicas have reconnected', async () => {
+    if (!found?.sets.some((each) => isCutOff(each, found!.data)) || resyncs(found.data)) return true;
+    if (context.clock.monotonic() - began > RECONNECT_MS) return true;
+    found = await replicaSetsOf(context, set);
+    return false;
+  });
+  const following = unfinished.map(({ workload }) => workload as unknown as StatefulSet);
+  for (const each of found?.sets ?? []) {
+    const why = resyncs(found!.data) ? undefined : await whyNotRefilled(context, each, found!.data);
+    if (why !== undefined) context.warn(leftBehind(each, why));
+    else following.push(each);
+    if (why === undefined && !resyncs(found!.data) && isCutOff(each, found!.data))
+      await swapIn(await emptySetFor(context, each));
+  }
+  return following;
+}
+
+/** Records that the replicas serve from their new volumes, so that their old ones can be released. */
+export async function recordRefilled(context: Context, sets: readonly StatefulSet[]): Promise<void> {
+  for (const set of sets) {
+    const { namespace = '' } = set.metadata;
+    const isKept = ({ reason, workload }: VolumeSet): boolean => reason === REASON && nameOf(workload) === nameOf(set);
+    if ((await setsIn(context, namespace)).some(isKept))
+      await recordReplaced(context, { namespace, workload: set as unknown as KubeObject }, true);
+  }
+}

@@ -1,0 +1,235 @@
+// Decides whether kept volumes may be deleted, and how each operation changes the ledger. A volume goes only with a
+// proof: its successor is in service, on the recorded volumes, with the recorded identity and at least its position.
+import type { KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
+import type { StatefulSet } from '../base/observed.ts';
+import { lastingUid } from '../base/set-identity.ts';
+import { shortened } from '../base/text.ts';
+import { whySplit } from '../members/health.ts';
+import { whyDataLost, withHistory } from '../members/history.ts';
+import { isEmpty, whyDiverged } from '../members/lineage.ts';
+import { RESTORE_OR_ACCEPT } from '../members/reasons.ts';
+import { responds } from '../members/verdicts.ts';
+import { type FileSample, hasMostOf } from './file-sample.ts';
+import type { Evidence, Ledger, Successor, VolumeState } from './ledger.ts';
+import { recordsLoss } from './losses.ts';
+
+/** What was read from a running database. */
+export interface Reading {
+  readonly set: StatefulSet;
+  /** Undefined if the workload has no profile. */
+  readonly data: SetDataFacts | undefined;
+  readonly evidence: Evidence;
+  /** By member, the present state of the files in the successor's sample. */
+  readonly sampled: Readonly<Record<string, FileSample>>;
+}
+
+export interface Observation {
+  /** For each of the workload's claims, the name of its volume. A claim that is being deleted is left out. */
+  readonly volumes: Readonly<Record<string, string>>;
+  /** The recorded history that applies to these volumes, or the reason why it could not be read. */
+  readonly history: readonly KnownData[] | string;
+  /** A text says why the members could not be read. */
+  readonly reading: Reading | string;
+}
+
+const unchecked = (why: string): string => `could not be checked for data loss (${shortened(why)})`;
+
+/** Whether one leader has all the data, so that the other members need not be read. */
+const hasOneLeader = ({ verdicts, members }: SetDataFacts): boolean =>
+  verdicts !== true && members.filter(({ role }) => role === 'leader').length === 1;
+
+/** The members that stand for the database's data, or the reason why they cannot be read. */
+export function witnessesIn(data: SetDataFacts): readonly MemberFacts[] | string {
+  const witnesses = hasOneLeader(data) ? data.members.filter(({ role }) => role === 'leader') : data.members;
+  const silent = witnesses.find((each) => !responds(each) || each.identity?.known === false);
+  if (silent !== undefined) return `${silent.name}: ${silent.silent ?? 'its identity is not known'}`;
+  if (hasOneLeader(data)) return witnesses;
+  if (witnesses.length === 0 || data.absent?.length) return 'a member is not running';
+  return !data.verdicts && witnesses.every(({ role }) => role === 'follower') ? 'it has no leader' : witnesses;
+}
+
+/** Whether a member's identity comes from its data. That of a MariaDB server is only a setting. */
+export const identifiesData = ({ identity }: MemberFacts): boolean =>
+  identity?.known === true && identity.value.of !== 'server';
+
+export function evidenceIn(set: StatefulSet, data: SetDataFacts | undefined, files: Evidence['files']): Evidence {
+  const leaders = data?.members.filter(({ role }) => role === 'leader') ?? [];
+  // A follower that has diverged says nothing about the leader's data, but would keep it from being recorded.
+  const considered = data && hasOneLeader(data) ? { ...data, members: leaders } : data;
+  return {
+    leaders: (considered && withHistory(considered, [], [set]).history) ?? [],
+    isEmpty: leaders.length > 0 && leaders.every(isEmpty),
+    files,
+  };
+}
+
+/**
+ * The ID of a replication stream ends with its leader's process, and the next leader may not name it. So an unrelated
+ * stream continues the data only if this run has watched the restart.
+ */
+function whyOtherStream(known: KnownData, data: SetDataFacts, isWatched: boolean): string | undefined {
+  const leader = data.members.find(({ role, shard }) => role === 'leader' && shard === known.shard);
+  if (!leader?.identity?.known || leader.identity.value.of !== 'stream') return undefined;
+  const { id, parent, items = 0 } = leader.identity.value;
+  if (items * 2 < (known.items ?? 0)) return `may have lost data (${leader.name} has ${items} of ${known.items} keys)`;
+  const continues = id === known.identity || (parent?.id === known.identity && parent.until >= (known.position ?? 0));
+  return continues || isWatched ? undefined : unchecked(`${leader.name} has restarted, which changes its identity`);
+}
+
+function whyOtherData(recorded: Evidence, { set, data, evidence, sampled }: Reading, isWatched: boolean) {
+  if (evidence.isEmpty && !recorded.isEmpty) return 'has an empty leader';
+  for (const known of recorded.leaders) {
+    if (data === undefined || !evidence.leaders.some(({ shard }) => shard === known.shard))
+      return unchecked('it no longer reports the identity of its data');
+    const stream = whyOtherStream(known, data, isWatched);
+    if (stream !== undefined) return stream;
+  }
+  const earlier = recorded.leaders.map((each) => ({ ...each, setUid: lastingUid(set) ?? '' }));
+  const loss = data && whyDataLost(withHistory(data, earlier, [set]));
+  if (loss) return `may have lost data (${loss.message.replace(`. ${RESTORE_OR_ACCEPT}`, '')})`;
+  const [member] =
+    Object.entries(recorded.files ?? {}).find(([name, files]) => !hasMostOf(files, sampled[name] ?? {})) ?? [];
+  return member && `may have lost data (${member} no longer has most of the files that it had)`;
+}
+
+const claimWithOtherVolume = (successor: Successor | undefined, { volumes }: Observation): string | undefined =>
+  Object.entries(successor?.volumes ?? {}).find(([claim, own]) => !own.includes(volumes[claim] ?? ''))?.[0];
+
+/** Why the data in service is not known to continue the successor. The phrase follows the workload's name. */
+function whyBroken(successor: Successor | undefined, now: Observation, isWatched = false): string | undefined {
+  const { history, reading } = now;
+  if (typeof history === 'string') return unchecked(history);
+  if (recordsLoss(history)) return 'has lost data';
+  const claim = claimWithOtherVolume(successor, now);
+  if (claim !== undefined) return `no longer has the volume that claim ${claim} had`;
+  if (typeof reading === 'string') return unchecked(reading);
+  if (successor?.evidence !== undefined) return whyOtherData(successor.evidence, reading, isWatched);
+  return isWatched ? undefined : 'has not been seen healthy on its new volumes';
+}
+
+/** Signs that the members disagree about the data. They keep a volume from being deleted, but break no proof. */
+function whyDivided(data: SetDataFacts | undefined): string | undefined {
+  if (data === undefined) return undefined;
+  const silent = data.members.find((each) => !responds(each));
+  if (silent !== undefined) return unchecked(`${silent.name}: ${silent.silent ?? 'no state was reported'}`);
+  const sign = whySplit(data) ?? data.members.flatMap((each) => whyDiverged(each, data) ?? [])[0];
+  return sign && `may have lost data (${sign.message})`;
+}
+
+export type Verdict =
+  | { readonly kind: 'proved' }
+  /** The volumes may have data that the database lacks, whatever its present state. */
+  | { readonly kind: 'unique' }
+  | { readonly kind: 'unproved'; readonly why: string };
+
+/** Whether these kept volumes may be deleted without the user's consent to a loss. */
+export function mayDestroy(volumes: readonly string[], ledger: Ledger, now: Observation): Verdict {
+  if (volumes.some((name) => ledger.volumes[name] !== 'superseded')) return { kind: 'unique' };
+  const why = whyBroken(ledger.successor, now) ?? whyDivided((now.reading as Reading).data);
+  return why === undefined ? { kind: 'proved' } : { kind: 'unproved', why };
+}
+
+export function withStates(ledger: Ledger, names: readonly string[], state: VolumeState | undefined): Ledger {
+  const others = Object.entries(ledger.volumes).filter(([name]) => !names.includes(name));
+  const changed = state === undefined ? [] : names.map((name) => [name, state]);
+  return { ...ledger, volumes: Object.fromEntries([...others, ...changed]) };
+}
+
+/** Withdraws every proof. A volume that is still in service, because its swap did not happen, is not affected. */
+function withoutProofs(ledger: Ledger, { volumes }: Observation): Ledger {
+  const superseded = Object.keys(ledger.volumes).filter((name) => ledger.volumes[name] === 'superseded');
+  return withStates(
+    ledger,
+    superseded.filter((name) => !Object.values(volumes).includes(name)),
+    'unique',
+  );
+}
+
+const successorIn = ({ volumes, reading }: Observation): Successor => ({
+  volumes: Object.fromEntries(Object.entries(volumes).map(([claim, volume]) => [claim, [volume]])),
+  evidence: typeof reading === 'string' ? undefined : reading.evidence,
+});
+
+export const hasProofs = ({ volumes }: Ledger): boolean => Object.values(volumes).includes('superseded');
+
+/**
+ * Brings the successor up to date. If the database does not continue it, the kept volumes lose their proof. While the
+ * members cannot be read, the last evidence stands. `isWatched` means that this run has just restarted a member of a
+ * database that it had read before.
+ */
+export function advanced(ledger: Ledger, now: Observation, isWatched = false): Ledger {
+  if (hasProofs(ledger) && typeof now.reading === 'string') return ledger;
+  const kept = whyBroken(ledger.successor, now, isWatched) === undefined ? ledger : withoutProofs(ledger, now);
+  return { ...kept, successor: successorIn(now) };
+}
+
+/** The volumes that a claim has before and after a swap. A claim without a new volume starts empty. */
+export interface Exchange {
+  readonly claim: string;
+  readonly from: string | undefined;
+  readonly to: string | undefined;
+}
+
+const namesIn = (exchanges: readonly Exchange[], side: 'from' | 'to'): readonly string[] =>
+  exchanges.flatMap((each) => each[side] ?? []);
+
+/**
+ * Before a member gets verified copies of its volumes, or empty ones that it fills from a leader with all its data.
+ * `found` is the database before the member stopped.
+ */
+export function beforeCopying(given: Ledger, exchanges: readonly Exchange[], found: Observation | undefined): Ledger {
+  const ledger = found && !hasProofs(given) ? { ...given, successor: successorIn(found) } : given;
+  const volumes = { ...ledger.successor?.volumes };
+  for (const { claim, to } of exchanges)
+    if (to === undefined) delete volumes[claim];
+    else volumes[claim] = [...(volumes[claim] ?? []), to];
+  const ofUnique = exchanges.filter(({ from = '' }) => ledger.volumes[from] === 'unique');
+  const copied = withStates(
+    withStates(ledger, namesIn(exchanges, 'from'), 'superseded'),
+    namesIn(ofUnique, 'to'),
+    'unique',
+  );
+  return { ...copied, successor: { ...ledger.successor, volumes } };
+}
+
+/**
+ * Before kept volumes return to service. They are about to take writes, so their proof ends. Those that had none may
+ * hold the only copy of some data, and are never given up by leaving them again.
+ */
+export function withReturning(ledger: Ledger, names: readonly string[]): Ledger {
+  const unproved = names.filter((name) => (ledger.volumes[name] ?? 'unique') === 'unique');
+  return withStates(withStates(ledger, names, 'returned'), unproved, 'unique');
+}
+
+/** Whether the data in service has replaced the successor, but was never confirmed, as after a restore that failed. */
+function isUnconfirmed({ successor, volumes: states }: Ledger, { volumes }: Observation): boolean {
+  const former = Object.values(successor?.volumes ?? {}).flat();
+  const hasLeft = (name: string): boolean => states[name] === 'superseded' && !Object.values(volumes).includes(name);
+  return former.length > 0 && former.every(hasLeft);
+}
+
+/**
+ * Before the data in service is replaced, at the user's request. Earlier proofs carry over only if they hold now. The
+ * `outgoing` volumes are superseded by the user's choice, which takes effect once `confirmed` records the new data.
+ * Unconfirmed data is not superseded by leaving it, because its writes were never meant to be given up.
+ */
+export function beforeReplacing(ledger: Ledger, now: Observation, outgoing: readonly string[]): Ledger {
+  if (isUnconfirmed(ledger, now)) return ledger;
+  const checked = whyBroken(ledger.successor, now) === undefined ? ledger : withoutProofs(ledger, now);
+  const mayHoldLostData = typeof now.history === 'string' || recordsLoss(now.history);
+  const given = outgoing.filter((name) => checked.volumes[name] !== 'unique');
+  return { ...withStates(checked, given, mayHoldLostData ? 'unique' : 'superseded'), successor: successorIn(now) };
+}
+
+/** After the data that the user chose has been seen to serve. */
+export const confirmed = (ledger: Ledger, now: Observation): Ledger => ({ ...ledger, successor: successorIn(now) });
+
+/** After converted data has been seen to serve. It has a new identity, but must not be behind the data that it came from. */
+export function converted(ledger: Ledger, now: Observation): Ledger {
+  const before = ledger.successor?.evidence;
+  const after = typeof now.reading === 'string' ? undefined : now.reading.evidence;
+  const isBehind = (after?.leaders[0]?.position ?? 0) < (before?.leaders[0]?.position ?? 0);
+  const isEmptied = after?.isEmpty === true && before?.isEmpty === false;
+  const isLost = isBehind || isEmptied || claimWithOtherVolume(ledger.successor, now) !== undefined;
+  return confirmed(isLost ? withoutProofs(ledger, now) : ledger, now);
+}

@@ -1,0 +1,115 @@
+// The ledger is the one record of what is known about a database's data: which kept volumes it has superseded, and which
+// losses nobody has accepted. It is a ConfigMap without an owner, so it outlives the workload, and its facts belong to
+// volumes. Later releases must be able to read it.
+import { deepEqual, parsedObject } from '../../base/json.ts';
+import { CONFIG_MAPS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus } from '../../schema/status.ts';
+import type { Context } from '../base/context.ts';
+import type { KnownData } from '../base/member-facts.ts';
+import { deleteUnchanged } from './effects.ts';
+import type { FileSample } from './file-sample.ts';
+
+/** What shows that a database still has the data that it had. */
+export interface Evidence {
+  /** The identity and position of each leader. Empty if the workload reports none. */
+  readonly leaders: readonly KnownData[];
+  readonly isEmpty: boolean;
+  /** By member. Present where the identity does not come from the data. */
+  readonly files?: Readonly<Record<string, FileSample>> | undefined;
+}
+
+/** The data that supersedes the kept volumes, as last seen. */
+export interface Successor {
+  /** For each claim, the names of the PersistentVolumes that may hold the data: a volume, and any verified copy of it. */
+  readonly volumes: Readonly<Record<string, readonly string[]>>;
+  /** Absent if the members could not be read. */
+  readonly evidence?: Evidence | undefined;
+}
+
+/**
+ * - `superseded`: the successor has everything on the volume that the user still wants.
+ * - `unique`: the volume may hold data that the database lacked. It stays so, even if it returns to service.
+ * - `returned`: it was superseded, and has been put back into service.
+ *
+ * Nothing is known about a volume without a state, so it is never deleted without consent.
+ */
+export type VolumeState = 'superseded' | 'unique' | 'returned';
+
+/** A loss of data that is neither recovered nor accepted. It applies whenever one of its volumes is in service. */
+export interface Loss {
+  readonly volumes: readonly string[];
+  readonly history: readonly KnownData[];
+}
+
+export interface Ledger {
+  /** What the leaders had when a change failed. The next change compares them with it. */
+  readonly history: readonly KnownData[];
+  readonly losses: readonly Loss[];
+  /** By the name of the PersistentVolume, which a user can read from its claim. */
+  readonly volumes: Readonly<Record<string, VolumeState>>;
+  readonly successor?: Successor | undefined;
+  /** The record could not be parsed, so it is not known whether it had a loss. The next write replaces it. */
+  readonly isDamaged?: boolean | undefined;
+}
+
+export interface Place {
+  readonly namespace: string;
+  readonly name: string;
+}
+
+const EMPTY: Ledger = { history: [], losses: [], volumes: {} };
+const RETRIES = 5;
+
+export const ledgerName = ({ name }: Place): string => `perdure-history-${name}`;
+const targetOf = ({ namespace }: Place) => ({ ...CONFIG_MAPS, namespace });
+
+/** `status` holds the history as in a DataPolicy's status. A record of format 1 has no other key. */
+function parse(record: KubeObject | null): Ledger {
+  if (record === null) return EMPTY;
+  const { status = '', custody = '{}' } = (record.data ?? {}) as Readonly<Record<string, string>>;
+  const [{ history }, rest] = [parsedObject<Ledger>(status) ?? ({} as Ledger), parsedObject<Ledger>(custody)];
+  return Array.isArray(history) && rest ? { ...EMPTY, ...rest, history } : { ...EMPTY, isDamaged: true };
+}
+
+const read = ({ client }: Context, place: Place): Promise<KubeObject | null> =>
+  client
+    .get<KubeObject>(targetOf(place), ledgerName(place))
+    .catch((error: unknown) => (isStatus(error, 'NotFound') ? null : Promise.reject(error)));
+
+export const readLedger = async (context: Context, place: Place): Promise<Ledger> => parse(await read(context, place));
+
+/** The data of the ConfigMap, or undefined if the ledger has nothing to keep. */
+function dataOf({ history, losses, volumes, successor }: Ledger): Readonly<Record<string, string>> | undefined {
+  if (history.length + losses.length === 0 && Object.values(volumes).every((state) => state === 'returned'))
+    return undefined;
+  return { status: JSON.stringify({ history }), custody: JSON.stringify({ losses, volumes, successor }) };
+}
+
+async function write(context: Context, place: Place, change: (ledger: Ledger) => Ledger): Promise<void> {
+  const record = await read(context, place);
+  const before = parse(record);
+  const after = change(before);
+  const data = dataOf(after);
+  if (after === before || deepEqual(data, record?.data)) return;
+  const target = targetOf(place);
+  if (record === null) {
+    const metadata = { name: ledgerName(place) };
+    await context.client.create(target, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
+  } else if (data === undefined) await deleteUnchanged(context, target, record);
+  else await context.client.update(target, { ...record, data });
+}
+
+/** Applies a pure function to the ledger. The write checks the record's version, and is repeated after a conflict. */
+export function updateLedger(
+  context: Context,
+  place: Place,
+  change: (ledger: Ledger) => Ledger,
+  retries = RETRIES,
+): Promise<void> {
+  return write(context, place, change).catch((error: unknown) =>
+    retries > 0 && (isStatus(error, 'Conflict') || isStatus(error, 'AlreadyExists'))
+      ? updateLedger(context, place, change, retries - 1)
+      : Promise.reject(error),
+  );
+}

@@ -1,0 +1,48 @@
+// A recorded loss of data belongs to the volumes on which it was seen. It ends only by recovery or acceptance, and not
+// because the workload was recreated or a DataPolicy was added.
+import type { KnownData } from '../base/member-facts.ts';
+import type { Ledger, Loss } from './ledger.ts';
+import { flagFor } from './risks.ts';
+
+type History = readonly KnownData[];
+
+export const LOSS_ADVICE = `copy the members' files before any of them restarts, because they may still hold the lost data. To go on without it, pass ${flagFor('data-loss')}`;
+
+export const recordsLoss = (history: History = []): boolean => history.some(({ lost }) => lost !== undefined);
+
+/** An accepted loss still counts while followers may have the lost data. */
+const lossesIn = (history: History): History => history.filter(({ lost, survivors }) => lost ?? survivors);
+
+const appliesTo = (volumes: readonly string[]) => (loss: Loss) => loss.volumes.some((name) => volumes.includes(name));
+
+/** The recorded losses of these volumes, as history of the StatefulSet that has them now. */
+export const lossesOn = ({ losses }: Ledger, volumes: readonly string[], setUid: string): History =>
+  losses.filter(appliesTo(volumes)).flatMap(({ history }) => history.map((each) => ({ ...each, setUid })));
+
+/** Merges two histories. For each shard, the entry of `first` wins unless only `second` has a loss. */
+export function merged(first: History, second: History): History {
+  const ofSameShard = (history: History, { shard }: KnownData) => history.find((each) => each.shard === shard);
+  const winners = first.map((each) => {
+    const other = ofSameShard(second, each);
+    return other?.lost && !each.lost ? other : each;
+  });
+  return [...winners, ...second.filter((each) => ofSameShard(first, each) === undefined)];
+}
+
+/** What the ledger knows of the StatefulSet with this UID and these volumes. */
+export const historyIn = (ledger: Ledger, volumes: readonly string[], setUid: string): History =>
+  merged(
+    lossesOn(ledger, volumes, setUid),
+    ledger.history.filter((each) => each.setUid === setUid),
+  );
+
+/** Replaces what the ledger knows of these volumes. An empty `history` ends their losses. */
+export function withHistoryOf(ledger: Ledger, volumes: readonly string[], history: History): Ledger {
+  const lost = lossesIn(history);
+  const others = ledger.losses.filter((loss) => !appliesTo(volumes)(loss));
+  return {
+    ...ledger,
+    history: volumes.length === 0 ? history : history.filter((each) => !lost.includes(each)),
+    losses: lost.length === 0 || volumes.length === 0 ? others : [...others, { volumes, history: lost }],
+  };
+}
