@@ -1,5 +1,5 @@
 import { beforeAll, describe, expect, it } from 'vitest';
-import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS } from '../../src/client/resources.ts';
+import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PODS } from '../../src/client/resources.ts';
 import { cluster, install, LANES, STRIDE, start } from '../rig/backups/shop.ts';
 import { canRun } from '../rig/backups/site.ts';
 import { canBuild, importImage } from '../rig/images/database-images.ts';
@@ -83,6 +83,22 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
         'the old replica streams',
         async () => (await shop.sql('select state from pg_stat_replication')) === 'streaming',
       );
+    });
+
+    it('goes to another C library within a major version only if it may rebuild the indexes', async (test) => {
+      const scripts = { getconf: '#!/bin/sh\necho glibc 9.9\n' };
+      await importImage(cluster.perdure!, 'postgres:13', { as: 'postgres:13-other', scripts });
+      const shop = await install('order', test, version13());
+      await shop.sql("create collation own (locale = 'C'); create index sorted on witness (value collate own)");
+      const state = () => shop.sql("select pg_relation_filenode('sorted')");
+      const before = await state();
+      await shop.run(command(shop, '--image=postgres:13-alpine', '--no-backup', '--allow-downtime'));
+
+      const other = command(shop, '--image=postgres:13-other', '--allow-downtime');
+      await expect(shop.run(other)).rejects.toThrow(/not changed.*C library is glibc 9\.9.*--accept sort-order/);
+      expect([await state(), await shop.names(PODS)]).toEqual([before, ['db-0']]);
+      await shop.run([...other, '--accept=sort-order']);
+      expect(await state()).not.toBe(before);
     });
 
     it('changes nothing if pg_upgrade --check fails', async (test) => {

@@ -1,25 +1,29 @@
 // PostgreSQL's scripts on one server, without a cluster.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { PROVIDERS_SQL, REINDEX_SQL } from '../../src/operations/changes/upgrade/postgresql/sort-order.ts';
+import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
 import { postgresql } from './values/postgresql.ts';
 import { Server } from './values/server.ts';
 
 const PATIENT = { timeout: 60_000 };
 const { commands } = postgresql;
+/** Debian's build, because that of conda-forge lacks ICU. */
+const PROGRAM = '/usr/lib/postgresql/15/bin/postgres';
 
-describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
+describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
   let server: Server;
+  const amcheck = () => String(server.run(commands.checks.find(({ name }) => name === 'amcheck').command));
   beforeAll(async () => {
-    server = await Server.create(postgresql);
+    server = await Server.create({ ...postgresql, programs: () => [PROGRAM] });
     await server.initialize();
   });
   afterAll(() => server?.remove());
 
   describe('with an index on a function that calls another without its schema', () => {
-    const amcheck = () => String(server.run(commands.checks.find(({ name }) => name === 'amcheck').command));
     beforeEach(() => {
       server.ask(`create schema app; create schema "Util"; set search_path = app, "Util";
         create function "Util".folded(text) returns text immutable language sql as 'select lower($1)';
@@ -46,6 +50,28 @@ describe.skipIf(postgresql.programs().includes(null))('PostgreSQL', () => {
       server.ask(`create or replace function "Util".folded(text) returns text immutable return current_setting('a.b')`);
       expect(amcheck()).toMatch(/^unchecked\tpostgres.app.people_key_idx .*"a.b"/m);
     });
+  });
+
+  it('rebuilds every index that a new sort order has corrupted', () => {
+    const providers = () => String(server.run(inEachDatabase(PROVIDERS_SQL)));
+    const ask = (script: string) => server.ask(`\\c sorted\n${script}`);
+    server.ask("create database sorted template template0 locale_provider icu icu_locale 'en' locale 'C'");
+    onTestFinished(() => void server.ask('drop database sorted'));
+    ask(`create type pair as (a text, b int); create table t (n int primary key, s text, j jsonb, p pair);
+      insert into t select n, s, to_jsonb(s), (s, 0)::pair from generate_series(1, 300) n, cast(n as text) s`);
+    expect(providers()).toBe('');
+    ask(`create index on t (s); create index on t (j); create index on t (p); create index on t (n) where s < '5'`);
+    expect(providers()).toBe('i\n');
+    const key = "select pg_relation_filenode('t_pkey')";
+    const before = ask(key);
+
+    // This locale sorts digits as numbers.
+    server.ask("update pg_database set daticulocale = 'en-u-kn' where datname = 'sorted'");
+    expect(amcheck).toThrow('is corrupt');
+    server.run(inEachDatabase(REINDEX_SQL));
+    expect(amcheck()).toMatch(/^detail/);
+    expect(ask("set enable_seqscan = off; select count(n) from t where s < '5'")).toBe('4\n');
+    expect(ask(key)).toBe(before);
   });
 
   it.for([

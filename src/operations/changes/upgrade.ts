@@ -2,6 +2,7 @@ import { metadataHostsOf } from '../backup/metadata-store.ts';
 import { hasMembers, isSharded, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
+import { accepts } from '../custody/risks.ts';
 import { databaseOf } from '../databases/identify.ts';
 import { compare, type ReleaseRules, rulesOf, seriesOf, versionIn, whyNoPath } from '../databases/upgrade-paths.ts';
 import { PROFILES } from '../members/index.ts';
@@ -23,6 +24,7 @@ import { FINALIZERS } from './upgrade/finalize.ts';
 import { whyUnfit } from './upgrade/fitness.ts';
 import type { UpgradeOptions } from './upgrade/options.ts';
 import { planMajor, planStart } from './upgrade/postgresql/plan.ts';
+import { planOrderCheck, REINDEXING, reindex } from './upgrade/postgresql/sort-order.ts';
 import { planSafeguards } from './upgrade/rehearse.ts';
 import { planFinalizing, planRollout } from './upgrade/rolling.ts';
 import { type Rollout, rolloutOf, withImage } from './upgrade/template.ts';
@@ -40,7 +42,7 @@ interface Upgrade extends Work {
   /**
    * The release to which the user can roll back. Absent if the former release cannot read the data after the upgrade.
    */
-  readonly back?: Rollout['from'] | undefined;
+  readonly back?: (Rollout['from'] & Pick<Rollout, 'rebuildsIndexes'>) | undefined;
 }
 
 const FINAL = 'no backup is taken for this step, and no earlier release series can read the data afterwards';
@@ -170,13 +172,14 @@ async function plan(
   if (begun === undefined && image === present)
     return inSequence(finalizing, { steps: [], risks: finalizing.steps.map(() => FINAL) });
   if (isNewSeries && !snapshot.profile?.votes) checkReplicasFirst(snapshot, series);
+  const rebuildsIndexes = isPostgres && (rollout.rebuildsIndexes === true || accepts(options, 'sort-order'));
   const rolling = await planRollout(
     run,
     view,
     { image, series },
-    rollout,
+    { ...rollout, ...(rebuildsIndexes && { rebuildsIndexes }) },
     begun !== undefined,
-    isNewSeries ? finalizing : NO_WORK,
+    inSequence(isNewSeries ? finalizing : NO_WORK, rebuildsIndexes ? REINDEXING : NO_WORK),
   );
   if (wanted === from) return rolling;
   const hasFormat = (snapshot.data?.members ?? []).some(({ format }) => format !== null);
@@ -185,7 +188,7 @@ async function plan(
     (isNewSeries
       ? rules.defersFormat === true && hasFormat && finalizing.steps.length === 0
       : !rules.isOneWay?.(from.version));
-  const back = isReversible ? from : undefined;
+  const back = isReversible ? { ...from, rebuildsIndexes } : undefined;
   const isPartial = snapshot.profile?.clusterBackup?.partial !== undefined;
   if (begun !== undefined) {
     const first =
@@ -196,7 +199,12 @@ async function plan(
   }
   const isPrepared = isNewSeries && FINALIZERS[snapshot.profile!.name]?.isPrerequisite;
   const work = inSequence(
-    planSafeguards(view, options, { series, upgraded: (set) => withImage(set, present, image) }),
+    isPostgres && series !== undefined && !rebuildsIndexes ? await planOrderCheck(run, view, options, series) : NO_WORK,
+    planSafeguards(view, options, {
+      series,
+      upgraded: (set) => withImage(set, present, image),
+      repair: rebuildsIndexes ? reindex : undefined,
+    }),
     isPrepared ? planFinalizing(view, seriesOf(from.version, rules!)!, rules!) : NO_WORK,
     rolling,
     { steps: [], risks: [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)] },
@@ -214,7 +222,11 @@ export function wayBackFrom(
 ): UpgradeResult['wayBack'] {
   if (kept !== undefined) return { command: commandLine(`volumes use ${kept}`, result), losesWrites: true };
   if (back !== undefined) {
-    const flags = { image: back.image, 'to-version': versionIn(back.image) !== back.version && back.version };
+    const flags = {
+      image: back.image,
+      'to-version': versionIn(back.image) !== back.version && back.version,
+      accept: back.rebuildsIndexes && 'sort-order',
+    };
     return { command: commandLine(`upgrade sts/${name}`, result, flags), losesWrites: false };
   }
   // A database that spans several StatefulSets cannot be restored in place, so suggest a new namespace for it.

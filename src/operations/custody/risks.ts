@@ -78,6 +78,10 @@ export const RISKS = {
     commands: '`volumes release`',
     option: 'force',
   },
+  'sort-order': {
+    harm: 'A PostgreSQL image may sort text differently. Its indexes may give wrong results until the upgrade has rebuilt them.',
+    commands: '`upgrade`',
+  },
 } as const satisfies Readonly<Record<string, Risk>>;
 
 export type RiskId = keyof typeof RISKS;

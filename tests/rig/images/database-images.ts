@@ -85,7 +85,11 @@ export const canBuild = (image: string): boolean =>
   process.getuid() === 0 && (hasBusybox || !image.endsWith('-alpine')) && serverOf(image) !== null;
 
 /** Builds an image that behaves like the official one of that name from conda-forge's binaries, and imports it. */
-export async function importImage(perdure: Perdure, image: string): Promise<void> {
+export async function importImage(
+  perdure: Perdure,
+  image: string,
+  { as = image, scripts = {} }: { as?: string; scripts?: Record<string, string> } = {},
+): Promise<void> {
   const prefix = dirname(dirname(serverOf(image)));
   const [name] = image.split(/[/:]/);
   const files = new RootFilesystem(image.endsWith('-alpine') ? 'busybox' : 'gnu', name);
@@ -96,8 +100,9 @@ export async function importImage(perdure: Perdure, image: string): Promise<void
       'ENTRYPOINT ["docker-entrypoint.sh"]',
       'ENV PATH=/usr/local/bin:/bin',
     ];
+    for (const [name, text] of Object.entries(scripts)) files.write(`/usr/local/bin/${name}`, text, 0o755);
     await promisify(execFile)('tar', ['-C', files.path, '-cf', archive, '.']);
-    await perdure.command(['image', 'import', archive, image, ...changes.flatMap((change) => ['-c', change])]);
+    await perdure.command(['image', 'import', archive, as, ...changes.flatMap((change) => ['-c', change])]);
   } finally {
     files.remove();
     rmSync(archive, { force: true });

@@ -9,9 +9,11 @@ import { manifestsFor } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { Execution } from '../../backup/restore/execution.ts';
 import { planOf, requestOf } from '../../backup/restore/plan.ts';
-import type { Run as Restore } from '../../backup/restore/run.ts';
+import type { DatabaseRun, Run as Restore } from '../../backup/restore/run.ts';
+import { restoredMember } from '../../backup/restore/start.ts';
 import type { Step as RestoreStep } from '../../backup/restore/steps.ts';
 import { typed } from '../../backup/swap/stop.ts';
+import type { Member } from '../../backup/transfer/member.ts';
 import { type Context, failedTo, OperationError, type Progress } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { storesPeers } from '../../databases/file-copies.ts';
@@ -27,6 +29,8 @@ interface Rehearsal {
   upgraded(set: StatefulSet): StatefulSet;
   /** Converts the loaded files. The conversion gives the database a new ID. */
   convert?(run: Restore): Promise<void>;
+  /** Runs on the upgraded copy before its data is checked. */
+  readonly repair?: ((copy: Member) => Promise<void>) | undefined;
 }
 
 /** Reports the progress of a backup or restore as details of a single upgrade step. */
@@ -54,7 +58,8 @@ async function secretsOf({ context: { client }, options: { namespace, name } }: 
   return manifests.filter(({ kind }) => kind === 'Secret');
 }
 
-async function rehearse(run: Run, options: UpgradeOptions, { series, upgraded, convert }: Rehearsal): Promise<void> {
+async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal): Promise<void> {
+  const { series, upgraded, convert, repair } = rehearsal;
   const context = { ...run.context, report: asDetail(run.context) };
   const { store, keyFile, moverImage, pendingTimeoutMs } = options;
   const address = run.journal.state.backup!;
@@ -75,7 +80,10 @@ async function rehearse(run: Run, options: UpgradeOptions, { series, upgraded, c
   const confirm: RestoreStep = {
     name: 'finalize',
     description: "check the copy's version",
-    run: (restore) => finalizeCopy(restore, series),
+    async run(restore) {
+      await finalizeCopy(restore, series);
+      await repair?.(restoredMember(restore as DatabaseRun));
+    },
   };
   const starting = plan.starting.flatMap((step) => (step.name === 'start' ? [upgrade, step, confirm] : step));
   const execution = new Execution({ ...plan, starting, run: { ...plan.run, isConverted: convert !== undefined } });

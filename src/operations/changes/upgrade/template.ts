@@ -17,6 +17,8 @@ export interface Rollout {
   /** The original update strategy, which `OnDelete` replaces during the upgrade. */
   readonly strategy: object;
   readonly backup?: string | undefined;
+  /** True if PostgreSQL's indexes must be rebuilt at the end, also when going back. */
+  readonly rebuildsIndexes?: boolean;
 }
 
 /**

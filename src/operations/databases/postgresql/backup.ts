@@ -33,6 +33,16 @@ import verifyFiles from './verify-files.sh?raw' with { type: 'text' };
 const inServer = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
   shell(['set -e', ROWS, ...LOGIN, source, programs, ...scripts], ...args);
 
+/** SQL that sets psql's variable `schemas`, the search path for the functions of indexes. */
+export const SCHEMAS_SQL: string = schemasSql;
+
+/** Builds a command that runs a psql script in each database of the running server. */
+export const inEachDatabase = (script: string): readonly string[] =>
+  inServer([
+    assign('SCRIPT', script),
+    `all=$(databases); for database in $all; do printf '%s\\n' "$SCRIPT" | sql -d "$database"; done`,
+  ]);
+
 /** Builds a command that runs on the restored files. */
 const onFiles = (scripts: readonly string[], ...args: readonly string[]): readonly string[] =>
   shell(['set -e; LOCATIONS=$1; shift', ROWS, target, ...scripts], '{locations}', ...args);

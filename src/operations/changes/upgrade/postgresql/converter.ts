@@ -20,13 +20,12 @@ import CALL from './call.sh?raw' with { type: 'text' };
 import CONVERT from './convert.sh?raw' with { type: 'text' };
 import INITDB_SQL from './initdb.sql?raw' with { type: 'text' };
 import type { Layout } from './layout.ts';
-import REINDEX_SQL from './reindex.sql?raw' with { type: 'text' };
 import SERVE from './serve.sh?raw' with { type: 'text' };
+import { IDLE, REINDEX_SQL } from './sort-order.ts';
 import USER from './user.sh?raw' with { type: 'text' };
 
 const WORK = 'perdure-upgrade';
 const START_MS = 15 * 60_000;
-const IDLE = 'trap "exit 1" TERM; while :; do sleep 60 & wait $!; done';
 /**
  * The converter pod's resource requests. They are small because the pod must be scheduled while the database pod is
  * still running. The converter stays idle until the database stops.
@@ -81,7 +80,7 @@ function podFor(
         { name: WORK, emptyDir: {} },
       ],
       containers: [
-        { ...common, name: 'new', image, command: ['sh', '-c', IDLE] },
+        { ...common, name: 'new', image, command: IDLE },
         { ...common, name: 'old', image: member.image, command: ['sh', '-c', compact(USER + SERVE), 'sh', from] },
       ],
     },
