@@ -13,9 +13,10 @@ import { mysqlImage } from '../rig/databases/mysql.ts';
 import { kafkaRelease, LEAN_JVM } from '../rig/images/kafka/release.ts';
 import { fromConda } from '../rig/images/releases.ts';
 import { imageOf } from '../rig/trials/trial.ts';
+import { retry } from '../rig/waiting.ts';
 import { kafka } from '../troubles/databases/kafka.ts';
 import { mongodb } from '../troubles/databases/mongodb.ts';
-import { mysql } from '../troubles/databases/mysql.ts';
+import { mysql, sql } from '../troubles/databases/mysql.ts';
 import { redis } from '../troubles/databases/redis.ts';
 import { storageClassOf } from '../troubles/manifests.ts';
 import { Stage } from '../troubles/stage.ts';
@@ -56,4 +57,25 @@ describe.skipIf(!canRun)('an upgrade loses no write', { timeout: 3_600_000 }, ()
       'cannot read its data',
     );
   });
+});
+
+it.skipIf(!canRun)('an upgrade of MySQL locks out no account', async ({ skip, onTestFinished }) => {
+  const image = mysqlImage('8.4.2');
+  if (image === null) skip();
+  const cluster = await startCluster({ images: imagesFile('upgrade-accounts', [image]) });
+  onTestFinished(() => cluster.remove());
+  const adapt = (object) => {
+    mysql.adapt(object);
+    if (object.kind === 'StatefulSet') object.spec.template.spec.containers[0].args.push('--mysql-native-password=ON');
+  };
+  const stage = new Stage(cluster, await connect(cluster), { ...mysql, image: 'mysql:8.4.2', adapt });
+  await stage.api.create(STORAGE_CLASSES, storageClassOf(cluster, false));
+  await stage.install();
+  const where = ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace, '--dry-run', '--allow-downtime'];
+  const plan = (...more: string[]) => perdure('upgrade', 'sts/mysql', '--image=mysql:9.6.0', ...where, ...more);
+  await sql(stage, 'mysql-0', "CREATE USER app IDENTIFIED WITH mysql_native_password BY 'secret'");
+  await expect(plan()).rejects.toThrow("'app'@'%' could no longer log in");
+  expect(await plan('--accept=locked-accounts')).toContain("Note: 'app'@'%'");
+  await sql(stage, 'mysql-0', "ALTER USER app IDENTIFIED WITH caching_sha2_password BY 'secret'");
+  await retry('the replicas have the change', () => plan());
 });

@@ -22,6 +22,7 @@ import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { FINALIZERS } from './upgrade/finalize.ts';
 import { whyUnfit } from './upgrade/fitness.ts';
+import { checkAccounts } from './upgrade/mysql-accounts.ts';
 import type { UpgradeOptions } from './upgrade/options.ts';
 import { planMajor, planStart } from './upgrade/postgresql/plan.ts';
 import { planOrderCheck, REINDEXING, reindex } from './upgrade/postgresql/sort-order.ts';
@@ -199,6 +200,7 @@ async function plan(
   }
   const isPrepared = isNewSeries && FINALIZERS[snapshot.profile!.name]?.isPrerequisite;
   const work = inSequence(
+    isNewSeries && snapshot.profile!.name.startsWith('mysql') ? await checkAccounts(run, view, series) : NO_WORK,
     isPostgres && series !== undefined && !rebuildsIndexes ? await planOrderCheck(run, view, options, series) : NO_WORK,
     planSafeguards(view, options, {
       series,

@@ -1,0 +1,20 @@
+import { CONFIG_MAPS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { namesNeeded, nullIfMissing } from '../../backup/manifests.ts';
+import type { StatefulSet } from '../../base/observed.ts';
+import type { Run } from '../change.ts';
+
+/** Returns the lines of a StatefulSet's ConfigMaps, and then those of its variables and commands. */
+export async function settingsOf({ context, options }: Run, set: StatefulSet): Promise<readonly string[]> {
+  const maps = [...namesNeeded(set).configMaps].map((name) =>
+    context.client.get<KubeObject>({ ...CONFIG_MAPS, namespace: options.namespace }, name).catch(nullIfMissing),
+  );
+  const { containers, initContainers = [] } = set.spec.template.spec;
+  return [
+    ...(await Promise.all(maps)).flatMap((map) => Object.values<string>(map?.data ?? {})),
+    ...[...initContainers, ...containers].flatMap(({ env = [], command = [], args = [] }) => [
+      ...env.map(({ name, value = '' }) => `${name}=${value}`),
+      [...command, ...args].join(' '),
+    ]),
+  ].flatMap((text) => text.split('\n'));
+}
