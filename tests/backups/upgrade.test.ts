@@ -53,6 +53,10 @@ describe.skipIf(!canRun)('an upgrade loses no write', { timeout: 3_600_000 }, ()
     await stage.healthy();
     const facts = { version: subject.image.split(':')[1], ...(format && { format }) };
     expect((await stage.why(stage.set)).data.members).toMatchObject(stage.members.map(() => facts));
+    if (subject === kafka) {
+      const describe = ['kafka-features.sh', '--bootstrap-server=localhost:9092', 'describe'];
+      expect(await stage.exec(stage.members[0], describe)).toMatch(/kraft\.version.*FinalizedVersionLevel: 0/);
+    }
     await expect(perdure('upgrade', `sts/${stage.set}`, '--image', from, ...where)).rejects.toThrow(
       'cannot read its data',
     );

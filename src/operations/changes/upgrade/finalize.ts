@@ -10,6 +10,7 @@ import { shell } from '../../databases/shell/script.ts';
 import { compare } from '../../databases/upgrade-paths.ts';
 import { credentialsIn, type DataProfile, memberTransport, runningOf } from '../../members/index.ts';
 import { openSession } from '../../members/session.ts';
+import { raiseFeatures } from './kafka-features.ts';
 
 interface Finalizer {
   readonly description: string;
@@ -49,13 +50,8 @@ export const FINALIZERS: Readonly<Record<string, Finalizer>> = {
     },
   },
   kafka: {
-    description: 'raise the metadata version',
-    run: async (session, series) =>
-      (await Kafka.of(session)).run('features', [
-        'upgrade',
-        compare(series, '4') < 0 ? '--metadata' : '--release-version',
-        series,
-      ]),
+    description: 'raise the metadata version and the other feature levels, except that a static quorum stays static',
+    run: async (session, series) => raiseFeatures(await Kafka.of(session), series),
   },
   rabbitmq: {
     description: 'enable all stable feature flags',
