@@ -101,6 +101,16 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
       expect(await state()).not.toBe(before);
     });
 
+    it('only warns of a table that cannot be analyzed', async (test) => {
+      const shop = await install('analyze', test, version13());
+      await shop.sql(`create function twice(int) returns int immutable language sql as 'select 2 * $1';
+        create function key(n int) returns int immutable language plpgsql as 'begin return twice(n); end';
+        create table a as select 1 n; create index on a (key(n)); create table z as select 1 n`);
+      const { warnings } = await shop.run(command(shop, '--no-backup'));
+      expect(warnings.join()).toMatch(/run ANALYZE: .*twice/);
+      expect(await shop.sql("select count(*) from pg_stats where tablename = 'z'")).toBe('1');
+    });
+
     it('changes nothing if pg_upgrade --check fails', async (test) => {
       const shop = await install('check', test, version13());
       await shop.sql('create extension adminpack');

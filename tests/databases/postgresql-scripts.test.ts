@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { ANALYZE_SQL } from '../../src/operations/changes/upgrade/postgresql/converter.ts';
 import { PROVIDERS_SQL, REINDEX_SQL } from '../../src/operations/changes/upgrade/postgresql/sort-order.ts';
 import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
 import { postgresql } from './values/postgresql.ts';
@@ -39,6 +40,15 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
         { count: 1 },
       ]);
       expect(amcheck()).toMatch(/^detail\t\d{3,} B-tree indexes and \d{3,} tables.*\n$/);
+    });
+
+    it('rebuilds and analyzes it in an upgrade', () => {
+      server.ask('create collation app.own (provider = icu, locale = en); create table app.t (s text collate app.own)');
+      const file = () => server.ask("select pg_relation_filenode('app.people_key_idx')");
+      const before = file();
+      server.run(inEachDatabase(REINDEX_SQL + ANALYZE_SQL));
+      expect(file()).not.toBe(before);
+      expect(server.ask("select count(*) from pg_stats where tablename = 'people_key_idx'")).toBe('1\n');
     });
 
     it('finds corruption in that index', () => {

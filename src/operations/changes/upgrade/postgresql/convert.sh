@@ -99,8 +99,10 @@ everywhere "$TABLES_SQL" >tables.new
 [ "$(cat tables.old)" = "$(cat tables.new)" ] || { echo 'the tables or their sizes differ after pg_upgrade' >&2; exit 1; }
 attempt 'creating the replication slots' sql -d template1 -f slots.sql
 [ ! -e update_extensions.sql ] || attempt 'updating the extensions' sql -d template1 -f update_extensions.sql
-if [ ! -s libraries.old ] || [ "$(cat libraries.old)" != "$(libraries)" ]; then attempt 'rebuilding the indexes on text' everywhere "$REINDEX_SQL"; fi
-attempt ANALYZE everywhere 'reset search_path; analyze'
+if [ ! -s libraries.old ] || [ "$(cat libraries.old)" != "$(libraries)" ]; then attempt 'rebuilding the indexes' everywhere "$REINDEX_SQL"; fi
+# Missing statistics only slow queries down, so a failure does not end the upgrade. It can come from an index's function.
+everywhere "$ANALYZE_SQL" 2>said || :
+sed -n '/ERROR/{s/^/unanalyzed /p;q;}' said
 stop pg_ctl "$new"
 
 rm -f "$new"/*.conf

@@ -12,10 +12,12 @@ import { nameOf } from '../../../backup/swap/objects.ts';
 import { containerAt } from '../../../backup/transfer/member.ts';
 import { OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
+import { SCHEMAS_SQL } from '../../../databases/postgresql/backup.ts';
 import { assign, compact, shell } from '../../../databases/shell/script.ts';
 import { compare } from '../../../databases/upgrade-paths.ts';
 import { containerFor, type DataProfile } from '../../../members/index.ts';
 import { selectorOf } from '../../volumes/placement.ts';
+import analyzeSql from './analyze.sql?raw' with { type: 'text' };
 import CALL from './call.sh?raw' with { type: 'text' };
 import CONVERT from './convert.sh?raw' with { type: 'text' };
 import INITDB_SQL from './initdb.sql?raw' with { type: 'text' };
@@ -31,6 +33,7 @@ const START_MS = 15 * 60_000;
  * still running. The converter stays idle until the database stops.
  */
 const REQUESTS = { cpu: '10m', memory: '64Mi' };
+export const ANALYZE_SQL: string = SCHEMAS_SQL + analyzeSql;
 const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_size(c.oid)
   from pg_class c join pg_namespace n on n.oid = relnamespace
   where c.oid >= 16384 and relkind in ('r', 'm') and relpersistence <> 't' and nspname <> 'information_schema' order by 2, 3`;
@@ -115,14 +118,16 @@ export async function startConverter(
   }));
   const version = /\d\S*/.exec(await container.text(shell([USER, 'pg_upgrade --version'], to)))?.[0] ?? '0';
   if (compare(version, to) !== 0) throw new OperationError(`${image} has PostgreSQL ${version}, not ${to}`);
-  const texts = Object.entries({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL }).map(([variable, text]) =>
+  const texts = Object.entries({ CALL, TABLES_SQL, INITDB_SQL, REINDEX_SQL, ANALYZE_SQL }).map(([variable, text]) =>
     assign(variable, text),
   );
   return async () => {
     context.report({ kind: 'waiting', reason: 'running pg_upgrade' });
-    await container.run(
+    const printed = await container.text(
       shell(['set -e', USER, ...texts, CONVERT], to, layout.before.data, layout.final, superuser, settings),
     );
+    const [, error] = /^unanalyzed (.*)/m.exec(printed) ?? [];
+    if (error !== undefined) context.warn(`some tables have no statistics. Fix this error, and run ANALYZE: ${error}`);
     await context.client.delete(pods, name).catch(nullIfMissing);
     await untilGone(context, pods, name);
   };
