@@ -11,7 +11,7 @@ const RECORDS_SETUP = /(^|[._-])(initiali[sz]ed|seeded|provisioned|populated|mig
 const OF_SOURCE = /lock|pid|^\.nfs|^\.perdure|repl|slave|standby|clone|join|cluster|bootstrap$/i;
 
 /** Whether a file is a marker: hidden and empty, or small and named after a finished setup. */
-export const isMarker = (name: string, isEmpty: boolean): boolean =>
+const isMarker = (name: string, isEmpty: boolean): boolean =>
   (RECORDS_SETUP.test(name) || (isEmpty && name.startsWith('.'))) && !OF_SOURCE.test(name);
 
 /** The database's directories, and the directories above them on the same volume. */
