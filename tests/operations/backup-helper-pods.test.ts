@@ -1,4 +1,4 @@
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Movers } from '../../src/operations/backup/volumes/mover.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { backup, backupApplication, restore } from '../../src/operations/index.ts';
@@ -189,4 +189,51 @@ it('tests only the database of an application if the probe gets no answer', asyn
   });
   expect(kinds.filter((kind) => /statefulsets|deployments|cronjobs/.test(kind))).toEqual(['statefulsets']);
   expect(warnings.join()).toContain('deploy/web is not started');
+});
+
+describe('a mover beside a member on a node of another cluster', () => {
+  const LABEL = 'system_u:system_r:container_t:s0:c1,c2\nend\n';
+  /** `prints` has the script's output by container. It cannot run in the others. */
+  async function start(prints: object, securityContext = {}) {
+    const set = await get(resources.STATEFUL_SETS, 'db');
+    const journal = { state: { token: 'token', created: [] }, save: async () => {} };
+    const foreign = (client) => ({
+      async list(target, ...rest) {
+        const list = JSON.parse(
+          JSON.stringify(await client.list(target, ...rest)).replaceAll('perdure-simulated:', 'cri-o:'),
+        );
+        if (target.resource === 'pods') for (const { spec } of list.items) spec.securityContext = securityContext;
+        return list;
+      },
+      async exec({ container }, { output }) {
+        if (!prints[container]) throw new Error('executable file not found');
+        output.write(prints[container]);
+      },
+    });
+    const { name } = await cluster.operate(({ client, ...context }) =>
+      new Movers(
+        { context: contextOf({ ...context, client: intercepted(client, foreign(client)) }), journal },
+        set,
+        {},
+        null,
+      ).start({
+        mounts: [{ volume: 'data', claim: 'data-db-0' }],
+        readOnly: true,
+      }),
+    );
+    return (await get(resources.PODS, name)).spec.securityContext.seLinuxOptions?.level;
+  }
+
+  it.for([
+    ['that admission gave the pod', {}, { seLinuxOptions: { level: 's0:c5,c6' } }, 's0:c5,c6'],
+    ['that the runtime chose', { db: LABEL }, {}, 's0:c1,c2'],
+    ['unset under AppArmor', { db: 'cri-containerd.apparmor.d (enforce)\nend\n' }, {}, undefined],
+    ['unset if only the mover can tell that SELinux is off', { mover: '\nend\n' }, {}, undefined],
+  ])('has the SELinux level %s', async ([, prints, securityContext, level]) => {
+    expect(await start(prints, securityContext)).toBe(level);
+  });
+
+  it("is refused if SELinux is on and the member's level is unknown", async () => {
+    await expect(start({ mover: LABEL })).rejects.toThrow('SELinux level of pod db-0');
+  });
 });

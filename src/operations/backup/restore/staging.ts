@@ -5,7 +5,8 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { create, type Recorded } from '../created.ts';
 import type { Backup } from '../format.ts';
-import { templateNames, volumesOf } from '../proof/volumes.ts';
+import { labelOfUsers, withLabel } from '../pods/selinux.ts';
+import { templateNames, type Volume, volumesOf } from '../proof/volumes.ts';
 import { besideWorkload, type Surroundings } from '../swap/beside.ts';
 import { parkedClaim, successorOf } from '../swap/bindings.ts';
 import { addressOf, nameOf } from '../swap/objects.ts';
@@ -83,11 +84,17 @@ export async function planStaging(context: Context, target: Target, backup: Back
 }
 
 export const podAdapter =
-  ({ client }: Context, namespace: string, { surroundings }: Staging): Recorded['adaptPod'] =>
+  (context: Context, namespace: string, { surroundings }: Staging): Recorded['adaptPod'] =>
   async (pod) => {
-    const [preferred, fallback] = besideWorkload(pod, surroundings);
+    const variants = besideWorkload(pod, surroundings);
+    // The pod may share a ReadWriteMany claim with the running members.
+    const claims = (variants[0]!.spec.volumes as readonly Volume[]).flatMap(
+      (each) => each.persistentVolumeClaim?.claimName ?? [],
+    );
+    const { label } = await labelOfUsers(context, namespace, claims);
+    const [preferred, fallback] = variants.map((each) => withLabel(each, label));
     if (fallback === undefined) return preferred!;
-    return client.create({ ...PODS, namespace }, preferred!, { dryRun: true }).then(
+    return context.client.create({ ...PODS, namespace }, preferred!, { dryRun: true }).then(
       () => preferred!,
       () => fallback,
     );

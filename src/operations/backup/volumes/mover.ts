@@ -7,6 +7,7 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { create, type Recorded } from '../created.ts';
 import { isMissing, nullIfMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
+import { type Found, labelOfUsers, readLabel, withLabel } from '../pods/selinux.ts';
 import { until, untilGone, untilPod } from '../pods/wait.ts';
 import type { MoverAccess } from '../stores/store.ts';
 import { containerAt, type Member } from '../transfer/member.ts';
@@ -81,13 +82,15 @@ export class Movers {
   }
 
   /** @throws MoverUnavailable */
-  async #pod(wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>): Promise<KubeObject> {
+  async #pod(wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>, label: Found = 'none'): Promise<KubeObject> {
     const { context, journal } = this.#run;
     const set = await this.#workload();
     // The name ends in a letter, so that the random suffix is never mistaken for a StatefulSet member's ordinal.
     const name = `${set.metadata.name}-${nameSuffix(context.random, 5)}-mover`;
     const image = this.#options.moverImage ?? IMAGES[this.access === null ? 'tar' : 'restic'];
-    const variants = moverPods({ ...wanted, set, name, image, token: journal.state.token });
+    const variants = moverPods({ ...wanted, set, name, image, token: journal.state.token }).map((each) =>
+      withLabel(each, label),
+    );
     const end = context.clock.monotonic() + (this.#options.pendingTimeoutMs ?? PENDING_MS);
     for (;;)
       try {
@@ -119,11 +122,35 @@ export class Movers {
     return this.#asRoot;
   }
 
+  /**
+   * Returns the SELinux label with which a mover leaves these claims readable for the pods that use them.
+   * @throws MoverUnavailable if there may be such a label, and it cannot be read
+   */
+  async #labelFor(mounts: MoverSpec['mounts']): Promise<Found> {
+    const { context } = this.#run;
+    const { namespace = '' } = this.#set.metadata;
+    const { label, user } = await labelOfUsers(
+      context,
+      namespace,
+      mounts.map(({ claim }) => claim),
+    );
+    if (user === undefined) return label;
+    // The user's image may lack a shell. A mover without claims shows whether its node labels containers at all.
+    const probe = await this.start({ mounts: [], readOnly: true, node: user.spec.nodeName });
+    const onNode = await readLabel(context, { namespace, pod: probe.name, container: MOVER }).finally(() =>
+      probe.stop(true),
+    );
+    if (onNode === 'none') return onNode;
+    throw new MoverUnavailable(
+      `the SELinux level of pod ${user.metadata.name} cannot be read, so a mover could lock it out of its volumes. Set securityContext.seLinuxOptions.level in its pod template`,
+    );
+  }
+
   /** @throws MoverUnavailable */
   async start(wanted: Pick<MoverSpec, 'mounts' | 'readOnly' | 'node' | 'within' | 'placesMember'>): Promise<Mover> {
     const { context } = this.#run;
     const { client, clock } = context;
-    const pod = await this.#pod({ ...wanted, asRoot: await this.admit() });
+    const pod = await this.#pod({ ...wanted, asRoot: await this.admit() }, await this.#labelFor(wanted.mounts));
     const [namespace, name] = [this.#set.metadata.namespace ?? '', pod.metadata.name ?? ''];
     const pods = { ...PODS, namespace };
     const { pendingTimeoutMs: patienceMs = PENDING_MS } = this.#options;
