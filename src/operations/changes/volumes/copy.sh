@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Runs in a mover pod, and copies a volume in passes. Each pass copies what has changed since the previous pass.
 # Arguments: the action, the volume's directory, and the action's own arguments.
-# The variables $patch_pl, $link_pl and $clear_xattrs_pl hold the source code of the Perl helpers.
+# The variables $patch_pl, $link_pl, $clear_xattrs_pl and $properties_pl hold the source code of the Perl helpers.
 set -e
 tar --version 2>/dev/null | grep -q 'GNU tar' || { echo "the mover's image has no GNU tar" >&2; exit 1; }
 export LC_ALL=C
@@ -27,7 +27,7 @@ strictly() {
 scan() {
   touch "$work.now"
   mv "$work.now" "$work.before"
-  strictly "$1" entries -printf '%y %s %i/%C@/%T@ %p\0' >"$work.now"
+  strictly "$1" entries -printf '%y %s %i/%C@/%T@/%n %p\0' >"$work.now"
   sort -z -o "$work.now" "$work.now"
   # The next scan detects changes by ctime. Prevent the two cases in which a write leaves the ctime unchanged:
   # - The write falls in the same clock tick as the previous write. The sleep lets the file system's clock advance.
@@ -40,6 +40,10 @@ scan() {
   for list in before now; do fields 1,4- "$work.$list" | sort -z >"$work.$list.paths"; done
   comm -z -23 "$work.before.paths" "$work.now.paths" | fields 2- >"$work.removed"
   comm -z -13 "$work.before" "$work.now" >"$work.changed"
+  # tar links only names that are in the same archive. So send all names of a file if one of them is new, as it is after
+  # its directory was renamed.
+  grep -z '^[^d]' "$work.changed" | fields 3 | grep -zv '/1$' | tr '\0' '\n' | sed 's/.*/ & /' >"$work.linked"
+  grep -zFf "$work.linked" "$work.now" | sort -zu -o "$work.changed" - "$work.changed"
   # Send every directory, even if it is unchanged. Replacing a file on the target changes the modification time of its
   # directory, and tar has to set that time back.
   grep -z '^d' "$work.now" | cat - "$work.changed" | fields 4- | sort -zu >"$work.send"
@@ -86,6 +90,16 @@ digest() {
   sha256sum <"$work.digest"
 }
 
+# Prints a hash of the hard links and extended attributes. Without Perl, it covers only each file's number of links.
+properties() {
+  if has_perl; then
+    entries ! -name . -print0 | sort -z | perl -e "$properties_pl" >"$work.properties"
+  else
+    entries ! -type d -links +1 -printf '%p %n\0' | sort -z >"$work.properties"
+  fi
+  sha256sum <"$work.properties"
+}
+
 # A pipeline returns only the status of its last command. So in the pipelines below, the first command creates this file
 # to show that it succeeded.
 rm -f "$work.sent"
@@ -112,4 +126,5 @@ case $1 in
     { strictly "$3" pack && touch "$work.sent"; } | (cd "$4" && strictly exact unpack)
     [ -e "$work.sent" ] ;;
   digest) digest "$3" ;;
+  properties) properties ;;
 esac

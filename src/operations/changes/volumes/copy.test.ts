@@ -113,6 +113,25 @@ describe.each(['one pod', 'two pods', 'two connected pods'])('a copy in %s', (la
     expect(python("print(*[name for name in os.listxattr('new/a') if 'user' in name])")).toBe('user.kept\n');
   });
 
+  it('keeps a hard link whose directory is renamed', async () => {
+    const copy = copyWith();
+    sh('ln old/same old/a/twin');
+    await copyLive(context, copy);
+    sh('mv old/a old/c');
+    await finishCopy(context, copy, false);
+    expect(sh('find new -samefile new/same | sort')).toBe('new/c/twin\nnew/same\n');
+  });
+
+  it.runIf(layout === 'one pod').each([
+    ['a hard link', 'cp -p new/linked new/copy; mv new/copy new/linked'],
+    ['an extended attribute', `python3 -c "import os; os.setxattr('new/same', 'user.a', b'1')"`],
+  ])('fails if the copy differs in %s', async (_, change) => {
+    const copy = copyWith();
+    await finishCopy(context, copy, false);
+    sh(change);
+    await expect(finishCopy(context, copy, true)).rejects.toThrow('differs');
+  });
+
   it('copies what fsck has recovered', async () => {
     sh('mkdir old/lost+found; echo rows > old/lost+found/#12');
     await finishCopy(context, copyWith(), true);

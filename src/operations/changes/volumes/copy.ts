@@ -12,6 +12,7 @@ import CLEAR_XATTRS from './clear-xattrs.pl?raw' with { type: 'text' };
 import SCRIPT from './copy.sh?raw' with { type: 'text' };
 import LINK from './link.pl?raw' with { type: 'text' };
 import PATCH from './patch.pl?raw' with { type: 'text' };
+import PROPERTIES from './properties.pl?raw' with { type: 'text' };
 import { whyTooFull } from './room.ts';
 
 const MAX_LIVE_PASSES = 4;
@@ -46,6 +47,7 @@ const command = ({ path }: Side, action: string, ...rest: readonly string[]): re
     assign('patch_pl', compact(PATCH)),
     assign('link_pl', compact(LINK)),
     assign('clear_xattrs_pl', compact(CLEAR_XATTRS)),
+    assign('properties_pl', compact(PROPERTIES)),
     compact(SCRIPT),
   ].join('\n'),
   'sh',
@@ -143,6 +145,14 @@ export async function finishCopy(context: Context, copy: Copy, comparesContents:
   if (source !== target || !/^[\da-f]{64}/.test(source))
     throw new OperationError(
       `the copy of claim ${copy.claim} differs from its source. The new volume's file system may not keep owners, modes or times`,
+    );
+  // These are not part of the digest, because kept volumes have digests that earlier releases computed.
+  const [before, after] = await Promise.all(
+    [copy.from, copy.to].map((side) => side.mover.text(command(side, 'properties'))),
+  );
+  if (before !== after)
+    throw new OperationError(
+      `the copy of claim ${copy.claim} differs from its source. The new volume's file system may not keep hard links or extended attributes`,
     );
   return source;
 }
