@@ -141,7 +141,12 @@ function workload(name: string, image: string, { kind = 'StatefulSet', replicas 
     apiVersion: 'apps/v1',
     kind,
     metadata: { name, labels },
-    spec: { replicas, selector: { matchLabels: { name } }, template },
+    spec: {
+      replicas,
+      ...(kind === 'StatefulSet' && { serviceName: name }),
+      selector: { matchLabels: { name } },
+      template,
+    },
   };
 }
 
@@ -315,6 +320,17 @@ describe('rotate', () => {
     expect((await run({ password: NEW })).risks.join()).toMatch(/sts\/web.*not changed: foreign,/);
     const { uri, foreign } = (await cluster.client.get(here(SECRETS), 'db')).data;
     expect([decodeURIComponent(new URL(decode(uri)).password), decode(foreign)]).toEqual([NEW, stringData.foreign]);
+  });
+
+  it('leaves the URLs of other servers with the same login', async () => {
+    const url = (host: string, password = OLD) => `postgresql://postgres:${password}@${host}/x`;
+    const others = ['queue-0.queue:5432', 'db.elsewhere.svc', 'db.example.com', 'localhost'].map((host) => url(host));
+    await install();
+    const own = ['db-1.db:5432', `other,db.${namespace}.svc.cluster.local`];
+    const urls = (password: string) => [...own.map((host) => url(host, password)), ...others].join(' ');
+    await cluster.client.patch(here(SECRETS), 'db', 'merge', { stringData: { urls: urls(OLD) } });
+    expect((await run({ password: 'plain' })).risks.join()).toContain('not changed: urls');
+    expect(decode((await cluster.client.get(here(SECRETS), 'db')).data.urls)).toBe(urls('plain'));
   });
 
   it('keeps the old password valid if the Secret is reverted, and finishes later', async () => {

@@ -23,6 +23,7 @@ import { rereadIfUnhealthy } from './gate/patience.ts';
 import type { View } from './gate/view.ts';
 import { chooseAccount } from './passwords/accounts.ts';
 import { checkNoOtherDatabase, consumersOf, planClients } from './passwords/clients.ts';
+import { hostsOf } from './passwords/hosts.ts';
 import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
 import { preflight, refuseIf } from './passwords/preflight.ts';
 import {
@@ -86,6 +87,7 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
   const fresh = {
     ...{ ...account, profile: profile.name, sets: all.map((each) => each.name) },
     ...{ old: passwordIn(secret, account.secret), new: generate(run.context.random) },
+    hosts: await hostsOf(run, all, account.secret),
   };
   return { fresh: { ...fresh, urls: Object.keys(rewrittenUrls(secret, fresh)) }, secret };
 }
@@ -149,7 +151,8 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
     refuse(`${fresh.profile} cannot keep the old password valid beside the new one`);
   if (password !== undefined) refuseIf(whyBadPassword(password, engine));
 
-  const record = await readRecord(run, fresh.secret);
+  const saved = await readRecord(run, fresh.secret);
+  const record = saved && { ...saved, hosts: fresh.hosts };
   const isInPlace = record === null && (password === undefined ? earlier?.isRotated : password === fresh.old);
   const rotation: Rotation = record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new });
   const hasBegun = record !== null && (await resume(run, record, fresh, options));

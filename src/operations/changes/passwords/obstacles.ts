@@ -18,6 +18,7 @@ import { withoutComments } from '../../base/facts/settings.ts';
 import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import type { Rotation } from './record.ts';
+import { rewrittenUrls } from './urls.ts';
 
 const MAX_BYTES = 256;
 /** Matches the label and annotation keys of controllers that manage a Secret without setting an owner reference. */
@@ -113,11 +114,11 @@ export function risksOf(secret: KubeObject, rotation: Rotation, { overlap }: Eng
   const { name, annotations = {} } = secret.metadata;
   const release = annotations['meta.helm.sh/release-name'];
   const mark = marksOf(secret).find(isOwnerMark);
-  const copies = Object.entries(decoded(secret)).flatMap(([key, text]) =>
-    ![rotation.secret.key, ...rotation.urls].includes(key) &&
-    [rotation.old, encodeURIComponent(rotation.old)].some((old) => text.includes(old))
-      ? key
-      : [],
+  const copies = Object.entries({ ...decoded(secret), ...rewrittenUrls(secret, { ...rotation, new: '' }) }).flatMap(
+    ([key, text]) =>
+      key !== rotation.secret.key && [rotation.old, encodeURIComponent(rotation.old)].some((old) => text.includes(old))
+        ? key
+        : [],
   );
   return [
     overlap === 'none' &&

@@ -17,6 +17,8 @@ export interface Rotation extends Account {
   readonly sets: readonly string[];
   /** The other keys of the user's Secret whose values contain the password as part of a URL. */
   readonly urls: readonly string[];
+  /** The hosts by which a URL leads to the database. They are not stored, but found again by each run. */
+  readonly hosts: readonly string[];
   readonly old: string;
   readonly new: string;
   /** Set once the user's Secret has the new password: the time, and the UIDs of the members' pods at that time. */
@@ -39,10 +41,10 @@ export async function readRecord(run: Run, secret: SecretKey): Promise<Rotation 
   if (object === null) return null;
   const { state, ...passwords } = decoded(object);
   if (!state || !passwords.old || !passwords.new) refuse(`Secret ${name} is not the record of a rotation. Rename it`);
-  return { ...JSON.parse(state), ...passwords };
+  return { ...JSON.parse(state), ...passwords, hosts: [] };
 }
 
-const dataOf = ({ old, new: next, ...state }: Rotation) => ({
+const dataOf = ({ old, new: next, hosts: _, ...state }: Rotation) => ({
   old: encoded(old),
   new: encoded(next),
   state: encoded(JSON.stringify(state)),
