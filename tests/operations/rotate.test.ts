@@ -93,6 +93,7 @@ async function answer(client, name: string, command: string[], input: string[]):
   if (is('revoke')) account.accepted.length = 1;
   if (is('follow')) database.upstream = next;
   const lines = [
+    is('values') && given,
     is('outdated') && given !== next && command.at(-1),
     is('inspect') && [
       `login ${outcome(old)} ${outcome(next)}`,
@@ -393,6 +394,51 @@ it('restarts no member whose settings cannot be read', async () => {
       : call(),
   );
   await expect(run({}, rotate, unreadable)).rejects.toThrow(/nothing was changed.*keeps its settings/);
+});
+
+describe.each(['postgres', 'mysql', 'redis'])('a rotation of %s', (image) => {
+  async function expectOnly(password: string) {
+    expect([await stored(), await names(SECRETS)]).toEqual([password, ['db']]);
+    const pods = await members();
+    expect(pods.map((pod) => [servers.get(pod.metadata.uid).given, ...accountOn(pod).accepted])).toEqual(
+      Array(2).fill([password, password]),
+    );
+  }
+  /** As `helm upgrade` does with the password in its values. */
+  async function overwritten(...restarted: string[]) {
+    await install({ image });
+    await run({ password: NEW });
+    await members();
+    await setSecret(OLD);
+    for (const name of restarted) await cluster.client.delete(here(PODS), name);
+    await cluster.advance(60_000);
+    await members();
+  }
+
+  it('is reversed by the old password, wherever it was killed', async () => {
+    for (let count = 1; ; count += 3) {
+      await install({ image });
+      if (!(await run({ password: NEW }, killed(count, rotate)))) break;
+      await run({ password: OLD });
+      await expectOnly(OLD);
+    }
+  });
+
+  it.each([
+    ['the password in the Secret', OLD, ['db-1']],
+    ["the database's password", NEW, ['db-1']],
+    ['a third password', 'third', []],
+  ])('to %s repairs an overwritten Secret', async (_, password, restarted) => {
+    await overwritten(...restarted);
+    await run({ password });
+    await expectOnly(password);
+  });
+
+  it.runIf(image === 'postgres')('replaces a password that no one knows any more', async () => {
+    await overwritten('db-0', 'db-1');
+    await run();
+    await expectRotated();
+  });
 });
 
 describe('a resumed rotation with a disconnected Redis replica', () => {

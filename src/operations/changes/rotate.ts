@@ -5,8 +5,8 @@ import { accountsOf } from '../accounts/find.ts';
 import { ACCEPTS } from '../accounts/reports.ts';
 import { isSameKey, keyText, readSources } from '../accounts/sources.ts';
 import { deniedAmong, permissions } from '../backup/permissions.ts';
-import type { OperationContext } from '../base/context.ts';
-import { listed } from '../base/text.ts';
+import { type OperationContext, OperationError } from '../base/context.ts';
+import { listed, namesOf } from '../base/text.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
@@ -25,26 +25,41 @@ import { chooseAccount } from './passwords/accounts.ts';
 import { checkNoOtherDatabase, consumersOf, planClients } from './passwords/clients.ts';
 import { hostsOf } from './passwords/hosts.ts';
 import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
-import { preflight, refuseIf } from './passwords/preflight.ts';
+import { planRepair, type Repair } from './passwords/overwritten.ts';
+import { checkManifests, checkMembers, checkRepairable, refuseIf } from './passwords/preflight.ts';
 import {
   createRecord,
+  deleteRecord,
   passwordIn,
   type Rotation,
   readRecord,
   readSecret,
   recordName,
   secretsOf,
+  updateRecord,
 } from './passwords/record.ts';
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
+import { crashingIn, revive } from './passwords/revive.ts';
 import { inSet, inspect, viewsOf } from './passwords/servers.ts';
-import { addPassword, publish, replacePassword, revokeOld, untilDelivered, verify } from './passwords/steps.ts';
+import {
+  addPassword,
+  publish,
+  replacePassword,
+  revokeOld,
+  untilDelivered,
+  verify,
+  writeSecret,
+} from './passwords/steps.ts';
 import { rewrittenUrls } from './passwords/urls.ts';
 import { runChange } from './run.ts';
 
 export interface RotateOptions extends ChangeOptions {
   /** The account. Default: the administrator. */
   readonly user?: string | undefined;
-  /** The new password. Default: the password of an unfinished rotation, or else a generated password. */
+  /**
+   * The new password. Default: the password of an unfinished rotation, or else a generated password. The old password
+   * of an unfinished rotation reverses it.
+   */
   readonly password?: string | undefined;
   /**
    * If true, the rotation pauses at the point where both passwords are valid. A run without this option finishes the
@@ -63,6 +78,9 @@ const generate = (random: Random): string => `${nameSuffix(random, 28)}_Pw1`;
 
 const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
   commandLine(`rotate sts/${sets[0]}`, options, { user });
+
+const waysOut = (run: Run, rotation: Rotation): string =>
+  `To finish it: ${finishing(run, rotation)}. To reverse it, add --password-file with the value of the key old in Secret ${recordName(rotation.secret)}`;
 
 /**
  * Finds the account to rotate. Returns its Secret, and `fresh`: an unsaved Rotation with a newly generated password.
@@ -104,14 +122,14 @@ async function resume(
   { name, password = record.new }: RotateOptions,
 ): Promise<boolean> {
   const stored = `Secret ${recordName(record.secret)}`;
-  const unfinished = `an earlier rotation is unfinished. To finish it: ${finishing(run, record)}`;
+  const unfinished = `an earlier rotation is unfinished. ${waysOut(run, record)}`;
   if (record.sets[0] !== name || record.user !== fresh.user || !isSameKey(record.secret, fresh.secret))
     refuse(unfinished);
   if (![record.old, record.new].includes(fresh.old))
     refuse(`${keyText(record.secret)} was changed during a rotation. Set it to one of the passwords in ${stored}`);
   const servers = fresh.old === record.old ? await inspect(run, record).catch(() => null) : null;
-  const hasBegun = !servers?.every(({ accepts }) => accepts === 'old');
-  if (password !== record.new)
+  const hasBegun = record.isRecovery === true || !servers?.every(({ accepts }) => accepts === 'old');
+  if (password !== record.new && password !== record.old)
     refuse(
       hasBegun
         ? unfinished
@@ -133,11 +151,38 @@ const withAdvice = (step: Step, rotation: Rotation): Step => ({
   run: (run) =>
     step.run(run).catch((error: unknown) => {
       run.context.warn(
-        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. If no member has taken the new one, deleting that Secret cancels it. To finish it: ${finishing(run, rotation)}`,
+        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. If no member has taken the new one, deleting that Secret cancels it. ${waysOut(run, rotation)}`,
       );
       throw error;
     }),
 });
+
+const stepOf = (
+  rotation: Rotation,
+  name: string,
+  description: string,
+  action: (run: Run, rotation: Rotation) => Promise<unknown>,
+): Work => ({
+  steps: [{ name, description, run: async (run) => void (await action(run, rotation)) }],
+});
+
+/** Checks that a rotation can begin. If the members reject the password in the Secret, returns a repair instead. */
+async function checkOrRepair(
+  run: Run,
+  rotation: Rotation,
+  fresh: Rotation,
+  views: readonly View[],
+  { password }: RotateOptions,
+): Promise<Repair | undefined> {
+  try {
+    return void (await checkMembers(run, rotation, views));
+  } catch (error) {
+    const repair = error instanceof OperationError ? await planRepair(run, fresh, password) : undefined;
+    if (repair === undefined) throw error;
+    await checkRepairable(run, repair.rotation);
+    return repair;
+  }
+}
 
 async function plan(run: Run, view: View, options: RotateOptions, earlier: ChangeState | undefined): Promise<Work> {
   const { namespace, password, keepOld, restartClients = false } = options;
@@ -154,25 +199,31 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const saved = await readRecord(run, fresh.secret);
   const record = saved && { ...saved, hosts: fresh.hosts };
   const isInPlace = record === null && (password === undefined ? earlier?.isRotated : password === fresh.old);
-  const rotation: Rotation = record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new });
   const hasBegun = record !== null && (await resume(run, record, fresh, options));
-  if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(rotation) };
-  const read = hasBegun || rotation.sets.length > 1 ? await viewsOf(run, rotation.sets, { query: true }) : [view];
+  const stored = `Secret ${recordName(fresh.secret)}`;
+  const reverses = record !== null && password === record.old;
+  if (reverses && !hasBegun)
+    return stepOf(record, 'cancel', `delete ${stored}, whose new password no member has`, deleteRecord);
+  const asked: Rotation = reverses
+    ? { ...record, old: record.new, new: record.old, published: undefined, isRecovery: true }
+    : (record ?? (isInPlace ? fresh : { ...fresh, new: password ?? fresh.new }));
+  if (hasBegun) run.journal.state = { ...run.journal.state, login: gateLogin(record) };
+  const read = hasBegun || asked.sets.length > 1 ? await viewsOf(run, asked.sets, { query: true }) : [view];
   const views: View[] = [];
   for (const each of read)
     views.push(hasBegun ? each : await inSet(run, each.snapshot.facts.name, () => rereadIfUnhealthy(run, each)));
-  if (!hasBegun) await preflight(run, rotation, secret, views);
-  if (isInPlace) return NO_WORK;
+  if (!hasBegun) await checkManifests(run, asked, secret, views);
+  const repair = record === null ? await checkOrRepair(run, asked, fresh, views, options) : undefined;
+  if (record !== null && !hasBegun) await checkMembers(run, asked, views);
+  if (isInPlace && repair === undefined) return NO_WORK;
+  const rotation = repair?.rotation ?? asked;
   const consumers = await consumersOf(run, rotation);
   if (!hasBegun) await checkNoOtherDatabase(run, rotation, consumers, view.snapshot.profiles ?? []);
 
   const published = fresh.old === rotation.new ? rotation.published : undefined;
   if (keepOld && published) await checkBothWork(run, rotation);
   const validity = engine.overlap === 'until-restart' ? 'valid on each member until it restarts' : 'valid';
-  const stored = `Secret ${recordName(rotation.secret)}`;
-  const step = (name: string, description: string, action: (run: Run, rotation: Rotation) => Promise<void>): Work => ({
-    steps: [{ name, description, run: (within) => action(within, rotation) }],
-  });
+  const step = stepOf.bind(null, rotation);
   const key = keyText(rotation.secret);
   const change =
     engine.overlap === 'none'
@@ -190,7 +241,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
           step('update-secret', `write the new password to ${key}`, publish),
         );
   const finish = inSequence(
-    await planRestarts(run, { ...rotation, published }, views, hasBegun),
+    await planRestarts(run, { ...rotation, published }, views, hasBegun || repair !== undefined),
     step(
       'await-members',
       'wait until every member is healthy and has the new password in its container',
@@ -203,14 +254,34 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
       verify,
     ),
   );
+  const crashing = rotation.isRecovery && !published ? namesOf(crashingIn(views)) : [];
   const work = inSequence(
+    crashing.length > 0
+      ? step('revive', `write the new password to ${key}, so that ${listed(crashing)} can start`, revive)
+      : NO_WORK,
     published ? NO_WORK : change,
     planClients(run, rotation, consumers, restartClients),
     keepOld
       ? { steps: [], risks: [`the old password stays ${validity}. To finish: ${finishing(run, rotation)}`] }
       : finish,
   );
-  return inSequence(record ? NO_WORK : step('save-passwords', `save both passwords in ${stored}`, createRecord), {
+  const begin = inSequence(
+    repair?.interim === undefined
+      ? NO_WORK
+      : stepOf(
+          { ...fresh, new: repair.interim },
+          'repair-secret',
+          `put the database's password back in ${key}`,
+          writeSecret,
+        ),
+    record ? NO_WORK : step('save-passwords', `save both passwords in ${stored}`, createRecord),
+    reverses ? step('reverse', `exchange the old and the new password in ${stored}`, updateRecord) : NO_WORK,
+    {
+      steps: [],
+      risks: repair ? [`the database rejects the password in ${key}, which may have been overwritten`] : [],
+    },
+  );
+  return inSequence(begin, {
     ...work,
     steps: work.steps.map((each) => withAdvice(each, rotation)),
     risks: [...work.risks, ...risksOf(secret, rotation, engine)],
@@ -227,6 +298,8 @@ export function rotate(options: RotateOptions, context: OperationContext): Promi
       'keep-old': keepOld,
       'restart-clients': restartClients,
     }),
+    // A given password may reverse a rotation that left a member down.
+    isRepair: options.password !== undefined,
     plan: (run, view, earlier) => plan(run, view, options, earlier),
   });
 }

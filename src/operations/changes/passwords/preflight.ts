@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { ENGINES } from '../../accounts/engines.ts';
+import { acceptsNew } from '../../accounts/reports.ts';
 import { isSameKey, keyText, readSources } from '../../accounts/sources.ts';
 import { findJournal } from '../../backup/journal.ts';
 import { isPartlyReadOnly, whyNotWritable } from '../../members/health.ts';
@@ -31,12 +32,14 @@ async function checkPolicyLogin({ context, options }: Run, rotation: Rotation, {
     );
 }
 
+const failed = ({ message }: Error): never => refuse(message);
+
 /**
- * Checks for obstacles before a password rotation starts. Otherwise the rotation could fail halfway, when the database
- * already has the new password.
+ * Checks the manifests for obstacles before a password rotation starts. Otherwise the rotation could fail halfway, when
+ * the database already has the new password.
  * @throws OperationError
  */
-export async function preflight(
+export async function checkManifests(
   run: Run,
   rotation: Rotation,
   secret: KubeObject,
@@ -61,12 +64,26 @@ export async function preflight(
       if (await findJournal(run.context, { operation, namespace, workload }))
         refuse(`a ${operation} of sts/${workload} has not finished`);
   }
+  await patchSecret(run, rotation, secret, true).catch(failed);
+}
+
+/** Like `checkManifests`, for the running members. @throws OperationError */
+export async function checkMembers(run: Run, rotation: Rotation, views: readonly View[]): Promise<void> {
   const [unwritable] = views
     .flatMap(({ snapshot }) => snapshot.data?.members ?? [])
     .flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   const unhealthy = whyNotHealthy(views) ?? unwritable?.message;
   if (unhealthy !== undefined) refuse(`the database is not healthy: ${unhealthy}`);
-  const failed = ({ message }: Error): never => refuse(message);
-  refuseIf(whyServersObject(await inspect(run, rotation).catch(failed), rotation, engine));
-  await patchSecret(run, rotation, secret, true).catch(failed);
+  refuseIf(whyServersObject(await inspect(run, rotation).catch(failed), rotation, ENGINES.get(rotation.profile)!));
+}
+
+/** Checks the members whose password a repair changes. They need not be healthy. @throws OperationError */
+export async function checkRepairable(run: Run, rotation: Rotation): Promise<void> {
+  const servers = await inspect(run, rotation).catch(failed);
+  const changed = servers.map((each) => ({
+    ...each,
+    accepts: 'old' as const,
+    obstacles: acceptsNew(each) ? [] : each.obstacles,
+  }));
+  if (!servers.every(acceptsNew)) refuseIf(whyServersObject(changed, rotation, ENGINES.get(rotation.profile)!));
 }

@@ -21,6 +21,11 @@ export interface Rotation extends Account {
   readonly hosts: readonly string[];
   readonly old: string;
   readonly new: string;
+  /**
+   * True if the rotation reverses an unfinished one, or repairs an overwritten Secret. Members may then be unhealthy,
+   * and may already accept the new password.
+   */
+  readonly isRecovery?: boolean | undefined;
   /** Set once the user's Secret has the new password: the time, and the UIDs of the members' pods at that time. */
   readonly published?: { readonly at: string; readonly pods: readonly string[] } | undefined;
 }
@@ -59,6 +64,9 @@ export async function createRecord(run: Run, rotation: Rotation): Promise<void> 
     data: dataOf(rotation),
   });
 }
+
+export const deleteRecord = (run: Run, { secret }: Rotation): Promise<unknown> =>
+  run.context.client.delete(secretsOf(run), recordName(secret));
 
 export const updateRecord = (run: Run, rotation: Rotation): Promise<unknown> =>
   run.context.client.patch(secretsOf(run), recordName(rotation.secret), 'merge', { data: dataOf(rotation) });

@@ -9,6 +9,7 @@ import { containerFor } from '../../members/index.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
 import { type ChangeState, inSequence, NO_WORK, type Run, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
+import { podNamed } from '../gate/hold.ts';
 import { downtimeOf, restartOrder } from '../gate/judge.ts';
 import { restart } from '../gate/restart.ts';
 import { hasPolicy, type View } from '../gate/view.ts';
@@ -27,10 +28,11 @@ const LOCKED_OUT = ['ReadyButStateUnknown', 'RunningButStateUnknown', 'MemberSta
  * Returns a login with the new password for the safety checks, or undefined if their usual login still works.
  *
  * The checks usually read the administrator's password from the container's environment. That holds the old password
- * until the pod restarts, but some databases reject the old password as soon as it is changed.
+ * until the pod restarts, but some databases reject the old password as soon as it is changed. In a recovery, the
+ * environment may hold a password that was never valid.
  */
-export const gateLogin = ({ isAdmin, profile, user, secret }: Rotation): ChangeState['login'] =>
-  isAdmin && ENGINES.get(profile)?.overlap === 'none'
+export const gateLogin = ({ isAdmin, isRecovery, profile, user, secret }: Rotation): ChangeState['login'] =>
+  isAdmin && (isRecovery || ENGINES.get(profile)?.overlap === 'none')
     ? { username: user, secret: { name: recordName(secret), passwordKey: 'new' } }
     : undefined;
 
@@ -49,12 +51,14 @@ async function planSet(run: Run, rotation: Rotation, view: View, hasBegun: boole
   const login = gateLogin(rotation);
   const overrides = login !== undefined && hasPolicy(view);
   const steps = stale.map(
-    ({ name }): Step => ({
+    ({ name, pod }): Step => ({
       name: 'restart',
       description: `restart ${name}`,
       async run(within) {
         await expectInSecret(within, rotation, rotation.new);
         await within.journal.save({ login });
+        // `revive` may already have replaced the pod.
+        if (rotation.isRecovery && pod && (await podNamed(within, name))?.metadata.uid !== pod.metadata.uid) return;
         await inSet(within, setName, () => restart(within, name, { answers: overrides ? LOCKED_OUT : [] }));
       },
     }),

@@ -21,6 +21,12 @@ for holder; do
   [ "$held" = "$new" ] || echo "$holder"
 done`;
 
+/** This script prints the value of each variable or file, one per line. */
+const VALUES = `shift 4
+for holder; do
+  case $holder in /*) printf '%s\\n' "$(cat "$holder")" ;; *) printenv "$holder" || : ;; esac
+done`;
+
 /** A member is down, or a script has failed in it. */
 export class ServerError extends OperationError {}
 
@@ -28,6 +34,8 @@ export interface Server extends Peer {
   call(verb: 'inspect' | 'add' | 'follow' | 'revoke'): Promise<string>;
   /** Lists the container's variables and files that lack the new password, one per line. */
   outdatedAmong(holders: readonly string[]): Promise<string>;
+  /** Reads the container's variables and files. */
+  valuesOf(holders: readonly string[]): Promise<readonly string[]>;
 }
 
 /** Runs `work` with the journal's `focus` set, so that `look` reads the StatefulSet of that name. */
@@ -70,6 +78,7 @@ async function serversIn({ context }: Run, rotation: Rotation, { snapshot, pods 
       ...peer,
       call: (verb) => exec(engine.scripts, verb),
       outdatedAmong: (holders) => exec([OUTDATED], 'outdated', ...holders),
+      valuesOf: async (holders) => (await exec([VALUES], 'values', ...holders)).split('\n').filter(Boolean),
     };
   });
 }
@@ -84,17 +93,22 @@ export async function serversOf(run: Run, rotation: Rotation): Promise<readonly 
   return servers;
 }
 
-/** Whether a leader has the new password in place of the old one, whatever the state of the other members. */
-export async function leaderHasChanged(run: Run, rotation: Rotation): Promise<boolean> {
+export type Inspected = Server & Report;
+
+/** Tries both passwords on the members that answer, whatever the state of the others. */
+export async function answeringServers(run: Run, rotation: Rotation): Promise<readonly Inspected[]> {
+  const found: Inspected[] = [];
   for (const view of await viewsOf(run, rotation.sets))
     for (const server of await serversIn(run, rotation, view)) {
       const report = await server.call('inspect').then(parseReport, () => null);
-      if (report?.isWritable && report.accepts === 'new') return true;
+      if (report !== null) found.push({ ...server, ...report });
     }
-  return false;
+  return found;
 }
 
-export type Inspected = Server & Report;
+/** Whether a leader has the new password in place of the old one. */
+export const leaderHasChanged = async (run: Run, rotation: Rotation): Promise<boolean> =>
+  (await answeringServers(run, rotation)).some(({ isWritable, accepts }) => isWritable && accepts === 'new');
 
 /** Tries both passwords on every member that stores accounts. @throws ServerError */
 export async function inspect(run: Run, rotation: Rotation): Promise<readonly Inspected[]> {

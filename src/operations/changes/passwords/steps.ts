@@ -9,7 +9,7 @@ import type { Run } from '../change.ts';
 import { whyNotBack } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
-import { encoded, passwordIn, type Rotation, readSecret, recordName, secretsOf, updateRecord } from './record.ts';
+import { deleteRecord, encoded, passwordIn, type Rotation, readSecret, secretsOf, updateRecord } from './record.ts';
 import { type Inspected, inspect, leaderHasChanged, ServerError, serversOf, viewsOf } from './servers.ts';
 import { rewrittenUrls } from './urls.ts';
 
@@ -38,15 +38,13 @@ export const whyNotHealthy = (views: readonly View[]): string | undefined =>
     ?.message;
 
 async function addOnLeaders(run: Run, rotation: Rotation): Promise<void> {
-  const servers = await untilAll(
-    run,
-    rotation,
-    'accepts a login',
-    (each) => each.accepts === 'old' || acceptsNew(each),
-  );
+  // A repair may replace a password that is no longer known.
+  const mayReset = rotation.isRecovery === true && ENGINES.get(rotation.profile)?.overlap === 'none';
+  const lacksNew = ({ accepts }: Inspected): boolean => accepts === 'old' || (mayReset && accepts === 'neither');
+  const servers = await untilAll(run, rotation, 'accepts a login', (each) => lacksNew(each) || acceptsNew(each));
   // Skip servers that already have the new password. MySQL keeps only two passwords, so adding the new password twice
   // would drop the old password.
-  for (const { name, call } of servers.filter(({ isWritable, accepts }) => isWritable && accepts === 'old')) {
+  for (const { name, call } of servers.filter((each) => each.isWritable && lacksNew(each))) {
     await call('add');
     const report = parseReport(await call('inspect'));
     if (report === null || !acceptsNew(report)) throw new ServerError(`${name} does not accept the new password`);
@@ -78,14 +76,17 @@ export function patchSecret(run: Run, rotation: Rotation, object: KubeObject, dr
   return run.context.client.patch(secretsOf(run), name, 'merge', patch, undefined, { dryRun });
 }
 
+export const writeSecret = (run: Run, rotation: Rotation): Promise<void> =>
+  waitUntil(run, 'the Secret is updated', async () => {
+    await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));
+    return null;
+  });
+
 export async function publish(run: Run, rotation: Rotation): Promise<void> {
   // An earlier run may have listed the pods with the old password in `published`. Discard that list: if someone has
   // reverted the Secret since, newer pods have the old password too.
   if (rotation.published !== undefined) await updateRecord(run, { ...rotation, published: undefined });
-  await waitUntil(run, 'the Secret is updated', async () => {
-    await patchSecret(run, rotation, await expectInSecret(run, rotation, rotation.old, rotation.new));
-    return null;
-  });
+  await writeSecret(run, rotation);
   // If the database does not persist passwords, a server that restarted just before the Secret was updated has
   // forgotten the new password. Add it again.
   if (ENGINES.get(rotation.profile)?.overlap === 'until-restart') await addPassword(run, rotation);
@@ -131,12 +132,16 @@ export async function untilDelivered(run: Run, rotation: Rotation): Promise<void
 export async function revokeOld(run: Run, rotation: Rotation): Promise<void> {
   const servers = await untilAll(run, rotation, 'accepts the new password', acceptsNew);
   await expectInSecret(run, rotation, rotation.new);
-  for (const server of servers) if (server.isWritable && server.accepts === 'both') await server.call('revoke');
+  for (const { call } of servers.filter(({ isWritable, accepts }) => isWritable && accepts === 'both')) {
+    // MySQL revokes whichever password was set first. After a reversal, that is the one that must stay.
+    if (rotation.isRecovery) await call('add');
+    await call('revoke');
+  }
 }
 
 export async function verify(run: Run, rotation: Rotation): Promise<void> {
   await untilAll(run, rotation, ACCEPTS.new, ({ accepts }) => accepts === 'new');
   await expectInSecret(run, rotation, rotation.new);
   await run.journal.save({ isRotated: true });
-  await run.context.client.delete(secretsOf(run), recordName(rotation.secret));
+  await deleteRecord(run, rotation);
 }
