@@ -1,7 +1,7 @@
 // Each backup has an owner: the BackupSchedule that took it, or the command line. Only its owner's retention deletes it.
 import type { Backup } from '../format.ts';
 
-export const COMMAND_LINE = 'command-line';
+const COMMAND_LINE = 'command-line';
 export const scheduleOwner = (name: string): string => `schedule/${name}`;
 
 export type Ownership = Pick<Backup['spec'], 'owner' | 'keepsLog'>;
