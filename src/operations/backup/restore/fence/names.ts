@@ -25,7 +25,9 @@ function namesOf({ namespace, saved, live }: Source): readonly string[] {
   const hosts = [
     ...hostsIn(saved),
     ...(live?.services ?? []).map(({ metadata }) => metadata.name),
-    ...(live?.pods ?? []).flatMap(({ spec }) => (spec.hostname && spec.subdomain ? `${spec.hostname}.${spec.subdomain}` : [])),
+    ...(live?.pods ?? []).flatMap(({ spec }) =>
+      spec.hostname && spec.subdomain ? `${spec.hostname}.${spec.subdomain}` : [],
+    ),
   ];
   return hosts.map((host) => `${host}.${namespace}${DOMAINS.at(-1)}`);
 }

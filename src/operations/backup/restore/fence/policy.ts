@@ -82,7 +82,9 @@ export async function withSourceBlocked(
   const leavesNamespace = ({ to = [] }: Rule): boolean => to.some((peer) => peer.namespaceSelector ?? peer.ipBlock);
   const doubtful = [...existing, ...saved.filter(({ spec }) => spec.egress?.some(leavesNamespace))];
   if (doubtful.length > 0)
-    context.warn(`the copy can reach its source by IP address if NetworkPolicy ${listed(namesOf(doubtful))} allows that`);
+    context.warn(
+      `the copy can reach its source by IP address if NetworkPolicy ${listed(namesOf(doubtful))} allows that`,
+    );
   return objects.map((each) =>
     saved.includes(each)
       ? { ...each, spec: { ...each.spec, egress: each.spec.egress?.flatMap((rule: Rule) => narrowed(rule, source)) } }

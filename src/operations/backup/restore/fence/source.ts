@@ -25,7 +25,11 @@ export const labelsOf = (saved: readonly KubeObject[]): readonly (readonly [key:
     return labels.filter(([key]) => requirements.some((each) => each.key === key));
   });
 
-export async function readSource({ client }: Context, namespace: string, saved: readonly KubeObject[]): Promise<Source> {
+export async function readSource(
+  { client }: Context,
+  namespace: string,
+  saved: readonly KubeObject[],
+): Promise<Source> {
   const lists = [PODS, SERVICES].map((resource) => client.list<KubeObject>({ ...resource, namespace }));
   const [pods, services] = (await Promise.all(lists).catch(unlessForbidden)) ?? [];
   if (pods === undefined || services === undefined) return { namespace, saved };
