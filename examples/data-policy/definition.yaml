@@ -331,6 +331,9 @@ spec:
                         description: When this was recorded.
                         type: string
                         format: date-time
+                      replicated:
+                        description: Whether a follower has been seen. Several leaders are then a split brain.
+                        type: boolean
                       survivors:
                         description: Members that may still have data whose loss was accepted.
                         type: array

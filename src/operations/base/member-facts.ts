@@ -126,6 +126,8 @@ export interface KnownData {
    * GTIDs for new writes. Replication can then resume even though the data differs.
    */
   readonly survivors?: readonly string[];
+  /** A follower has been seen, so several leaders are a split brain. */
+  readonly replicated?: true;
   /**
    * Set while the current leader lacks the data that this record describes.
    * - `leader` combines the leader's name, term and identity.
@@ -180,6 +182,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly notices?: readonly { readonly severity: 'warning' | 'risk'; readonly why: Reason }[];
   /** The objects that make the member keep old log files, such as PostgreSQL's replication slots. */
   readonly retained?: readonly { readonly name: string; readonly bytes: number; readonly active: boolean }[];
+  /** The server shows no sign that it has ever had a leader or a follower. */
+  readonly standalone?: true;
   /** The part of the data that the member leads or follows, if the database has several leaders. */
   readonly shard?: string;
   /**
@@ -232,6 +236,8 @@ export interface SetDataFacts {
    * roles and log positions.
    */
   readonly verdicts?: boolean;
+  /** The members do not replicate each other. Each leads a shard that is named after it. */
+  readonly independent?: true;
   /** The other StatefulSets of the same database, whose members are included. */
   readonly partners?: readonly string[];
   readonly members: readonly MemberFacts[];

@@ -134,6 +134,7 @@ const status = observedStatus('What the policy is doing.', {
       position: number('The highest position seen.'),
       items: number('For Redis, the number of keys without an expiry.'),
       observedAt: time('When this was recorded.'),
+      replicated: flag('Whether a follower has been seen. Several leaders are then a split brain.'),
       survivors: strings('Members that may still have data whose loss was accepted.'),
       lost: freeForm('Set while the leader does not have this data: reason, params and message.'),
     },

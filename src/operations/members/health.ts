@@ -73,7 +73,7 @@ function whyBehind(report: MemberFacts, data: SetDataFacts, maxLag: number): Rea
  * up. The lag check is skipped if the database judges its members' health itself (`verdicts`).
  */
 export const whyNotHealthy = (report: MemberFacts, data: SetDataFacts, maxLag: number): Reason | null =>
-  whyBroken(report, data) ?? (data.verdicts === true ? null : whyBehind(report, data, maxLag));
+  whyBroken(report, data) ?? (data.verdicts === true || data.independent ? null : whyBehind(report, data, maxLag));
 
 /**
  * Detects split brain: several leaders in the same shard. Some profiles with `verdicts` use "leader" only as a label

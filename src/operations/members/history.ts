@@ -8,6 +8,7 @@ import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { shortened } from '../base/text.ts';
+import { withKnownTopology } from './independent.ts';
 import { leaderOf, referenceOf, whyDiverged } from './lineage.ts';
 import { trouble } from './reasons.ts';
 import { responds } from './verdicts.ts';
@@ -90,6 +91,7 @@ function recordAfter(
     // `survivors` names the members that may still have data that the leader lost (see `withLossAccepted`). Keep the
     // whole list, because a member that is down or scaled away may come back on the same claim.
     ...(known?.survivors && { survivors: known.survivors }),
+    ...((known?.replicated || members.some(({ role }) => role === 'follower')) && { replicated: true }),
     ...{ member, identity: id, observedAt: rfc3339(at) },
     setUid: sets.filter((set) => ordinalIn(set, member) >= 0).map(lastingUid)[0] ?? '',
     ...(shard !== undefined && { shard }),
@@ -105,11 +107,12 @@ function recordAfter(
  * leader's answer, and the leader would seem to have lost writes.
  */
 export function withHistory(
-  data: SetDataFacts,
+  reported: SetDataFacts,
   stored: readonly KnownData[],
   sets: readonly StatefulSet[],
 ): SetDataFacts {
   const kept = stored.filter(({ setUid }) => sets.some((set) => lastingUid(set) === setUid));
+  const data = withKnownTopology(reported, kept);
   // Forget a shard only if every member responded, because a shard whose members do not respond may still exist.
   const isComplete = data.members.every(responds) && (data.absent ?? []).length === 0;
   const shards = new Set(

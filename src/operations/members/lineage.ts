@@ -15,8 +15,12 @@ export const factUnknown = ({ name: member }: MemberFacts, fact: SafetyFact, { w
  * The leaders of a shard. In a quorum-based database, a leader of an older term is left out, because it has been
  * deposed and cannot commit.
  */
-export function leadersIn({ members, votes, verdicts }: SetDataFacts, shard?: string): readonly MemberFacts[] {
-  const leaders = members.filter((each) => each.role === 'leader' && (verdicts !== true || each.shard === shard));
+export function leadersIn(
+  { members, votes, verdicts, independent }: SetDataFacts,
+  shard?: string,
+): readonly MemberFacts[] {
+  const isSharded = verdicts === true || independent === true;
+  const leaders = members.filter((each) => each.role === 'leader' && (!isSharded || each.shard === shard));
   const term = newestTerm(leaders);
   const identities = new Set(leaders.map(({ identity }) => identity?.known && identity.value.id));
   return votes && identities.size === 1 ? leaders.filter((each) => (each.term ?? term) === term) : leaders;
@@ -82,7 +86,7 @@ const NO_LAGS: Lags = { received: null, applied: null };
  */
 export function lagsOf(member: MemberFacts, data: SetDataFacts): Lags {
   const { members, verdicts } = data;
-  if (whyIncomparable(member, data) !== null) return NO_LAGS;
+  if (data.independent || whyIncomparable(member, data) !== null) return NO_LAGS;
   if (verdicts === true) return { received: member.lag ?? null, applied: member.lag ?? null };
   const term = newestTerm(members);
   const newest = members.filter((each) => (each.term ?? term) === term);

@@ -184,7 +184,7 @@ function neededVoters(data: SetDataFacts, maxLag: number): readonly Needed[] {
 function onlyCopies(data: SetDataFacts, maxLag: number): readonly Needed[] {
   const { members, unit } = data;
   const leaders = members.filter(({ role }) => role === 'leader');
-  if (members.length < 2) return [];
+  if (members.length < 2 || data.independent) return [];
   if (leaders.length > 1) return leaders.map(({ name }) => ({ name, why: needed.DivergedWrites({}) }));
   // If there is no leader, the longest log is the reference.
   const term = newestTerm(members);

@@ -7,6 +7,7 @@ import type { DataProfile, Request } from '../databases/profile.ts';
 import { driverOf } from './declared.ts';
 import { withDiskChecked } from './disk.ts';
 import { declares, factsOf, notCheckedBy } from './facts.ts';
+import { withIndependence } from './independent.ts';
 import { noticingRefusals } from './listening.ts';
 import { filled, sendAction } from './request.ts';
 import { absentFrom, type DatabaseAccess, openSession, type RunningSet } from './session.ts';
@@ -131,7 +132,7 @@ export async function queryDatabase(
   const [absent, notChecked] = [related.flatMap(absentFrom), notCheckedBy(profile, members)];
   const unit = Object.values(reports).find((report) => report.unit !== undefined)?.unit ?? profile.unit;
   const { name: set = '', namespace = '' } = sets[0].set.metadata;
-  return {
+  const data: SetDataFacts = {
     ...{ set, namespace, profile: profile.name, unit, votes: profile.votes },
     ...(profile.verdicts === true && { verdicts: true }),
     ...(related.length > 1 && { partners: related.slice(1).map((each) => each.set.metadata.name ?? '') }),
@@ -139,6 +140,10 @@ export async function queryDatabase(
     ...(absent.length > 0 && { absent }),
     ...(notChecked.length > 0 && { notChecked }),
   };
+  return withIndependence(
+    data,
+    related.flatMap(({ pods }) => pods),
+  );
 }
 
 /** Like `queryDatabase`, for one StatefulSet and its running pods. */

@@ -253,3 +253,10 @@ it.each([
   const { data } = snapshotOf({ reports: { ...others, 2: { ...link, identity: { id: 'b', of } } } });
   expect(whyDiverged(data.members[2], data).message.includes('once it has synced')).toBe(expected);
 });
+
+it('lets independent members restart and leave, but not lose their data', () => {
+  const alone = (id: string) => ({ role: 'leader', standalone: true, identity: { id } }) as const;
+  const scene = { reports: { 0: alone('a'), 1: alone('b'), 2: alone('c') } };
+  const outcomes = (['evict', 'update', 'remove', 'destroy'] as const).map((action) => outcomeOf(scene, action));
+  expect(outcomes).toEqual(['yes', 'yes', 'yes', 'NotReplicated']);
+});

@@ -146,6 +146,7 @@ export function withOverrideWarning(member: string, why: Reason, snapshot: Objec
  */
 function whyUnproven(report: MemberFacts, data: SetDataFacts, snapshot: PolicySnapshot): Reason | null {
   if (isEmpty(report)) return null;
+  if (data.independent) return gate.NotReplicated({});
   if (data.history?.some(({ survivors }) => survivors?.includes(report.name))) return gate.MayHoldLostData({});
   const remaining = allMembers(snapshot).flatMap(({ name }) => reportOf(name, snapshot) ?? []);
   const [unwritable] = remaining.flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);

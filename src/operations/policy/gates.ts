@@ -75,7 +75,7 @@ function possibleLeaderGate({ name, pod }: Member, snapshot: PolicySnapshot): Re
  */
 export function singleLeaderGate(snapshot: PolicySnapshot): Reason | null {
   const leaders = leadersOf(snapshot);
-  if (snapshot.data?.votes === true || leaders.length === 1) return null;
+  if (snapshot.data?.votes === true || snapshot.data?.independent || leaders.length === 1) return null;
   return leaders.length === 0 ? trouble.NoLeader({}) : trouble.MultipleLeaders({ leaders });
 }
 
@@ -132,7 +132,7 @@ function leaderGate(next: Member, snapshot: PolicySnapshot): GateResult {
     .filter((member) => member !== next);
   if (spec.pauseBeforeLeader) return gate.PausedBeforeLeader({});
   const loss = next.pod === null ? null : lossOnRestart(next.pod, snapshot);
-  if (others.length === 0) return loss;
+  if (others.length === 0 || data?.independent) return loss;
   if (!canSwitchOver(next.name, snapshot)) {
     if (loss !== null) return loss;
     // A quorum-based database needs no switchover, because its members elect a new leader themselves.

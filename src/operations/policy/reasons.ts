@@ -82,6 +82,7 @@ export const gate = reasons({
     p.isFollower
       ? `a switchover from ${p.from} is in progress, and may promote it. Try again in a few seconds`
       : `it is the leader; a switchover to ${p.to} has been requested. Try again in a few seconds`,
+  NotReplicated: (_: None) => 'the members do not replicate each other, so no other has its data',
   LeaderCannotLeave: (p: { candidate: string }) => `it is the leader. Make ${p.candidate} the leader first`,
   ImageOlderThanData: (p: Formats) =>
     `${hasFormat(p)}, and ${p.image} is older than every image observed with that format. ${FORMAT_FIX}`,

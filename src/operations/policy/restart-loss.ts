@@ -33,7 +33,7 @@ function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnap
  */
 export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { data, spec } = snapshot;
-  const hasFollowers = allMembers(snapshot).length > 1;
+  const hasFollowers = allMembers(snapshot).length > 1 && !data?.independent;
   const { role, persistent, directory } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};
   if (spec.allowDataLoss || role !== 'leader' || (data?.votes === true && hasFollowers)) return null;
   if (persistent === false) return gate.LeaderNotPersistent({ hasFollowers });

@@ -16,6 +16,7 @@ import {
 import { canSwitchOver, singleLeaderGate, switchoverTo, whyNeeded } from './gates.ts';
 import type { PermitState } from './permit.ts';
 import { about, gate, health, progress, queued } from './reasons.ts';
+import { lossOnRestart } from './restart-loss.ts';
 import { allMembers, isStopped } from './sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from './snapshot.ts';
 import { leaveGate } from './verdict-gates.ts';
@@ -149,6 +150,7 @@ export function removalGate(pod: Pod, snapshot: PolicySnapshot): GateResult {
   }
   if (data === null) return health.MemberNotQueried({ member: name });
   if (profile.verdicts === true) return departureGate(pod, data, snapshot);
+  if (data.independent) return departureGate(pod, data, snapshot) ?? lossOnRestart(pod, snapshot);
   const leaderless = singleLeaderGate(snapshot);
   if (leaderless !== null) return leaderless;
   if (votersOf(name, snapshot)?.voters === 0) return gate.VotersUnknown({});

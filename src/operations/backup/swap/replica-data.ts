@@ -33,6 +33,7 @@ export function replicaWarnings(data: SetDataFacts): readonly string[] {
   const split = whySplit(data);
   return [
     ...(split === null ? [] : [`${split.message}. Each may have writes that the others lack`]),
+    ...(data.independent ? ['the members do not replicate each other, so each has data that the others lack'] : []),
     ...data.members.flatMap((each) => doubtAbout(each) ?? []),
   ];
 }

@@ -37,7 +37,7 @@ export function whyRolesMayRevert(snapshot: PolicySnapshot): Reason | null {
   const [first = '', ...rest] = facts.members.map(({ name }) => name);
   const [leader = '', second] = leadersOf(snapshot);
   const isElected = data?.votes || data?.verdicts || canSwitchOver(leader, snapshot);
-  return !isElected && second === undefined && rest.includes(leader)
+  return !isElected && !data?.independent && second === undefined && rest.includes(leader)
     ? roles.RolesChangedByHand({ leader, first })
     : null;
 }

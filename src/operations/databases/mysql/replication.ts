@@ -90,6 +90,10 @@ function whyStopped({ channels }: Server): Reason | null {
   return stopped ? mysql.MysqlApplierStopped({ errno: stopped.applierError }) : null;
 }
 
+/** Whether none of a server's GTIDs comes from another server. */
+const hasOnlyOwnTransactions = ({ id, applied, origins }: Server): boolean =>
+  [...applied.keys()].every((source) => source.startsWith(id)) && origins.every((gtid) => gtid.split('-')[1] === id);
+
 /**
  * Builds the members' reports. `isComplete` is true if every member answered. If all answered and none is the primary,
  * the primary is taken to run in another StatefulSet.
@@ -128,6 +132,7 @@ export function replicationReports(samples: readonly Sample[], isComplete: boole
       ...(role === 'leader'
         ? { writes: writesOf(sample.now), commit: commitOf(sample, samples, isComplete) }
         : { writes: null, commit: null, link: linkOf(sample, samples), soleCopies: localWritesOf(sample, primary) }),
+      ...(hasOnlyOwnTransactions(sample.now) && { standalone: true }),
       ...(!usesGtids && { unit: 'bytes' }),
       ...(objection && { healthy: unless(objection) }),
       ...(sample === last && { mayStop: unless(mysql.MysqlLastReplica({ broken })) }),

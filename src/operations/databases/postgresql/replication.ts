@@ -135,6 +135,7 @@ export function writesOf({ databases }: Row): Writes {
 /** The conditions that endanger a member's storage or its next start. */
 export const hazardsOf = (member: string, { slots, fsync, unarchived: segment, badSetting: place }: Row): Report => ({
   ...(place && { mayStop: unless(why.PostgresBadSetting({ member, place })) }),
+  ...(slots.length === 0 && { standalone: true }),
   retained: slots.map(({ name, bytes, active }) => ({ name, bytes, active })),
   notices: [
     ...(place ? [{ severity: 'warning', why: why.PostgresBadSetting({ member, place }) } as const] : []),

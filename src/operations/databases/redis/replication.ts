@@ -183,6 +183,12 @@ function roleFacts({ peer, info }: Server, servers: readonly Server[]): Report {
     : {};
 }
 
+/** Whether a master has neither served a replica nor been one since it started, and no Sentinel in its pod watches it. */
+const isStandalone = (info: Info): boolean =>
+  ['sync_full', 'sync_partial_ok', 'repl_backlog_active'].every((name) => info.get(name) === '0') &&
+  info.get('second_repl_offset') === '-1' &&
+  !info.has('master0');
+
 const serverOf = ({ peer, answers }: Responses): Server => ({ peer, info: infoOf(String(answers[0])) });
 
 export function derive(responses: Responses, all: readonly Responses[]): Report {
@@ -200,7 +206,12 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
     const replicas = servers
       .filter((each) => linkOf(each, servers).upstream === peer.name)
       .map((each) => each.peer.name);
-    return { ...common, writes: writesOf(info), commit: commitOf(info, replicas) };
+    return {
+      ...common,
+      writes: writesOf(info),
+      commit: commitOf(info, replicas),
+      ...(isStandalone(info) && { standalone: true }),
+    };
   }
   return { ...common, link: linkOf(own, servers), soleCopies: localKeysOf(info, servers) };
 }

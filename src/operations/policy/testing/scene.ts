@@ -7,6 +7,7 @@ import { World } from '../../base/world.ts';
 import type { Report } from '../../databases/driver.ts';
 import type { DataProfile } from '../../databases/profile.ts';
 import { factsOf, notCheckedBy } from '../../members/facts.ts';
+import { withIndependence } from '../../members/independent.ts';
 import { decide } from '../decide.ts';
 import type { PolicySnapshot } from '../snapshot.ts';
 import { withAnswers } from '../status.ts';
@@ -95,7 +96,7 @@ export function snapshotOf(scene: Scene, action: keyof typeof ACTIONS = 'evict')
     notChecked: notCheckedBy(profile, members),
   };
   const spec = policySpec({ apiVersion: '', kind: '', metadata: {}, spec: { rollout } });
-  return withAnswers({ spec, status, facts, profile, override, now: NOW }, data, NOW);
+  return withAnswers({ spec, status, facts, profile, override, now: NOW }, withIndependence(data, []), NOW);
 }
 
 /**
