@@ -143,6 +143,9 @@ export class Containers {
   }
 
   #answer(pod, words, input, process) {
+    // A login from a Secret wraps the command, and takes the first two lines of its input.
+    if (words[2]?.startsWith('IFS= read -r user'))
+      return this.#answer(pod, words.slice(4), input.split('\n').slice(2).join('\n'), process);
     const command = words.slice(words.findIndex((word) => word !== 'env' && !/^PERDURE_\w+=/.test(word)));
     const [program, , script = '', , ...args] = command;
     const { name } = pod.metadata;

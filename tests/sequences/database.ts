@@ -243,13 +243,13 @@ export class Database {
   whyDown = () => (this.serving === undefined ? 'clients reach no leader' : null);
 
   /** Why the database is not serving with all of its members, or null. */
-  whyNotWhole() {
+  whyNotWhole(isExcused = () => false) {
     this.sync();
     const wanted = ['db', 'db-read'].flatMap((set) =>
       Array.from({ length: this.object('apps/statefulsets', set)?.spec.replicas ?? 0 }, (_, at) => `${set}-${at}`),
     );
     const isIn = (server) => server?.role === 'leader' || server?.isLinked;
-    const apart = wanted.find((name) => !isIn(this.servers.get(name)));
+    const apart = wanted.find((name) => !isIn(this.servers.get(name)) && !isExcused(name));
     return this.whyDown() ?? (apart === undefined ? null : `${apart} does not follow the leader`);
   }
 

@@ -78,7 +78,11 @@ class Sequence {
       // A change must leave the database as whole as it found it. Other data must serve, with all its members.
       const mustServe = command in CAUSES || wasDown === null;
       const mustBeWhole = CAUSES[command] === 'restore' || wasPartial === null;
-      const why = (mustServe && database.whyDown()) || (mustBeWhole && database.whyNotWhole());
+      // A replica may take hours to copy its leader. One that is not serving yet may be left to itself, with a warning.
+      const isNamed = (member) =>
+        !database.servers.get(member)?.data &&
+        result.warnings.some((each) => each.includes(member.replace(/(?<=read)-\d/, '')));
+      const why = (mustServe && database.whyDown()) || (mustBeWhole && database.whyNotWhole(isNamed));
       if (why) oracle.fail('false-success', `${command} succeeded, but ${why}`);
       if (result.restarts?.length > 0) oracle.restarted(command);
     }

@@ -46,7 +46,9 @@ export async function replicaSetsOf(context: Context, set: StatefulSet) {
   const areReplicas = (members: readonly MemberFacts[]): boolean =>
     members.some(({ role }) => role === 'follower') &&
     !members.some((each) => each.role === 'leader' || followsAnother(each));
-  return { data, sets: related.filter((each) => areReplicas(membersOf(each, data))) };
+  const isSilent = (each: StatefulSet): boolean =>
+    data.partners?.includes(nameOf(each)) === true && membersOf(each, data).every(({ role }) => role === null);
+  return { data, sets: related.filter((each) => areReplicas(membersOf(each, data))), silent: related.filter(isSilent) };
 }
 
 const identityKinds = ({ members }: SetDataFacts) =>
@@ -140,6 +142,11 @@ export async function refillReplicaSets(context: Context, set: StatefulSet): Pro
     found = await replicaSetsOf(context, set);
     return false;
   });
+  for (const each of found?.silent ?? [])
+    if (!unfinished.some(({ workload }) => nameOf(workload) === nameOf(each)))
+      context.warn(
+        `${referenceTo(each)} does not answer. If it has replicas of ${referenceTo(set)}, they may come back with the former data: run perdure rebuild on each`,
+      );
   const following = unfinished.map(({ workload }) => workload as unknown as StatefulSet);
   for (const each of found?.sets ?? []) {
     const why = resyncs(found!.data) ? undefined : await whyNotRefilled(context, each, found!.data);

@@ -96,7 +96,8 @@ export async function swapMember(
   const names = bindings.map(({ claim }) => nameOf(claim));
   const displaced: Binding[] = [];
   for (const name of names) {
-    const claim = await claimInService(run, name);
+    // The stopped pod keeps a claim that a user has just deleted, so its volume can still be saved.
+    const claim = (await claimIn(context, options.namespace, name)) ?? (await claimInService(run, name));
     displaced.push(bindingOf(successorOf(claim), await volumeOf(context, claim)));
   }
   await checkClaims(run, member, names);
