@@ -1,4 +1,5 @@
 // `npm run docs` runs this file with --update, which rewrites the generated pages.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -12,6 +13,7 @@ import { cliPage } from '../../tools/docs/cli.ts';
 import { crdsPage } from '../../tools/docs/crds.ts';
 import { databasesPage } from '../../tools/docs/databases.ts';
 import { policyReasonsPage } from '../../tools/docs/policy-reasons.ts';
+import { risksPage } from '../../tools/docs/risks.ts';
 
 it.for([
   ['annotations', annotationsPage],
@@ -20,6 +22,7 @@ it.for([
   ['crds', crdsPage],
   ['databases', databasesPage],
   ['policy-reasons', policyReasonsPage],
+  ['risks', risksPage],
 ] as const)('docs/reference/%s.md is up to date; "npm run docs" regenerates it', async ([name, generate]) => {
   await expect(generate()).toMatchFileSnapshot(`../../docs/reference/${name}.md`);
 });

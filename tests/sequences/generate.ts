@@ -46,6 +46,26 @@ const PERMISSIONS = [
 /** About how many API writes each command makes. Faults fall within this range. */
 const WRITES = { restore: 62, overwrite: 45, resize: 45, move: 50, upgrade: 55, use: 30, rebuild: 22, rotate: 20 };
 
+/**
+ * Each seed favours a few commands, actions and faults (swarm testing; Groce and others, 2012). That reaches deep states,
+ * such as a loss followed by two swaps, far more often than drawing evenly does.
+ */
+const THEMES = [
+  [],
+  [],
+  ['come-back-empty', 'use', 'release', 'restore', 'move'],
+  ['come-back-empty', 'reinstall', 'delete-set', 'overwrite', 'release', 'move'],
+  ['come-back-empty', 'add-policy', 'action', 'kill', 'use', 'move', 'resize'],
+  ['apply-new', 'roll-back', 'action', 'kill', 'upgrade', 'overwrite', 'resize'],
+  ['delete-finalizer', 'delete-claim', 'scale', 'action', 'kill', 'resize', 'move', 'rebuild'],
+  ['pause', 'rival', 'deny', 'switchover', 'rotate', 'recreate', 'use'],
+];
+const FAVOUR = 6;
+
+/** Draws one of the weighted `choices`, with the seed's theme applied. */
+const draw = (random, choices) =>
+  random.weighted(choices.map(([name, weight]) => [name, random.theme.includes(name) ? FAVOUR * weight : weight]));
+
 function drawSetup(random, engines, canElect) {
   const engine = random.weighted(engines);
   const replicates = engine === 'postgresql' || engine === 'redis';
@@ -63,7 +83,7 @@ function drawSetup(random, engines, canElect) {
   };
 }
 
-const drawAction = (random) => ({ action: random.weighted(ACTIONS), pick: random.int(0, 5) });
+const drawAction = (random) => ({ action: draw(random, ACTIONS), pick: random.int(0, 5) });
 
 /** The commands that can complete on this set-up. The others are drawn rarely, because they are only refused. */
 function suits(command, { engine, replicas, hasReaders, elects }) {
@@ -77,16 +97,19 @@ const KEEPING = ['restore', 'resize', 'move', 'upgrade', 'rebuild', 'use'];
 function drawCommand(random, setup, earlier) {
   const keeps = earlier.some(({ command }) => KEEPING.includes(command));
   const weightOf = (command) =>
-    command === 'use' || command === 'release' ? (keeps ? 25 : 1) : suits(command, setup) ? 10 : 0.5;
-  const command = random.weighted(COMMANDS.map((each) => [each, weightOf(each)]));
+    command === 'use' || command === 'release' ? (keeps ? 15 : 0.2) : suits(command, setup) ? 10 : 0.5;
+  const command = draw(
+    random,
+    COMMANDS.map((each) => [each, weightOf(each)]),
+  );
   // `pick` chooses among the command's variants, members or kept volumes. With `insists`, the user accepts the risks
   // that a refusal names.
-  return { command, pick: random.int(0, 5), insists: random.chance(command === 'use' ? 0.6 : 0.1) };
+  return { command, pick: random.int(0, 5), insists: random.chance(command === 'use' ? 0.8 : 0.1) };
 }
 
 function drawFault(random, setup, { command }, earlier) {
   const at = random.int(1, WRITES[command] ?? 12);
-  const kind = random.weighted([
+  const kind = draw(random, [
     ['kill', 6],
     ['action', 6],
     ['pause', 2],
@@ -114,11 +137,12 @@ const ENGINES = [
 
 export function generate(seed, { engines = ENGINES, canElect = true } = {}) {
   const random = new SeededRandom(seed);
+  random.theme = random.pick(THEMES);
   const setup = drawSetup(random, engines, canElect);
-  const faultChance = random.pick([0, 0.3, 0.6]);
+  const faultChance = random.pick([0.1, 0.4, 0.7]);
   const steps = [];
   while (steps.length < LENGTH) {
-    if (steps.length > 0 && random.chance(0.25)) steps.push(drawAction(random));
+    if (steps.length > 0 && random.chance(steps.at(-1).action ? 0.2 : 0.35)) steps.push(drawAction(random));
     else {
       const step = drawCommand(random, setup, steps);
       steps.push(random.chance(faultChance) ? { ...step, fault: drawFault(random, setup, step, steps) } : step);

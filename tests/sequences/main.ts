@@ -1,6 +1,9 @@
 // `npm run test:sequences -- --first N --seeds M`. tests/sequences/README.md describes the options.
+
 import { parseArgs } from 'node:util';
 import { COMMANDS, generate } from './generate.ts';
+import { PLANTED } from './planted.mjs';
+import REGRESSIONS from './regressions.json' with { type: 'json' };
 import { runSequence, shrink } from './run.ts';
 
 const { values: options } = parseArgs({
@@ -33,7 +36,17 @@ function count(outcomes) {
 const seeds =
   options.only?.split(',').map(Number) ??
   Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
-for (const sequence of options.replay ? [JSON.parse(options.replay)] : seeds.map((seed) => generate(seed))) {
+const generated = seeds.map((seed) => generate(seed));
+const bug = options.plant && PLANTED[options.plant];
+
+function chosen() {
+  if (options.replay) return [JSON.parse(options.replay)];
+  // Skipping the seeds that cannot reach a planted bug saves time, and does not change which seed finds it.
+  if (bug) return generated.filter((each) => bug.needs.test(JSON.stringify(each)));
+  return options.only || options.first !== '1' ? generated : [...REGRESSIONS, ...generated];
+}
+
+for (const sequence of chosen()) {
   const { outcomes, violation } = await runSequence(sequence, options.replay && trace);
   count(outcomes);
   if (violation === null) {
@@ -55,4 +68,4 @@ if (passed + failed > 1 && (options.plant ?? options.only) === undefined) {
   if (missing.length <= 12) for (const pair of missing) console.log(`  never: ${pair}`);
 }
 console.log(`${passed} passed, ${failed} failed`);
-process.exit(failed === 0 ? 0 : 1);
+process.exit(failed > 0 === Boolean(bug) ? 0 : 1);

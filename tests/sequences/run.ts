@@ -86,6 +86,17 @@ class Sequence {
       if (why) oracle.fail('false-success', `${command} succeeded, but ${why}`);
       if (result.restarts?.length > 0) oracle.restarted(command);
     }
+    // Undisturbed, a command either foresees harm and refuses, or does none.
+    const isUndisturbed = fault === undefined && !process.acceptsRisks && !this.isCrowded && !scene.isUserDeleting;
+    if (
+      status === 'failed' &&
+      isUndisturbed &&
+      wasPartial === null &&
+      this.unfinished.length === 0 &&
+      ['recreate', 'move', 'resize'].includes(command)
+    )
+      if (!(await scene.until(() => database.serving, SETTLE_MS)))
+        oracle.fail('outage', `${command} took the database down`);
     // Once the user has chosen other data, and it has begun to serve, the loss is theirs.
     if (
       command in CAUSES &&

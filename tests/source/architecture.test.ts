@@ -154,6 +154,14 @@ describe('architecture', () => {
     expect(breaches).toEqual([]);
   });
 
+  it('lets only custody/effects.ts delete, evict, scale to zero or wipe in backups and changes', () => {
+    const effects = /[cC]lient\s*\.delete\(|'eviction', |spec: \{[^}]*replicas: 0\b|rm -rf \{\}/;
+    const acting = files.filter(
+      ({ name, text }) => /^operations\/(backup|changes|custody)\//.test(name) && effects.test(text),
+    );
+    expect(acting.map(({ name }) => name)).toEqual(['operations/custody/effects.ts']);
+  });
+
   it('gives the page of perdure ui nothing but types from perdure/operations', () => {
     const breaches = files
       .filter(({ name }) => name.startsWith('ui/page/'))

@@ -1,8 +1,10 @@
 // Creates objects for a backup or restore, and records them so that a later run can find them after a crash.
+
 import type { Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
+import { deleteClaim, deleteObject } from '../custody/effects.ts';
 import { RESTORE_ANNOTATION } from './claims.ts';
 import type { Created, JournalState } from './journal.ts';
 import { nullIfMissing } from './manifests.ts';
@@ -55,7 +57,8 @@ export async function deleteIfMarked(
   );
   if (object === null || !isMarked(object, token)) return false;
   if (target.resource === 'persistentvolumeclaims' && !(await deleteVolumeWith(context, object))) onRetained?.(object);
-  const preconditions = { uid: object.metadata.uid ?? '' };
-  await client.delete(target, name, { propagationPolicy: 'Background', preconditions }).catch(nullIfMissing);
+  await (target.resource === 'persistentvolumeclaims'
+    ? deleteClaim(context, object, 'never-served')
+    : deleteObject(context, target, object));
   return true;
 }

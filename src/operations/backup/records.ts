@@ -3,6 +3,7 @@ import type { Client, Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
+import { deleteObject, deleteOwn } from '../custody/effects.ts';
 import { type Backup, storedBytes, withoutObjects } from './format.ts';
 import { isMissing } from './manifests.ts';
 
@@ -64,7 +65,7 @@ export class Records {
 
   async deleted(namespace: string, paths: readonly string[]): Promise<void> {
     for (const path of paths)
-      await this.#try(() => this.#client.delete(targetIn(namespace, 'backups'), basename(path)));
+      await this.#try(() => deleteOwn({ client: this.#client }, targetIn(namespace, 'backups'), basename(path)));
   }
 
   restored(
@@ -86,7 +87,7 @@ export class Records {
         (each) => each.spec.statefulSet === spec.statefulSet,
       );
       own.sort((a, b) => (a.status.startedAt < b.status.startedAt ? 1 : -1));
-      for (const old of own.slice(MOST_RESTORES)) await this.#client.delete(target, old.metadata.name ?? '');
+      for (const old of own.slice(MOST_RESTORES)) await deleteObject({ client: this.#client }, target, old);
     });
   }
 }

@@ -52,7 +52,10 @@ async function runDriver(
   const cleanUps: Parameters<SaveAccess['defer']>[] = [];
   try {
     const saved = await commands.driver.save({
-      ...{ ...access, name, data, metadataStore: cluster.metadataStore },
+      ...access,
+      name,
+      data,
+      metadataStore: cluster.metadataStore,
       wants: { counts: options.counts !== false, checksums: options.valueChecksums === true },
       defer: (...cleanUp) => void cleanUps.unshift(cleanUp),
       async save(file, pod, command, values = {}) {
@@ -177,7 +180,12 @@ export async function saveCluster(context: Context, cluster: Cluster, order: Sav
     const { survey } = savedSets[0]!;
     const { volumes, ...joint } = joinSets(savedSets);
     const backup = describe(name, cluster, {
-      ...{ holdsUntil, endedAt: endOf(context), position: null, ...index, files, guarantee: saved.guarantee },
+      holdsUntil,
+      endedAt: endOf(context),
+      position: null,
+      ...index,
+      files,
+      guarantee: saved.guarantee,
       ...(whyDataLost(data) !== null && { mayLackData: true, lossId: lossIdOf(data) }),
       ...(commands.partial && { partial: commands.partial }),
       contents: {

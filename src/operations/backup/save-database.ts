@@ -169,9 +169,14 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     const { volumes, copied } = await copyOtherClaims(context, source, order, into);
     const { file: _, ...written } = data;
     const status = {
-      ...{ holdsUntil, endedAt: volumes.length > 0 ? endOf(context) : copiedAt, position: leader.facts.received },
+      holdsUntil,
+      endedAt: volumes.length > 0 ? endOf(context) : copiedAt,
+      position: leader.facts.received,
       ...(log && { log }),
-      ...{ ...written, ...files, contents, ...(volumes.length > 0 && { volumes }) },
+      ...written,
+      ...files,
+      contents,
+      ...(volumes.length > 0 && { volumes }),
       inventory: {
         ...inventoryOf({ set, pod: leader.pod, container, survey, markers, copied, manifests, ...read }),
         claimSizes,

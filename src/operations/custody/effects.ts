@@ -1,14 +1,15 @@
-// The only code in backups and changes that deletes an object, stops a workload or empties a volume. Each function acts
-// on the object that its caller has read and judged, never on a later object of the same name.
+// The only code in backups and changes that deletes an object, stops a workload or empties a volume. A user's object is
+// deleted only as its caller has read and judged it, never as a later object of the same name.
 
-import type { Target } from '../../client/client.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../client/resources.ts';
+import type { Client, Target } from '../../client/client.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import type { Context } from '../base/context.ts';
 
 type Read = Pick<KubeObject, 'metadata'>;
-type Actor = Pick<Context, 'client'>;
+interface Actor {
+  readonly client: Client;
+}
 
 const unlessGone = (error: unknown): void => {
   if (!isStatus(error, 'NotFound')) throw error;
@@ -72,3 +73,29 @@ export async function deleteClaim(context: Actor, claim: KubeObject, permit: Per
   }
   await deleteObject(context, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
 }
+
+/** Asks whether a deletion would be admitted, without making it. */
+export const tryDeleting = (
+  { client }: Actor,
+  target: Target,
+  name: string,
+  propagationPolicy?: 'Orphan',
+): Promise<unknown> => client.delete(target, name, { ...(propagationPolicy && { propagationPolicy }), dryRun: true });
+
+/** Stops a member by eviction, so that its disruption budget and DataPolicy apply. */
+export function evictPod({ client }: Actor, { metadata }: Read, dryRun: boolean): Promise<unknown> {
+  const { namespace = '', name = '', uid } = metadata;
+  const eviction = {
+    apiVersion: 'policy/v1',
+    kind: 'Eviction',
+    metadata: { namespace, name },
+    deleteOptions: { preconditions: { uid }, ...(dryRun && { dryRun: ['All'] }) },
+  };
+  return client.createSub({ ...PODS, namespace }, name, 'eviction', eviction, { dryRun });
+}
+
+const WIPE = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +';
+
+/** Empties the volume that a mover has mounted at `path`. Its content must be in a backup that was read back. */
+export const wipe = (mover: { run(command: readonly string[]): Promise<unknown> }, path: string): Promise<unknown> =>
+  mover.run(['sh', '-c', WIPE, 'sh', path]);

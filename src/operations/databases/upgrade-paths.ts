@@ -38,7 +38,9 @@ const RULES: Readonly<Record<string, ReleaseRules>> = {
   mariadb: { parts: 2 },
   mysql: { parts: 2, stops: ['5.7', '8.0', '8.4', '9.7'], isOneWay: (version) => compare(version, '8.0.35') < 0 },
   mongodb: {
-    ...{ parts: 2, defersFormat: true, needsOwnFormat: true },
+    parts: 2,
+    defersFormat: true,
+    needsOwnFormat: true,
     stops: ['4.2', '4.4', ...range(5, 20, (major) => `${major}.0`)],
   },
   etcd: { parts: 2, stops: range(3, 20, (minor) => `3.${minor}`) },

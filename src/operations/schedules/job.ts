@@ -109,7 +109,10 @@ export function jobFor(
     ...(key ? [{ name: 'key', mountPath: KEY_DIRECTORY, source: { secret: key } }] : []),
   ];
   const container = {
-    ...{ name: 'perdure', image, resources, terminationMessagePolicy: 'FallbackToLogsOnError' },
+    name: 'perdure',
+    image,
+    resources,
+    terminationMessagePolicy: 'FallbackToLogsOnError',
     command: containerCommand(commandOf(schedule, task, run, spec.moverImage ?? image), packageReference),
     env: [
       { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
@@ -123,7 +126,9 @@ export function jobFor(
     securityContext: RESTRICTED.container,
   };
   const pod = {
-    ...{ serviceAccountName, restartPolicy: 'Never', containers: [container] },
+    serviceAccountName,
+    restartPolicy: 'Never',
+    containers: [container],
     imagePullSecrets: imagePullSecrets?.map((name) => ({ name })) ?? subject?.pullSecrets,
     // If the store is a claim, do not inherit the workload's node constraints. The claim's volume may be on a node that
     // those constraints exclude.
@@ -138,7 +143,9 @@ export function jobFor(
   const helper = helperPod(subject?.workload, { labels: { ...subject?.labels, ...labels } }, pod);
   const owner = { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true };
   const job = {
-    ...{ apiVersion: 'batch/v1', kind: 'Job', metadata: { name: run.job, labels, ownerReferences: [owner] } },
+    apiVersion: 'batch/v1',
+    kind: 'Job',
+    metadata: { name: run.job, labels, ownerReferences: [owner] },
     spec: {
       backoffLimit: task === 'backup' ? 2 : 0,
       activeDeadlineSeconds: Math.max(1, durationMs(timeout) / 1000),

@@ -205,7 +205,9 @@ async function saveApplication(context: Context, application: Application, order
     const unsaved = parts.flatMap(sharedFilesOf);
     const [partial] = all.flatMap(({ status }) => status.partial ?? []);
     const backup: Backup = {
-      ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'Backup',
+      metadata: { name, namespace },
       spec: {
         formatVersion: FORMAT_VERSION,
         statefulSet,
@@ -216,14 +218,12 @@ async function saveApplication(context: Context, application: Application, order
         ...order.ownership,
       },
       status: {
-        ...{
-          holdsUntil,
-          endedAt: endOf(context),
-          position: null,
-          version: null,
-          format: null,
-          ...totalsOf(components),
-        },
+        holdsUntil,
+        endedAt: endOf(context),
+        position: null,
+        version: null,
+        format: null,
+        ...totalsOf(components),
         ...(unsaved.length > 0 && { contents: { altered: listed(unsaved) } }),
         ...(partial && { partial }),
         readBack: all.every(({ status }) => status.readBack),

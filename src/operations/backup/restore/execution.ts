@@ -2,6 +2,7 @@ import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES } from '../../../client/resources.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { deleteIfMarked } from '../created.ts';
 import { Journal } from '../journal.ts';
@@ -119,10 +120,9 @@ export class Execution {
     // backup.
     await journal.release(this.safetyCopy !== undefined);
     if (ownsNamespace)
-      await context.client
-        .delete(NAMESPACES, target.namespace)
-        .catch(nullIfMissing)
-        .catch((error: Error) => context.warn(`namespace ${target.namespace} is left behind: ${error.message}`));
+      await deleteOwn(context, NAMESPACES, target.namespace).catch((error: Error) =>
+        context.warn(`namespace ${target.namespace} is left behind: ${error.message}`),
+      );
   }
 
   /** The address of the safety copy: a backup of the data from before this in-place restore. */

@@ -7,10 +7,11 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { Condition } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import type { DataProfile } from '../../members/index.ts';
 import { isMetadataStore } from '../joint.ts';
-import { namesNeeded, nullIfMissing, unlessForbidden } from '../manifests.ts';
+import { namesNeeded, unlessForbidden } from '../manifests.ts';
 import { referenceTo } from '../workload.ts';
 import { databaseOnly, ISOLATION } from './isolation.ts';
 import { loaderOf, locationsOf } from './load.ts';
@@ -87,7 +88,7 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
     await client.patch({ ...resourceFor(kind), namespace }, metadata.name ?? '', 'merge', { data });
   for (const { kind, metadata, spec } of [...objects, ...target.peers])
     if (kind === 'Service' && spec.type === 'ExternalName')
-      await client.delete({ ...SERVICES, namespace }, metadata.name ?? '').catch(nullIfMissing);
+      await deleteOwn({ client }, { ...SERVICES, namespace }, metadata.name ?? '');
   target.set = set;
   const without = [...alone.removed, ...(keepsDns ? [] : ['DNS']), "other namespaces' addresses"];
   warn(`only the database of ${referenceTo(set)} starts, without ${listed(without, 10)}, because ${because}`);

@@ -2,12 +2,12 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { isClusterBackup, loadsFiles } from '../../databases/cluster-backup.ts';
 import { isLogDriver, type LogDriver, type Replayed } from '../../databases/log-driver.ts';
 import { inChunks } from '../../databases/records.ts';
 import { create, isMarked } from '../created.ts';
 import { dataOf } from '../description.ts';
-import { nullIfMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
 import { claimIn } from '../pods/claims.ts';
 import { arePlacedJointly } from '../pods/spread.ts';
@@ -100,7 +100,10 @@ export async function startLoader(run: DatabaseRun): Promise<void> {
   const pod = loaderPod(target, jointSets(run) ?? (placesMembers(run) ? [target.set] : undefined));
   await create(run, { ...PODS, namespace }, await admitted(context, target.set, [pod]));
   await untilPod(context, {
-    ...{ namespace, name: loaderPodName(target), withinMs: LOADER_MS, patienceMs },
+    namespace,
+    name: loaderPodName(target),
+    withinMs: LOADER_MS,
+    patienceMs,
     holds: ({ status }) =>
       [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
         ({ name, state }) => name === LOADER && state?.running !== undefined,
@@ -232,7 +235,7 @@ export async function recover(run: DatabaseRun): Promise<void> {
 export async function stopLoader({ context, target }: DatabaseRun): Promise<void> {
   if (target.storage.loadsInMember) return;
   const pods = { ...PODS, namespace: target.namespace };
-  await context.client.delete(pods, loaderPodName(target)).catch(nullIfMissing);
+  await deleteOwn(context, pods, loaderPodName(target));
   await untilGone(context, pods, loaderPodName(target));
 }
 

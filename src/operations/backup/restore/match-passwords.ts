@@ -1,5 +1,6 @@
 // A restore that replaces a Secret has two versions of it: the backup's and the namespace's. Only the restored database
 // can tell which of their passwords it has.
+
 import { PODS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { StatusError } from '../../../schema/status.ts';
@@ -7,6 +8,7 @@ import type { Report } from '../../accounts/reports.ts';
 import { decoded, keyText } from '../../accounts/sources.ts';
 import { type Context, failedTo } from '../../base/context.ts';
 import { DATA_POLICIES, OVERRIDE_ANNOTATION, policyFor } from '../../base/data-policy.ts';
+import { deleteObject } from '../../custody/effects.ts';
 import { refusalReason } from '../../policy/refusal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { type StoredAccount, storedAccounts, tryPasswords } from '../passwords.ts';
@@ -95,8 +97,9 @@ async function restart({ context, target }: DatabaseRun, member: string): Promis
       `${member} still has the other password in its variables, because a restart would lose its data`,
     );
   const pods = { ...PODS, namespace };
-  const { uid = '' } = (await context.client.get(pods, member)).metadata;
-  const remove = () => context.client.delete(pods, member, { preconditions: { uid } });
+  const pod = await context.client.get(pods, member);
+  const { uid } = pod.metadata;
+  const remove = () => deleteObject(context, pods, pod);
   await remove().catch((error: unknown) => {
     if (!(error instanceof StatusError) || !refusalReason(error)) throw error;
     return overridingPolicy(context, target, member, remove);

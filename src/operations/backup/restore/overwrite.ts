@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { scaleToZero } from '../../custody/effects.ts';
+import { scaleToZero, wipe } from '../../custody/effects.ts';
 import { recordReplacing } from '../custodian.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
@@ -11,7 +11,7 @@ import { until } from '../pods/wait.ts';
 import { nameOf } from '../swap/objects.ts';
 import { saveMembers } from '../swap/save-members.ts';
 import { deleteStopped, unblockScaleDown } from '../swap/stop.ts';
-import { wipe } from '../volumes/commands.ts';
+import { VOLUMES } from '../volumes/mover-pod.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
 import { withMovers } from './load-volumes.ts';
@@ -142,7 +142,7 @@ export async function clearPlace(run: Run): Promise<void> {
         throw new OperationError(
           `another client has recreated ${referenceTo(set)}. Suspend its GitOps controller first`,
         );
-      await wipe(mover, 'old').catch(failedTo(context, `claim ${claim} could not be emptied`));
+      await wipe(mover, `${VOLUMES}/old`).catch(failedTo(context, `claim ${claim} could not be emptied`));
       await mover.stop(true);
     }
   });

@@ -6,6 +6,7 @@ import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
+import { deleteObject } from '../../custody/effects.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
 import { isClaimOf } from '../claims.ts';
 import { announce, marked } from '../created.ts';
@@ -171,7 +172,7 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
     client.get({ ...SERVICE_ACCOUNTS, namespace }, 'default').then(() => true),
   );
   for (const { target: where, object } of scope === 'all' ? await leaderRecords(context, target) : []) {
-    await client.delete(where, object.metadata.name ?? '').catch(nullIfMissing);
+    await deleteObject(context, where, object);
     warn(`deleted ${where.resource}/${object.metadata.name}, which former members left behind`);
   }
   await announce(run, placed(target));

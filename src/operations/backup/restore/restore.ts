@@ -65,12 +65,15 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
     ...starting,
   ]);
   return {
-    ...{ path: stored.address, namespace, resumes: plans.some(({ abandoned }) => abandoned?.decision === 'resume') },
+    path: stored.address,
+    namespace,
+    resumes: plans.some(({ abandoned }) => abandoned?.decision === 'resume'),
     steps: [...inOrder(steps, stagesFor(plans)), ...(test ? [CLEAN_UP] : [])].map(({ name, description }) => ({
       name,
       description,
     })),
-    ...{ notRestored: omissionsOf(stored.backup), warnings: context.warnings },
+    notRestored: omissionsOf(stored.backup),
+    warnings: context.warnings,
   };
 }
 

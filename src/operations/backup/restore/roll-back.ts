@@ -2,10 +2,10 @@ import { NAMESPACES, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, pause } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
+import { deleteObject, deleteOwn } from '../../custody/effects.ts';
 import { deleteIfMarked } from '../created.ts';
 import { type Created, findJournal, SILENCE_MS } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { ISOLATION } from './isolation.ts';
 import { TEST_OF_LABEL } from './place.ts';
@@ -68,12 +68,13 @@ export async function rollBack(context: Context, target: Target, { token, create
     const name = `${set.metadata.name}-${(set.spec.ordinals?.start ?? 0) + index}`;
     const member = { target: { ...PODS, namespace }, name };
     // The member's data is being deleted, so a graceful shutdown is not worth the wait.
-    await client.delete(member.target, member.name, { gracePeriodSeconds: 1 }).catch(() => null);
+    const pod = await client.get<KubeObject>(member.target, name).catch(() => null);
+    if (pod !== null) await deleteObject(context, member.target, pod, { gracePeriodSeconds: 1 }).catch(failed(member));
     removed.push(member);
   }
   for (const each of removed) await untilGone(context, each.target, each.name, GONE_MS).catch(failed(each));
   for (const { target: where, object } of hadMember ? await leaderRecords(context, target).catch(() => []) : [])
-    await client.delete(where, object.metadata.name ?? '').catch(() => null);
+    await deleteObject(context, where, object).catch(failed({ target: where, name: object.metadata.name ?? '' }));
   for (const each of created.toReversed().filter(({ target: where }) => !WORKLOAD.includes(where.resource))) {
     const confinesTest = each.target.resource === 'networkpolicies' && each.name.startsWith(ISOLATION);
     await (confinesTest ? untilPodsAreGone(context, target).then(() => remove(each)) : remove(each)).catch(
@@ -110,7 +111,7 @@ export async function watchAbandonedTests(context: Context, target: Target): Pro
       if (journal?.object.metadata.resourceVersion !== before[index]?.object.metadata.resourceVersion) continue;
       const namespace = namespaces[index]!;
       if (journal !== null) await rollBack(context, { ...target, namespace }, journal.state);
-      await client.delete(NAMESPACES, namespace).catch(nullIfMissing);
+      await deleteOwn(context, NAMESPACES, namespace);
     }
   };
 }

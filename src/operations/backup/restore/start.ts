@@ -5,6 +5,7 @@ import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { scaleToZero } from '../../custody/effects.ts';
 import { type BackupDriver, isClusterBackup, JoinedOtherCluster } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import { setOf } from '../cluster-access.ts';
@@ -93,7 +94,7 @@ async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod
 async function stopCopy({ context, target, cluster = [target.set] }: DatabaseRun): Promise<void> {
   for (const set of cluster) {
     const sets = { ...resourceOf(set), namespace: target.namespace };
-    const outcome = await context.client.patch(sets, set.metadata.name ?? '', 'merge', { spec: { replicas: 0 } }).then(
+    const outcome = await scaleToZero(context, sets, { metadata: { name: set.metadata.name ?? '' } }).then(
       () => 'so it was scaled to zero. Fix its addresses before you scale it up and resume the restore',
       ({ message }: Error) => `but could not be stopped (${message}). Scale it to zero now`,
     );

@@ -71,7 +71,9 @@ async function checkChecksums({ context, stored, pieces, target, found, swaps }:
       : []),
   ];
   found.checks.push({
-    ...{ name: 'checksum', proves: 'bytes', result: unproven ? 'unknown' : 'passed' },
+    name: 'checksum',
+    proves: 'bytes',
+    result: unproven ? 'unknown' : 'passed',
     detail: unproven
       ? 'unchanged since it was stored, but format 1 has no checksum from the source'
       : details.join('; '),
@@ -100,11 +102,15 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
   const verifiers = (commands.checks ?? []).filter(({ stage }) => stage === 'files').map(({ name }) => name);
   const others = membersOf({ target }).slice(1);
   const judging = (name: string, description: string, work: (run: DatabaseRun) => Promise<void>): Step => ({
-    ...{ name, description, judgesBackup: true, run: on(target, work) },
+    name,
+    description,
+    judgesBackup: true,
+    run: on(target, work),
   });
   return [
     {
-      ...{ name: 'start-loader', run: on(target, startLoader) },
+      name: 'start-loader',
+      run: on(target, startLoader),
       description: `create ${listed([...(target.inPlace ? [] : claims), `pod ${loaderPodName(target)}`], 8)}`,
     },
     ...when(loadsFiles(commands), judging('load', 'load the data', loadData)),
@@ -147,7 +153,9 @@ export function loadingSteps(planned: Planned): readonly Step[] {
   );
   return [
     {
-      ...{ name: 'checksum', judgesBackup: true, run: checkChecksums },
+      name: 'checksum',
+      judgesBackup: true,
+      run: checkChecksums,
       description: `verify the checksum of the backup${pieces.length > 0 ? ` and of ${counted(pieces.length, 'log piece')}` : ''}`,
     },
     ...when(isClusterBackup(target.commands) && !isPartner(planned.stored.backup), {
@@ -174,7 +182,9 @@ export function loadingSteps(planned: Planned): readonly Step[] {
     },
     ...when(target.needsIsolation, { name: 'isolate', description: 'check that the test is isolated', run: isolate }),
     ...when(volumes.length > 0, {
-      ...{ name: 'load-volumes', judgesBackup: true, run: loadVolumes },
+      name: 'load-volumes',
+      judgesBackup: true,
+      run: loadVolumes,
       description: `restore ${plural(volumes, 'claim')} ${listed(
         volumes.map(({ claim }) => claim),
         8,

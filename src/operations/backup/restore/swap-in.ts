@@ -77,8 +77,10 @@ async function recordSwap(run: Run): Promise<Swap> {
   };
   await createSet(context, incoming);
   const outgoing = await recordOutgoing(context, incoming, {
-    ...{ id: swap.kept, reason: `replaced by a restore of ${stored.backup.metadata.name}` },
-    ...{ objects: await changedObjects(context, target), memoryCopy: volatile?.address },
+    id: swap.kept,
+    reason: `replaced by a restore of ${stored.backup.metadata.name}`,
+    objects: await changedObjects(context, target),
+    memoryCopy: volatile?.address,
     staleReplicas: volatile?.staleReplicas,
   });
   return { incoming, outgoing };

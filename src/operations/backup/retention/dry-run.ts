@@ -37,14 +37,25 @@ export async function planRetention(
     const latest = (await newestOf(context, store, subject, backups)) ?? (own && (await candidateOf(store, own)));
     const { log, inventory } = latest?.backup.status ?? {};
     const backup: Backup = {
-      ...{ apiVersion: 'perdure.dev/v1alpha1', kind: 'Backup', metadata: { name, namespace } },
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'Backup',
+      metadata: { name, namespace },
       spec: {
-        ...{ formatVersion: FORMAT_VERSION, statefulSet, uid: subject.uid, profile: '', member: '' },
+        formatVersion: FORMAT_VERSION,
+        statefulSet,
+        uid: subject.uid,
+        profile: '',
+        member: '',
         ...ownershipOf(options.owner),
         ...(isApplication && { method: 'application' }),
       },
       status: {
-        ...{ holdsUntil, position: null, version: null, format: null, readBack: true, ...totalsOf([]) },
+        holdsUntil,
+        position: null,
+        version: null,
+        format: null,
+        readBack: true,
+        ...totalsOf([]),
         ...(inventory && { inventory }),
         // Place this imaginary backup after the end of the archived log, where a real new backup would be. Log
         // positions are compared by term first (`isAfter`), so the highest possible term achieves that.

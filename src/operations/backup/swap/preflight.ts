@@ -1,4 +1,5 @@
 // Checks that must pass before a workload is stopped for a volume swap.
+
 import {
   CONFIG_MAPS,
   PERSISTENT_VOLUME_CLAIMS,
@@ -7,6 +8,7 @@ import {
 } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { tryDeleting } from '../../custody/effects.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn } from '../pods/claims.ts';
@@ -80,7 +82,6 @@ export async function checkSwappable(
   names: readonly string[],
   isLeftOver: (pod: KubeObject) => boolean = () => false,
 ): Promise<void> {
-  const { client } = context;
   const [claims, pods] = [await claimsIn(context, namespace), await podsIn(context, namespace)];
   checkNotTerminating(
     workload,
@@ -94,9 +95,9 @@ export async function checkSwappable(
     throw new OperationError(`${reason}. Nothing was changed`);
   };
   const mayDelete = (object: KubeObject): Promise<unknown> =>
-    client
-      .delete(addressOf(object, namespace), nameOf(object), { dryRun: true })
-      .catch(failedTo(context, `nothing was changed, because ${object.kind} ${nameOf(object)} cannot be recreated`));
+    tryDeleting(context, addressOf(object, namespace), nameOf(object)).catch(
+      failedTo(context, `nothing was changed, because ${object.kind} ${nameOf(object)} cannot be recreated`),
+    );
   for (const claim of claims.filter((each) => names.includes(nameOf(each)))) {
     const name = nameOf(claim);
     const [other] = holdersOf([name], others);

@@ -151,6 +151,3 @@ const BELOW_ROOT = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found
 
 export const isEmpty = async (mover: Mover, volume: string): Promise<boolean> =>
   (await mover.text(script(`${BELOW_ROOT} -print -quit`, `${VOLUMES}/${volume}`))) === '';
-
-export const wipe = (mover: Mover, volume: string): Promise<unknown> =>
-  mover.run(script(`${BELOW_ROOT} -exec rm -rf {} +`, `${VOLUMES}/${volume}`));

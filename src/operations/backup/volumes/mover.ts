@@ -4,8 +4,9 @@ import { PODS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError, pause } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { create, type Recorded } from '../created.ts';
-import { isMissing, nullIfMissing } from '../manifests.ts';
+import { isMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
 import { type Found, labelOfUsers, readLabel, withLabel } from '../pods/selinux.ts';
 import { until, untilGone, untilPod } from '../pods/wait.ts';
@@ -157,7 +158,10 @@ export class Movers {
     try {
       await create(this.#run, pods, pod);
       await untilPod(context, {
-        ...{ namespace, name, withinMs: Math.max(START_MS, patienceMs), patienceMs },
+        namespace,
+        name,
+        withinMs: Math.max(START_MS, patienceMs),
+        patienceMs,
         holds: ({ status }) => status.containerStatuses?.some(({ state }) => state?.running !== undefined) ?? false,
       });
     } catch (error) {
@@ -187,7 +191,7 @@ export class Movers {
       stop: async (wait = false) => {
         heartbeat.cancel();
         this.#running.delete(mover);
-        await client.delete(pods, name).catch(nullIfMissing);
+        await deleteOwn(context, pods, name);
         if (wait) await untilGone(context, pods, name);
       },
     };

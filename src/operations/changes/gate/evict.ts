@@ -18,6 +18,7 @@ import {
   unlessLossAccepted,
   whyStopLostWrites,
 } from '../../custody/clean-stop.ts';
+import { evictPod } from '../../custody/effects.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { containerFor } from '../../members/index.ts';
 import { refusalReason } from '../../policy/refusal.ts';
@@ -76,19 +77,8 @@ const usualJudge =
  * Requests a pod's eviction. Returns null if the eviction was accepted, and otherwise the refusal. If a DataPolicy
  * refused, `reason` is its reason code.
  */
-function evict(
-  { context }: Run,
-  { metadata }: Pod,
-  dryRun: boolean,
-): Promise<{ reason: string; message: string } | null> {
-  const { namespace = '', name = '', uid } = metadata;
-  const eviction = {
-    apiVersion: 'policy/v1',
-    kind: 'Eviction',
-    metadata: { namespace, name },
-    deleteOptions: { preconditions: { uid }, ...(dryRun && { dryRun: ['All'] }) },
-  };
-  return context.client.createSub({ ...PODS, namespace }, name, 'eviction', eviction, { dryRun }).then(
+function evict({ context }: Run, pod: Pod, dryRun: boolean): Promise<{ reason: string; message: string } | null> {
+  return evictPod(context, pod, dryRun).then(
     () => null,
     (error: unknown) => {
       if (!(error instanceof StatusError) || ![404, 409, 429, 500].includes(error.code)) throw error;

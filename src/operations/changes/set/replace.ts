@@ -1,4 +1,5 @@
 // Deletes a StatefulSet and creates it again, while its pods keep running.
+
 import { deepEqual } from '../../../base/json.ts';
 import type { Target } from '../../../client/client.ts';
 import { controllerOf } from '../../../client/meta.ts';
@@ -12,6 +13,7 @@ import { disownClaims } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { lastingUid, ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
+import { deleteUnchanged, tryDeleting } from '../../custody/effects.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import { look } from '../gate/view.ts';
@@ -45,9 +47,7 @@ export async function admitted(run: Run, manifest: KubeObject): Promise<KubeObje
  */
 export async function permissionsToReplace(run: Run): Promise<readonly Permission[]> {
   const { namespace, name } = run.options;
-  await run.context.client
-    .delete(setsOf(run), name, { propagationPolicy: 'Orphan', dryRun: true })
-    .catch((error: Error) => refuse(error.message));
+  await tryDeleting(run.context, setsOf(run), name, 'Orphan').catch((error: Error) => refuse(error.message));
   return [
     ...permissions(setsOf(run), 'create', 'patch'),
     ...[PODS, PERSISTENT_VOLUME_CLAIMS].flatMap((resource) => permissions({ ...resource, namespace }, 'list', 'patch')),
@@ -166,8 +166,7 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
       )
     )
       throw contested(name);
-    const preconditions = { uid, resourceVersion: latest.metadata.resourceVersion ?? '' };
-    await context.client.delete(setsOf(run), name, { propagationPolicy: 'Orphan', preconditions });
+    await deleteUnchanged(context, setsOf(run), latest, 'Orphan');
     return null;
   });
   await untilDeleted(run);

@@ -79,11 +79,9 @@ export async function finalize(
   const pods = await podsIn(context, namespace);
   const running = (set: StatefulSet) => ({ set, pods: runningOf(set, pods) });
   const access = {
-    ...{
-      profile,
-      transport: memberTransport(client, clock),
-      sets: [running(first), ...rest.map(running)] as const,
-    },
+    profile,
+    transport: memberTransport(client, clock),
+    sets: [running(first), ...rest.map(running)] as const,
     credentials: () => credentialsIn(client, namespace, profile.connection ?? {}),
   };
   await finalizer

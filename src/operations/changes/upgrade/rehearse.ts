@@ -69,7 +69,8 @@ async function rehearse(run: Run, options: UpgradeOptions, rehearsal: Rehearsal)
   const plan = await planOf(context, { ...request, stored: { ...request.stored, manifests } });
   const { target } = plan.run;
   const upgrade: RestoreStep = {
-    ...{ name: 'upgrade', description: 'upgrade the copy' },
+    name: 'upgrade',
+    description: 'upgrade the copy',
     async run(restore) {
       await convert?.(restore);
       target.set = upgraded(target.set);
@@ -110,7 +111,8 @@ export function planSafeguards(
   if (store === false) return { steps: [], risks: ['there is no backup and no rehearsal'] };
   const unchanged = `sts/${name} was not changed`;
   const save: Step = {
-    ...{ name: 'backup', description: `back up to ${typeof store === 'string' ? store : store.address('')}` },
+    name: 'backup',
+    description: `back up to ${typeof store === 'string' ? store : store.address('')}`,
     async run({ context, journal }) {
       const order = { namespace, name, store, keyFile, moverImage, pendingTimeoutMs };
       const { path } = await backup(order, { ...context, onProgress: asDetail(context) }).catch(
@@ -136,10 +138,8 @@ export function planSafeguards(
       risks: ["there is no rehearsal, because a copy of the files could join this database's members"],
     };
   const test: Step = {
-    ...{
-      name: 'rehearse',
-      description: 'restore the backup in a temporary namespace, upgrade that copy, and check its data',
-    },
+    name: 'rehearse',
+    description: 'restore the backup in a temporary namespace, upgrade that copy, and check its data',
     run: (run) =>
       rehearse(run, options, rehearsal).catch(failedTo(run.context, `${unchanged}, because the rehearsal failed`)),
   };

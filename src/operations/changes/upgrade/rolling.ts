@@ -205,7 +205,8 @@ export async function planRollout(
       }),
   });
   const begin: Step = {
-    ...{ name: 'image', description: `set the image to ${target.image}, with the update strategy OnDelete` },
+    name: 'image',
+    description: `set the image to ${target.image}, with the update strategy OnDelete`,
     async run(within) {
       if (!isBegun) await stillFit(within, view);
       await updateSet(within, { backup: within.journal.state.backup, ...rollout }, (live) => ({
@@ -222,7 +223,8 @@ export async function planRollout(
     }),
   );
   const check: Step = {
-    ...{ name: 'check', description: 'check that all members are healthy on the new image' },
+    name: 'check',
+    description: 'check that all members are healthy on the new image',
     async run(within) {
       // Check that the members stay healthy, because the following steps cannot be undone.
       await confirmRestarts(within, snapshot.spec.soakMs);
@@ -235,7 +237,8 @@ export async function planRollout(
     },
   };
   const end: Step = {
-    ...{ name: 'strategy', description: 'restore the update strategy' },
+    name: 'strategy',
+    description: 'restore the update strategy',
     run: (within) => updateSet(within, null, () => ({ updateStrategy: rollout.strategy })),
   };
   return inSequence(await planStops(run, view, stale, { set: withImage(set, present, target.image) }), {

@@ -135,7 +135,8 @@ export async function withCopies(
     for (const claim of claims)
       await create(run, { ...PERSISTENT_VOLUME_CLAIMS, namespace: run.options.namespace }, parkedClaim(claim, id));
     const target = await writers.start({
-      ...{ mounts: [...newMounts, ...(isShared ? oldMounts : [])], readOnly: false },
+      mounts: [...newMounts, ...(isShared ? oldMounts : [])],
+      readOnly: false,
       within: [...affinitiesOf(staying), ...[isBeside ? { node } : to].filter(isGiven).map(selectorOf)],
     });
     const volumes = await volumesOf(

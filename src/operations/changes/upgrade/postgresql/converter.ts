@@ -1,9 +1,9 @@
 // The converter pod runs pg_upgrade on a copy of the data. It has one container with the old PostgreSQL version and one
 // with the new version.
+
 import { PODS } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { create, type Recorded } from '../../../backup/created.ts';
-import { nullIfMissing } from '../../../backup/manifests.ts';
 import { admitted } from '../../../backup/pods/admit.ts';
 import { helperPod, memberResources } from '../../../backup/pods/helper-pod.ts';
 import { untilGone, untilPod } from '../../../backup/pods/wait.ts';
@@ -12,6 +12,7 @@ import { nameOf } from '../../../backup/swap/objects.ts';
 import { containerAt } from '../../../backup/transfer/member.ts';
 import { OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
+import { deleteOwn } from '../../../custody/effects.ts';
 import { SCHEMAS_SQL } from '../../../databases/postgresql/backup.ts';
 import { assign, compact, shell } from '../../../databases/shell/script.ts';
 import { compare } from '../../../databases/upgrade-paths.ts';
@@ -67,7 +68,11 @@ function podFor(
   const member = asMember(set, containerFor(set, profile)!);
   const { env, envFrom, securityContext, imagePullPolicy, volumeMounts = [] } = member;
   const common = {
-    ...{ env, envFrom, securityContext, imagePullPolicy, resources: { ...memberResources(set), requests } },
+    env,
+    envFrom,
+    securityContext,
+    imagePullPolicy,
+    resources: { ...memberResources(set), requests },
     volumeMounts: [...volumeMounts.filter(({ name }) => volumes.includes(name)), { name: WORK, mountPath: `/${WORK}` }],
   };
   return helperPod(
@@ -109,7 +114,10 @@ export async function startConverter(
   const pods = { ...PODS, namespace };
   await create(run, pods, pod);
   await untilPod(context, {
-    ...{ namespace, name, withinMs: Math.max(START_MS, patienceMs), patienceMs },
+    namespace,
+    name,
+    withinMs: Math.max(START_MS, patienceMs),
+    patienceMs,
     holds: ({ status }) => status.containerStatuses?.every(({ state }) => state?.running !== undefined) ?? false,
   });
   const container = containerAt(context, { namespace, pod: name, container: 'new' }, async (command) => ({
@@ -128,7 +136,7 @@ export async function startConverter(
     );
     const [, error] = /^unanalyzed (.*)/m.exec(printed) ?? [];
     if (error !== undefined) context.warn(`some tables have no statistics. Fix this error, and run ANALYZE: ${error}`);
-    await context.client.delete(pods, name).catch(nullIfMissing);
+    await deleteOwn(context, pods, name);
     await untilGone(context, pods, name);
   };
 }

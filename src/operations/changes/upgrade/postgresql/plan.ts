@@ -139,7 +139,12 @@ async function inspect(
   if (stray !== undefined) refuse(`${stray.path} is not on a claim of ${primary.name} alone`);
   const isFromChart = /helm\.sh\/|"Helm"/.test(JSON.stringify([set.metadata.labels, set.metadata.annotations]));
   return {
-    ...{ ...server, profile, from, to, image: options.image, patienceMs: options.pendingTimeoutMs ?? PENDING_MS },
+    ...server,
+    profile,
+    from,
+    to,
+    image: options.image,
+    patienceMs: options.pendingTimeoutMs ?? PENDING_MS,
     layout: layoutOf(survey, { from, to, pgdata: options.pgdata, isFromChart }),
     volumes: [...new Set(survey.data.map(({ volume }) => volume!))],
   };

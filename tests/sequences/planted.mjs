@@ -1,0 +1,124 @@
+// Bugs that Perdure has had, as edits to its source below src/operations. `needs` matches the sequences that can reach one.
+const bug = (what, needs, ...edits) => ({ what, needs, edits });
+const LOSS = '(come-back-empty|reinstall|delete-claim)';
+const after = (...parts) => new RegExp(parts.join('.*'));
+const KEEPS = '"(move|resize|restore|upgrade)"';
+
+export const PLANTED = {
+  'unsaved-stop': bug('a clean stop is assumed', /redis/, [
+    'custody/clean-stop.ts',
+    'profile?.saveBeforeStop !== undefined &&',
+    'false &&',
+  ]),
+  'undo-served': bug('recovery undoes volumes that have served', after('postgresql', 'upgrade', 'kill', 'apply-new'), [
+    'changes/upgrade/postgresql/cut-over.ts',
+    'if (!isStarted && state.copied === undefined) return false;',
+    'if (isStarted) return false;',
+  ]),
+  'no-sign-of-loss': bug(
+    'a server without an identity counts as proved',
+    after('mariadb', KEEPS, 'come-back-empty', 'release'),
+    ['custody/file-sample.ts', 'files.length === 0 ||', 'true ||'],
+  ),
+  'dropped-files': bug('a restart drops an emptyDir', after('"isEphemeral":true', 'recreate'), [
+    'changes/set/dropped-files.ts',
+    "return file === ''",
+    "return null; return file === ''",
+  ]),
+  'unobserved-outcome': bug('"complete" is not observed', /"recreate","pick":1,"insists":true/, [
+    'changes/gate/outcome.ts',
+    'whyIncomplete(before, state) ?? null',
+    'null',
+  ]),
+  'harm-as-note': bug('harm that the plan foresees is not refused', /"recreate","pick":0/, [
+    'custody/risks.ts',
+    'return options.accept?.includes(id) === true',
+    "return id === 'broken-connections' || options.accept?.includes(id) === true",
+  ]),
+  'partial-undo': bug('an undo keeps the new image', after('postgresql', 'upgrade', 'apply-new'), [
+    'backup/swap/swap.ts',
+    'if (!deepEqual(imagesOf(current), imagesOf(workload))) return false;',
+    '',
+  ]),
+  'one-statefulset': bug(
+    'read replicas are left on the old data',
+    after('postgresql', '"hasReaders":true', 'restore'),
+    ['backup/swap/confirm.ts', 'await refillReplicaSets(context, live ? typed(live) : set)', '[]'],
+  ),
+  'no-profile': bug('a workload without a profile counts as proved', after('"files"', KEEPS, LOSS, 'release'), [
+    'custody/decide.ts',
+    'const { history, reading } = now;',
+    'const { history, reading } = now; if (reading.set && !reading.data) return undefined;',
+  ]),
+  'restarted-overwrite': bug(
+    'an overwrite does not check that the workload stayed stopped',
+    after('overwrite', '(apply-new|roll-back|scale)'),
+    ['backup/swap/stop.ts', 'live.metadata.uid !== uid || live.metadata.generation !== generation', 'false'],
+    ['backup/restore/overwrite.ts', "undoes === 'unused' && scaled === null", "undoes === 'unused'"],
+  ),
+  'denied-overwrites': bug('a missing permission selects overwriting', after('"restore"', '"at":0'), [
+    'backup/restore/in-place.ts',
+    'if (missing !== undefined)',
+    'if (false)',
+  ]),
+  'early-forgetting': bug('a loss is erased before the swap', after('come-back-empty', '"use"'), [
+    'changes/use-volumes.ts',
+    '{ afterSwap: ',
+    '{ beforeSwap: ',
+  ]),
+  'policy-hides-loss': bug('a new DataPolicy hides a recorded loss', after('come-back-empty', 'add-policy'), [
+    'changes/gate/view.ts',
+    'merged(ofPolicy, lost)',
+    'ofPolicy',
+  ]),
+  'protection-dropped': bug(
+    'using protected volumes and going back drops their protection',
+    after(LOSS, '"use"', '"use"', 'release'),
+    ['custody/decide.ts', "unproved, 'unique');", "[], 'unique');"],
+  ),
+  'stalled-holder': bug(
+    "a stalled run deletes its successor's journal",
+    /pause/,
+    ['backup/journal.ts', 'this.#isHeld && isStale()', 'false'],
+    ['backup/journal.ts', 'if (found?.holder !== this.#holder) return;', 'if (found === null) return;'],
+  ),
+  'recreated-set': bug('a recreated StatefulSet counts as proved', after(KEEPS, 'reinstall', 'release'), [
+    'custody/decide.ts',
+    'const { history, reading } = now;',
+    'const { history, reading } = now; if (reading.set && successor?.evidence?.leaders.some(({ setUid }) => setUid !== lastingUid(reading.set))) return undefined;',
+  ]),
+  'loss-before-overwrite': bug('an overwrite forgets that data was lost', after(KEEPS, LOSS, 'overwrite', 'release'), [
+    'backup/restore/overwrite.ts',
+    'await recordReplacing(context, placeOf(run.target), []);',
+    '',
+  ]),
+  'loss-before-restore': bug('a restore forgets that data was lost', after(KEEPS, LOSS, '"restore"', 'release'), [
+    'custody/decide.ts',
+    'whyBroken(ledger.successor, now) === undefined ? ledger',
+    'true ? ledger',
+  ]),
+  'unknown-leader': bug(
+    'members that cannot be read count as proved',
+    after(KEEPS, 'come-back-empty', 'release', '"exec"'),
+    [
+      'custody/decide.ts',
+      "if (typeof reading === 'string') return unchecked(reading);",
+      "if (typeof reading === 'string') return undefined;",
+    ],
+  ),
+  'members-not-asked': bug('a release does not compare the identity', after(KEEPS, 'come-back-empty', 'release'), [
+    'custody/decide.ts',
+    'return whyOtherData(successor.evidence, reading, isWatched);',
+    'return undefined;',
+  ]),
+};
+
+/** Returns the text of a file with the bug in it, or undefined if the bug is elsewhere. */
+export function withBug({ edits }, path, read) {
+  const own = edits.filter(([file]) => path.endsWith(`src/operations/${file}`));
+  if (own.length === 0) return undefined;
+  return own.reduce((text, [file, from, to]) => {
+    if (!text.includes(from)) throw new Error(`${file} no longer has: ${from}`);
+    return text.replace(from, to);
+  }, read());
+}
