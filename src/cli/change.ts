@@ -65,7 +65,12 @@ export function withChange<Given extends Options, Result>(
       },
       confirm(plan: Plan): Promise<boolean> {
         endProgress();
-        return confirmIfInteractive(planLines(plan), options.yes ?? false, context.signal);
+        return confirmIfInteractive(
+          planLines(plan),
+          options.yes ?? false,
+          context.signal,
+          planLines({ ...plan, steps: [] }),
+        );
       },
     };
     return change(await import('../operations/index.ts'), shared, context);

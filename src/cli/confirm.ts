@@ -41,9 +41,16 @@ export async function confirmPlan(plan: readonly string[], yes: boolean, signal?
   return answer;
 }
 
-/** Asks the user to confirm a plan if there is a terminal, and otherwise proceeds. */
-export const confirmIfInteractive = async (
+/**
+ * Asks the user to confirm a plan if there is a terminal, and otherwise proceeds. If nobody is asked, only `summary` is
+ * shown, because the progress names each step as it begins.
+ */
+export async function confirmIfInteractive(
   plan: readonly string[],
   yes: boolean,
   signal?: AbortSignal,
-): Promise<boolean> => (await prompt(plan, yes, signal)) ?? true;
+  summary = plan,
+): Promise<boolean> {
+  const asks = !yes && (process.stdin.isTTY || process.stderr.isTTY);
+  return (await prompt(asks ? plan : summary, yes, signal)) ?? true;
+}

@@ -15,8 +15,8 @@ async function shown(columns: number | null): Promise<string> {
   return text;
 }
 
-it('writes plain lines to a log', async () => {
-  const status = 'load: 50.0 MiB of 1.0 GiB, 5.0 MiB/s (10s)';
+it('names each step once in a log', async () => {
+  const status = '  50.0 MiB of 1.0 GiB, 5.0 MiB/s (10s)';
   expect((await shown(null)).split('\n')).toEqual(['load', status, '! table ?[2Jx', status, '']);
 });
 
@@ -33,5 +33,5 @@ it('leaves a wait out of the rate', async () => {
   display.show({ kind: 'waiting', reason: 'copying' });
   display.show({ kind: 'bytes', bytes: 2 ** 21 });
   await clock.advance(2000);
-  expect(lines.at(-1)).toBe('move: 2.0 MiB, 1.0 MiB/s (10s)\n');
+  expect(lines.at(-1)).toBe('  2.0 MiB, 1.0 MiB/s (10s)\n');
 });

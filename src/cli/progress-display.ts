@@ -14,7 +14,7 @@ export function humanBytes(bytes: number): string {
 
 /**
  * Shows progress. On a terminal, each step has one line that is redrawn while it runs. In a log, a plain line is
- * printed when a step starts, and then every ten seconds.
+ * printed when a step starts, and an indented line with its progress every ten seconds.
  */
 export class ProgressDisplay {
   readonly #write: (text: string) => void;
@@ -23,6 +23,8 @@ export class ProgressDisplay {
   readonly #columns: number | null;
   #step: { readonly description: string; readonly began: number } | undefined;
   #latest: Progress | undefined;
+  /** True once the current step's description has been printed. */
+  #isNamed = false;
   /** When the current transfer began. A step may have several transfers, with waits between them. */
   #transferBegan = 0;
   #timer: Timer | undefined;
@@ -37,6 +39,7 @@ export class ProgressDisplay {
     if (progress.kind === 'step') {
       this.end();
       this.#step = { description: progress.description, began: this.#clock.monotonic() };
+      this.#isNamed = false;
       this.#draw();
     } else if (progress.kind === 'warning') this.#line(`! ${progress.message}`);
     else if (progress.kind === 'waiting' && this.#step === undefined) this.#line(progress.reason);
@@ -56,16 +59,24 @@ export class ProgressDisplay {
     this.#write(`${this.#columns === null ? '' : '\r\u001b[K'}${printable(text)}\n`);
   }
 
+  /** How far the current step is, such as `50.0 MiB of 1.0 GiB, 5.0 MiB/s`. Empty if nothing is known. */
+  #detail(): string {
+    const latest = this.#latest;
+    if (latest?.kind === 'waiting') return latest.reason;
+    if (latest?.kind !== 'bytes') return '';
+    const { bytes, totalBytes = 0 } = latest;
+    const total = totalBytes > bytes ? ` of ${humanBytes(totalBytes)}` : '';
+    const rate = (bytes * 1000) / Math.max(1, this.#clock.monotonic() - this.#transferBegan);
+    return `${humanBytes(bytes)}${total}, ${humanBytes(rate)}/s`;
+  }
+
   #status(): string {
     const { description, began } = this.#step!;
     const ms = this.#clock.monotonic() - began;
-    const latest = this.#latest;
-    const elapsed = ms < 1000 ? '' : ` (${humanDuration(ms)})`;
-    if (latest?.kind === 'waiting') return `${description}: ${latest.reason}${elapsed}`;
-    if (latest?.kind !== 'bytes') return `${description}${elapsed}`;
-    const { bytes, totalBytes = 0 } = latest;
-    const total = totalBytes > bytes ? ` of ${humanBytes(totalBytes)}` : '';
-    return `${description}: ${humanBytes(bytes)}${total}, ${humanBytes((bytes * 1000) / Math.max(1, this.#clock.monotonic() - this.#transferBegan))}/s${elapsed}`;
+    const [detail, elapsed] = [this.#detail(), ms < 1000 ? '' : ` (${humanDuration(ms)})`];
+    if (this.#columns === null && this.#isNamed) return `  ${detail || 'still running'}${elapsed}`;
+    this.#isNamed = true;
+    return `${description}${detail && `: ${detail}`}${elapsed}`;
   }
 
   #draw(): void {

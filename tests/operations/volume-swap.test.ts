@@ -843,3 +843,9 @@ it('warns beforehand about changed Secrets, and about the backup of another work
   await ready();
   expect(await warnings()).toContain(`a backup of ${source}/db, but it replaces the data of default/db`);
 });
+
+it('warns beforehand that it reverts the pod template', async () => {
+  await install();
+  await applyAsHelm(workload({}, { terminationGracePeriodSeconds: 7 }));
+  expect((await run(planRestore, inPlace())).warnings.join()).toContain('differs in terminationGracePeriodSeconds.');
+});

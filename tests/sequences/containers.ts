@@ -54,6 +54,8 @@ export class Containers {
     if (had === null) return;
     if (what === 'a wipe' && !process.mayOverwrite)
       this.oracle.fail('overwritten', `${process.step.command} wiped a volume without being asked to overwrite`);
+    if (what === 'a wipe' && ![...process.scene.locks.values()].includes(process))
+      this.oracle.fail('two-writers', `${process.step.command} wiped a volume without a lock`);
     this.oracle.destroyed(`the volume that ${what} overwrote`);
   }
 

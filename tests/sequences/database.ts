@@ -24,6 +24,8 @@ export class Database {
   /** The UIDs of the pods that a command has stopped. */
   stoppedByCommand = new Set();
   leaderName = 'db-0';
+  /** True while a member may start on an empty volume, because the user removed the finalizer of a swap. */
+  isUnguarded = false;
   #serial = 0;
   #lastWrite = 0;
   #listeners = new Set();
@@ -130,7 +132,15 @@ export class Database {
     if (name === 'db-0' && (isAlone || this.setup.engine === 'files')) this.leaderName = name;
     const role = name === this.leaderName ? 'leader' : 'follower';
     if (role === 'leader')
-      volume.data ??= { id: this.newId(), files: this.newId(), format, rows: [], password: given, offset: 0 };
+      volume.data ??= {
+        id: this.newId(),
+        files: this.newId(),
+        format,
+        rows: [],
+        password: given,
+        offset: 0,
+        isStray: this.isUnguarded,
+      };
     const data = this.isInMemory ? copyOf(volume.data) : volume.data;
     const server = { name, uid, volume, version, role, data, given, accepted: [given], isLinked: false };
     this.servers.set(name, server);
@@ -221,7 +231,7 @@ export class Database {
     if (serving !== undefined && !(serving.pausedUntil > this.world.clock.now())) {
       serving.data.rows.push(++this.#lastWrite);
       serving.data.offset++;
-      this.oracle.acknowledged(this.#lastWrite, { isDoomed: serving.volume.isDoomed });
+      this.oracle.acknowledged(this.#lastWrite, { isDoomed: serving.volume.isDoomed, isStray: serving.data.isStray });
     }
     this.sync();
   }

@@ -54,7 +54,7 @@ for (const sequence of chosen()) {
     continue;
   }
   failed++;
-  console.log(`seed ${sequence.seed}: ${violation.message}`);
+  console.log(`${sequence.title ?? `seed ${sequence.seed}`}: ${violation.message}`);
   const shortest = options.replay || options['no-shrink'] ? sequence : await shrink(sequence, violation.rule);
   console.log(`  --replay '${JSON.stringify(shortest, (_, value) => (value === false ? undefined : value))}'`);
   if (trace && !options.replay) await runSequence(shortest, trace);

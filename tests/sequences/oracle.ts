@@ -33,9 +33,10 @@ export class Oracle {
     this.violation ??= new Violation(rule, detail);
   }
 
-  acknowledged(write, { isDoomed = false } = {}) {
+  /** A doomed write is on a volume that the user has deleted. A stray one went to a database that should not have started. */
+  acknowledged(write, { isDoomed = false, isStray = false } = {}) {
     if (!isDoomed) this.#owed.add(write);
-    this.#served.add(write);
+    if (!isStray) this.#served.add(write);
   }
 
   #takeGone() {
@@ -73,12 +74,13 @@ export class Oracle {
       else for (const set of [this.#missing, this.#rescued]) set.add(write);
     for (const write of present) for (const set of [this.#abandoned, this.#missing]) set.delete(write);
     this.#served = present;
+    if (this.#missing.size === 0) this.lossEnded();
     this.#causes.clear();
   }
 
   /** A command has told the user that the database lost data. */
   lossReported() {
-    this.#isLossReported ||= this.#missing.size > 0;
+    this.#isLossReported = true;
   }
 
   /** The user has accepted the loss, or replaced the data. */

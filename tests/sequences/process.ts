@@ -100,7 +100,7 @@ export class Process {
       this.scene.trace?.(
         `    ${verb} ${resource}/${object?.metadata?.name ?? object} ${outcome.reason?.message ?? ''}`,
       );
-      await this.afterWrite(++this.writes, this);
+      await this.afterWrite(++this.writes, this, `${verb} ${resource}/${object?.metadata?.name ?? object}`);
     }
     await this.#turn();
     if (outcome.status === 'rejected') throw outcome.reason;

@@ -1,6 +1,6 @@
 // PostgreSQL, Redis and MariaDB for generated sequences: how each starts, takes a write and is read by its own client.
 
-const WRITER = (write) => `n=0; while :; do n=$((n + 1)); if ${write} 2>/dev/null; then echo $n; fi; sleep 0.5; done`;
+const WRITER = (write) => `n=0; while :; do n=$((n + 1)); if ${write} 2>/dev/null; then echo $n; fi; sleep 2; done`;
 const tcp = (port) => ({ tcpSocket: { port }, periodSeconds: 1 });
 const MARIADB = 'mariadb --no-defaults -NB';
 
@@ -13,7 +13,7 @@ export const ENGINES = {
         'sh',
         '-ec',
         `if [ "$POD" != db-0 ] && [ ! -s "$PGDATA/PG_VERSION" ]; then
-           until pg_basebackup -h db-0.db -U postgres -D "$PGDATA" -R -N -c fast; do rm -rf "$PGDATA"; sleep 1; done
+           until pg_basebackup -h db-0.db -U writer -D "$PGDATA" -R -N -c fast; do rm -rf "$PGDATA"; sleep 1; done
          fi
          if [ ! -s "$PGDATA/PG_VERSION" ]; then
            printf '%s\\n' "$POSTGRES_PASSWORD" >/dev/shm/password
@@ -58,9 +58,9 @@ export const ENGINES = {
         `set -- --no-defaults --datadir=/data/db --innodb-log-file-size=8M --innodb-buffer-pool-size=32M --skip-name-resolve
          if [ ! -d /data/db/mysql ]; then
            mariadb-install-db "$@" --skip-test-db --auth-root-authentication-method=normal
-           echo "flush privileges; create database shop; create table shop.numbers (n int); create user writer;
-             grant all on shop.* to writer; delete from mysql.global_priv where user = 'root' and host != 'localhost';
-             alter user root@localhost identified by '$MARIADB_ROOT_PASSWORD';" | /usr/sbin/mariadbd "$@" --bootstrap
+           printf '%s;\\n' 'flush privileges' 'create database shop' 'create table shop.numbers (n int)' 'create user writer' \
+             'grant all on shop.* to writer' "delete from mysql.global_priv where user = 'root' and host != 'localhost'" \
+             "alter user root@localhost identified by '$MARIADB_ROOT_PASSWORD'" | /usr/sbin/mariadbd "$@" --bootstrap
          fi
          exec /usr/sbin/mariadbd "$@" --socket=/tmp/mysql.sock --pid-file=/tmp/mysql.pid`,
       ],

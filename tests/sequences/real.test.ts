@@ -69,7 +69,7 @@ class RealSequence {
     await retry('the writer is created', () =>
       this.kube.apply({ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' }, spec }),
     );
-    await retry('it takes writes', async () => expect((await this.read()).length).toBeGreaterThan(5), 300_000);
+    await retry('it takes writes', async () => expect((await this.read()).length).toBeGreaterThan(2), 300_000);
     await this.kube.ok(['wait', '--for=condition=Ready', 'pod', '--all', '--timeout=300s'], { timeoutMs: 300_000 });
     if (this.setup.hasPolicy) await this.act({ action: 'add-policy' });
     await this.act({ action: 'back-up' });

@@ -34,8 +34,12 @@ class Sequence {
 
   /** Returns what happens after each write of a command with this fault. `beside` collects work that runs meanwhile. */
   injector(fault, step, call, beside) {
-    return async (count, process) => {
-      if (count !== fault?.at) return;
+    let matches = 0;
+    return async (count, process, write) => {
+      // A written-down sequence names the write, so that it does not depend on the number of writes before it.
+      const isNamed =
+        fault?.after !== undefined && new RegExp(fault.after).test(write) && ++matches === (fault.nth ?? 1);
+      if (count !== fault?.at && !isNamed) return;
       this.scene.trace?.(`fault: ${JSON.stringify(fault)}`);
       if (fault.kind === 'kill') process.kill();
       if (fault.kind === 'interrupt') process.interrupt();
@@ -131,7 +135,8 @@ class Sequence {
     await scene.until(() => database.whyNotWhole() === null, database.serving ? 10_000 : SETTLE_MS);
     // An unfinished restore or swap may still change the data, in a later command that completes it.
     const pending = this.unfinished.flatMap(({ step }) => CAUSES[step.command] ?? []);
-    if (database.serving) oracle.serves(database.serving.data.rows);
+    database.isUnguarded &&= Boolean(database.object('core/configmaps', 'perdure-change-db'));
+    if (database.serving && !database.isUnguarded) oracle.serves(database.serving.data.rows);
     for (const cause of pending) oracle.expect(cause);
     if (database.serving && database.whyNotWhole() === null) scene.isUserDeleting = false;
   }

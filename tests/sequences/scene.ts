@@ -206,6 +206,7 @@ export class Scene {
       case 'delete-claim':
         return this.#deleteClaim(`data-${member}`);
       case 'delete-finalizer':
+        database.isUnguarded = Boolean(database.object('core/configmaps', 'perdure-change-db'));
         for (const name of ['db-0', 'db-1', 'db-2'])
           if (database.object('core/pods', name)?.metadata.finalizers)
             await attempt(client.patch(here(PODS), name, 'merge', { metadata: { finalizers: null } }));

@@ -1,5 +1,6 @@
 // Finds the claims that an in-place restore replaces, and checks that replacing them is safe.
 
+import { deepEqual } from '../../../base/json.ts';
 import { quantityValue } from '../../../base/quantity.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -94,6 +95,20 @@ const shapeOf = ({ spec: { replicas = 1, template } }: StatefulSet): string =>
     8,
   )}`;
 
+const differingKeys = (a: object = {}, b: object = {}): readonly string[] =>
+  Object.keys({ ...a, ...b }).filter((key) => !deepEqual(Reflect.get(a, key), Reflect.get(b, key)));
+
+/** The fields in which two pod specs differ, such as `db.resources`. Images are reported separately. */
+function templateDifferences(...sets: readonly [StatefulSet, StatefulSet]): readonly string[] {
+  const [a, b] = [sets[0].spec.template.spec, sets[1].spec.template.spec];
+  const ofContainers = [...new Set([...a.containers, ...b.containers].map(({ name }) => name))].flatMap((name) => {
+    const [one, other] = [a, b].map(({ containers }) => containers.find((each) => each.name === name));
+    if (one === undefined || other === undefined) return `container ${name}`;
+    return differingKeys(one, other).flatMap((key) => (key === 'image' ? [] : `${name}.${key}`));
+  });
+  return [...ofContainers, ...differingKeys(a, b).filter((key) => key !== 'containers')];
+}
+
 type IsLeftOver = (object: KubeObject) => boolean;
 
 async function checkOverwritable(
@@ -160,6 +175,11 @@ export async function checkInPlace(
   const [now, then] = [current === null ? target.set : typed(current), target.set].map(shapeOf);
   if (now !== then && current?.spec.replicas !== 0)
     context.warn(`${referenceTo(target.set)} has ${now}, and will have the backup's ${then}`);
+  const reverted = current === null ? [] : templateDifferences(typed(current), target.set);
+  if (reverted.length > 0)
+    context.warn(
+      `the backup's pod template replaces the present one, which differs in ${listed(reverted, 8)}. Apply your manifests again afterwards`,
+    );
   const { replicas = 0, updatedReplicas = 0 } = current?.status ?? {};
   if (updatedReplicas < replicas)
     context.warn(
