@@ -59,7 +59,7 @@ export const ENGINES = {
          if [ ! -d /data/db/mysql ]; then
            mariadb-install-db "$@" --skip-test-db --auth-root-authentication-method=normal
            printf '%s;\\n' 'flush privileges' 'create database shop' 'create table shop.numbers (n int)' 'create user writer' \
-             'grant all on shop.* to writer' "delete from mysql.global_priv where user = 'root' and host != 'localhost'" \
+             'grant all on shop.* to writer' "delete from mysql.global_priv where user = '' or (user = 'root' and host != 'localhost')" \
              "alter user root@localhost identified by '$MARIADB_ROOT_PASSWORD'" | /usr/sbin/mariadbd "$@" --bootstrap
          fi
          exec /usr/sbin/mariadbd "$@" --socket=/tmp/mysql.sock --pid-file=/tmp/mysql.pid`,

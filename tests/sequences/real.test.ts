@@ -40,7 +40,7 @@ class RealSequence {
     this.store = join(home, this.namespace);
     this.releases = [{ ...firstValues(setup), image: this.engine.image }];
     this.oracle = new Oracle(() => [this.rows, ...this.copies.values()]);
-    const acknowledged = async () => (await this.kube.ok(['logs', 'writer'])).split('\n').filter(Boolean).map(Number);
+    const acknowledged = async () => (await this.kube.ok(['logs', 'writer'])).match(/^\d+$/gm)?.map(Number) ?? [];
     this.witness = new Witness({ call: acknowledged });
   }
 
@@ -53,7 +53,7 @@ class RealSequence {
   attempt = (...args) => this.kube.try(args, { timeoutMs: 60_000 });
   applyServices = (label) => this.kube.apply(...['db', 'db-headless'].map((name) => service(name, label)));
   read = async () =>
-    (await this.kube.ok(['exec', 'db-0', '--', ...this.engine.read])).split('\n').filter(Boolean).map(Number);
+    (await this.kube.ok(['exec', 'db-0', '--', ...this.engine.read])).match(/^\d+$/gm)?.map(Number) ?? [];
 
   async release() {
     if (await succeeds(this.kube.apply(this.manifest()))) await this.applyServices(this.values.label);
