@@ -80,6 +80,9 @@ export function adviceIn(lines, scene) {
     ...found(/perdure upgrade sts\/db --image '?([\w:.]+)/g, 'upgrade', (image) =>
       changing(perdure.upgrade, { image, store: false }),
     ),
-    ...found(/perdure rotate sts\/db[^\n"]* --undo/g, 'rotate', () => changing(perdure.rotate, { undo: true })),
+    ...found(/the rotation is unfinished.*(?:go back|reverse|undo)/g, 'rotate', () => {
+      const { old = '' } = scene.database.object('core/secrets', 'perdure-rotate-db')?.data ?? {};
+      return changing(perdure.rotate, { password: atob(old) });
+    }),
   ].sort((a, b) => b.at - a.at);
 }

@@ -1,10 +1,12 @@
 // A password rotation records the old and the new password in a separate Secret, which exists from before the first
 // change until the rotation has been verified. Unlike the change's journal, that Secret is kept after a failed run.
+
 import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Account } from '../../accounts/find.ts';
 import { decoded, type SecretKey } from '../../accounts/sources.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
+import { deleteOwn } from '../../custody/effects.ts';
 import { type Run, refuse } from '../change.ts';
 
 /**
@@ -66,7 +68,7 @@ export async function createRecord(run: Run, rotation: Rotation): Promise<void> 
 }
 
 export const deleteRecord = (run: Run, { secret }: Rotation): Promise<unknown> =>
-  run.context.client.delete(secretsOf(run), recordName(secret));
+  deleteOwn(run.context, secretsOf(run), recordName(secret));
 
 export const updateRecord = (run: Run, rotation: Rotation): Promise<unknown> =>
   run.context.client.patch(secretsOf(run), recordName(rotation.secret), 'merge', { data: dataOf(rotation) });

@@ -1,8 +1,8 @@
 // Another image of the same major version may have another C library or ICU, which may sort text differently. The
 // indexes that were built in the former order would then miss rows, and accept duplicates.
+
 import { PODS } from '../../../../client/resources.ts';
 import { create } from '../../../backup/created.ts';
-import { nullIfMissing } from '../../../backup/manifests.ts';
 import { permissions } from '../../../backup/permissions.ts';
 import { admitted } from '../../../backup/pods/admit.ts';
 import { helperPod, memberResources } from '../../../backup/pods/helper-pod.ts';
@@ -11,6 +11,7 @@ import { nameOf } from '../../../backup/swap/objects.ts';
 import { containerAt, type Member, memberOf } from '../../../backup/transfer/member.ts';
 import { PENDING_MS } from '../../../backup/volumes/mover.ts';
 import { failedTo, OperationError } from '../../../base/context.ts';
+import { deleteOwn } from '../../../custody/effects.ts';
 import { flagFor } from '../../../custody/risks.ts';
 import { inEachDatabase, SCHEMAS_SQL } from '../../../databases/postgresql/backup.ts';
 import { shell } from '../../../databases/shell/script.ts';
@@ -72,7 +73,7 @@ async function inNewImage(run: Run, { snapshot }: View, options: UpgradeOptions,
   });
   const place = { namespace, pod: name, container: 'new' };
   const text = await containerAt(context, place, async (words) => ({ command: words, secrets: {} })).text(command);
-  await context.client.delete(pods, name).catch(nullIfMissing);
+  await deleteOwn(context, pods, name);
   await untilGone(context, pods, name);
   return text;
 }
