@@ -137,7 +137,7 @@ export function mayStop(member: MemberFacts, data: SetDataFacts, maxLag = 0): bo
   // Return null if any member failed to report which data it holds (`identity`). That member could be a second leader,
   // or could hold different data.
   if (data.verdicts === true) return data.members.some(({ identity }) => identity?.known === false) ? null : true;
-  if (!data.votes && received === null && data.members.length > 1) return null;
+  if (!data.votes && !data.independent && received === null && data.members.length > 1) return null;
   if (data.absent?.length || data.members.some((other) => whyOtherObjects(member, other, data, maxLag))) return false;
   // If the leader reports no term, the database has no failover. A restarted leader then leads again, with only the
   // data that it had persisted. So it may stop only if it persists its data.

@@ -255,8 +255,10 @@ it.each([
 });
 
 it('lets independent members restart and leave, but not lose their data', () => {
-  const alone = (id: string) => ({ role: 'leader', standalone: true, identity: { id } }) as const;
-  const scene = { reports: { 0: alone('a'), 1: alone('b'), 2: alone('c') } };
+  const alone = (id: string) =>
+    ({ role: 'leader', standalone: true, identity: { id }, received: null, applied: null }) as const;
+  const profile = { ...KINDS.replicated, requires: [] };
+  const scene = { profile, reports: { 0: alone('a'), 1: alone('b'), 2: alone('c') } };
   const outcomes = (['evict', 'update', 'remove', 'destroy'] as const).map((action) => outcomeOf(scene, action));
   expect(outcomes).toEqual(['yes', 'yes', 'yes', 'NotReplicated']);
 });

@@ -54,7 +54,12 @@ const isStateKnown = (report: MemberFacts, data: SetDataFacts): boolean =>
  * has a `healthy` verdict is exempt, because the database's driver has already checked whether it is ahead.
  */
 const whyPositionUnknown = ({ name: member, received, healthy }: MemberFacts, data: SetDataFacts): Reason | null =>
-  received === null && healthy === undefined && !data.votes && data.verdicts !== true && data.members.length > 1
+  received === null &&
+  healthy === undefined &&
+  !data.votes &&
+  data.verdicts !== true &&
+  !data.independent &&
+  data.members.length > 1
     ? trouble.MemberPositionUnknown({ member })
     : null;
 
