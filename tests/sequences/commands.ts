@@ -15,8 +15,8 @@ const keptNames = ({ world }) =>
     .toSorted((a, b) => a.metadata.creationTimestamp.localeCompare(b.metadata.creationTimestamp))
     .map(({ metadata }) => metadata.name.slice('perdure-volumes-'.length));
 
-const restoring = (scene, name, overwrite) => (more) => (context) =>
-  perdure.restore({ ...more, namespace, backup: { store: scene.store, name }, inPlace: true, overwrite }, context);
+const restoring = (scene, name, options) => (more) => (context) =>
+  perdure.restore({ ...more, namespace, backup: { store: scene.store, name }, inPlace: true, ...options }, context);
 const changing = (operation, options) => (more) => (context) => operation({ ...shared, ...options, ...more }, context);
 
 /**
@@ -33,7 +33,7 @@ export function commandOf(step, scene) {
   switch (command) {
     case 'restore':
     case 'overwrite':
-      return restoring(scene, 'db', command === 'overwrite');
+      return restoring(scene, 'db', command === 'overwrite' ? { overwrite: true } : { safetyCopy: pick % 2 === 0 });
     case 'resize':
       return changing(perdure.resize, { to: values.size });
     case 'move':
@@ -75,7 +75,7 @@ export function adviceIn(lines, scene) {
   return [
     ...found(/perdure volumes use ([\w-]+)/g, 'use', (name) => changing(perdure.useVolumes, { name })),
     ...found(/perdure restore '?memory:\/\/([\w-]+)'? --in-place/g, 'overwrite', (name) =>
-      restoring(scene, name, true),
+      restoring(scene, name, { overwrite: true }),
     ),
     ...found(/perdure upgrade sts\/db --image '?([\w:.]+)/g, 'upgrade', (image) =>
       changing(perdure.upgrade, { image, store: false }),

@@ -22,6 +22,7 @@ const ACTIONS = [
   ['reinstall', 2],
   ['delete-set', 2],
   ['scale', 2],
+  ['start-briefly', 1],
   ['drain', 1],
   ['delete-claim', 1],
   ['delete-finalizer', 2],
@@ -56,7 +57,7 @@ const THEMES = [
   ['come-back-empty', 'use', 'release', 'restore', 'move'],
   ['come-back-empty', 'reinstall', 'delete-set', 'overwrite', 'release', 'move'],
   ['come-back-empty', 'add-policy', 'action', 'kill', 'use', 'move', 'resize'],
-  ['apply-new', 'roll-back', 'action', 'kill', 'upgrade', 'overwrite', 'resize'],
+  ['apply-new', 'roll-back', 'start-briefly', 'action', 'kill', 'upgrade', 'overwrite', 'resize'],
   ['delete-finalizer', 'delete-claim', 'scale', 'action', 'kill', 'resize', 'move', 'rebuild'],
   ['pause', 'rival', 'deny', 'switchover', 'rotate', 'recreate', 'use'],
 ];

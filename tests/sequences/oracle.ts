@@ -69,6 +69,9 @@ export class Oracle {
     const gone = [...this.#served].filter((write) => !present.has(write) && this.#owed.has(write));
     const has = (cause) => this.#causes.has(cause);
     if (gone.length > 0 && this.#causes.size === 0) this.fail('out-of-service', `${some(gone)} are no longer served`);
+    // The user gave the older writes up for this data. If that is lost, they are the best that is left.
+    const lost = [...this.#served].filter((write) => !present.has(write)).length;
+    if (!has('restore') && !has('use') && lost * 2 > this.#served.size) this.#abandoned.clear();
     for (const write of gone)
       if (has('restore') || (has('use') && !this.#rescued.has(write))) this.#abandoned.add(write);
       else for (const set of [this.#missing, this.#rescued]) set.add(write);

@@ -52,7 +52,7 @@ export const PLANTED = {
   ]),
   'restarted-overwrite': bug(
     'an overwrite does not check that the workload stayed stopped',
-    after('overwrite', '(apply-new|roll-back|scale)'),
+    after('overwrite', 'start-briefly'),
     ['backup/swap/stop.ts', 'live.metadata.uid !== uid || live.metadata.generation !== generation', 'false'],
     ['backup/restore/overwrite.ts', "undoes === 'unused' && scaled === null", "undoes === 'unused'"],
   ),

@@ -48,7 +48,7 @@ class Sequence {
       if (fault.kind === 'action') {
         beside.push(this.act(fault));
         // A real command is slower than the model's, so let the action take some effect first.
-        await this.scene.pass(fault.pick * 1000);
+        await (fault.action === 'start-briefly' ? beside[0] : this.scene.pass(fault.pick * 1000));
       }
       if (fault.kind === 'rival') beside.push(this.command(fault.rival));
       if (fault.kind === 'pause') {

@@ -123,6 +123,7 @@ export class Scene {
     if (!(await this.until(() => this.database.whyNotWhole() === null, 120_000))) throw new Error('it did not start');
     await this.pass(2000);
     this.database.fill();
+    this.hasOwnImage = false;
     if (this.setup.hasPolicy) await this.#addPolicy();
   }
 
@@ -132,7 +133,8 @@ export class Scene {
     const isStoppedByPerdure = this.isCommandUnfinished && !live?.spec.replicas;
     this.isUserDeleting ||= live?.spec.replicas > values.replicas;
     if ((await attempt(this.apply(statefulSet('db', values, this.setup)))) === null) return;
-    this.hasOwnImage ||= !isStoppedByPerdure;
+    const imageOf = (set) => set?.spec.template.spec.containers[0].image;
+    this.hasOwnImage ||= !isStoppedByPerdure && imageOf(live) !== values.image;
     await this.applyServices(values.label);
   }
 
@@ -195,6 +197,14 @@ export class Scene {
         this.isUserDeleting = true;
         this.releases.push({ ...this.values, replicas });
         return attempt(client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas } }));
+      }
+      case 'start-briefly': {
+        const scale = (replicas) => attempt(client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas } }));
+        if (database.object('apps/statefulsets', 'db')?.spec.replicas !== 0) return;
+        await scale(1);
+        await this.pass(15_000);
+        await scale(0);
+        return this.pass(8000);
       }
       case 'drain':
         for (const { metadata, spec } of this.world.history.all('core/pods').values())
