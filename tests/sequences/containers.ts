@@ -113,6 +113,7 @@ export class Containers {
         return '1000\n';
       case 'free':
         return `${2 ** 40}\n`;
+      case 'properties':
       case 'removed':
       case 'remove':
         return '';
@@ -132,7 +133,7 @@ export class Containers {
       case 'digest':
         return `${sha256(text())}\n`;
       default:
-        throw new Error(`the model has no mover command ${verb}`);
+        return this.oracle.fail('model', `it has no mover command ${verb}`);
     }
   }
 

@@ -35,7 +35,7 @@ export class Scene {
   hasOwnImage = false;
   #backups = new WeakMap();
 
-  static async start(seed, setup, trace) {
+  static async start(seed, setup, trace, more = {}) {
     useModelProfile(setup);
     const scene = Object.assign(new Scene(), { setup, trace, releases: [firstValues(setup)] });
     const database = new Database(setup);
@@ -53,6 +53,7 @@ export class Scene {
       signsOfLife: SELDOM_SIGNS_OF_LIFE,
       podOverrides: database.podOverrides,
       outside,
+      ...more,
     });
     Object.assign(scene, { world, database, oracle, containers: new Containers(database, oracle) });
     database.attach(world, oracle);
