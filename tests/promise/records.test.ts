@@ -1,0 +1,130 @@
+// What an earlier release left in a user's cluster has to be read and finished by every later one.
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { expect, it } from 'vitest';
+import { targetOf } from '../../src/client/target-of.ts';
+import { listKeptVolumes, move, releaseVolumes, restore, upgrade, useVolumes } from '../../src/operations/index.ts';
+import { storageClass } from '../sequences/chart.ts';
+import { Process } from '../sequences/process.ts';
+import { Scene } from '../sequences/scene.ts';
+
+const CLUSTERS = JSON.parse(
+  gunzipSync(readFileSync(new URL('records-1/clusters.json.gz', import.meta.url))).toString(),
+);
+const DB = { namespace: 'default', name: 'db', timeoutMs: 60_000 };
+
+async function load(scene, { volumes, claims, heldPods, sets, records, data, store }) {
+  const { client } = scene.world;
+  const uids = new Map();
+  const remapped = (object) =>
+    JSON.parse(JSON.stringify(object).replace(/(?<!pvc-)\b[\da-f]{8}-[\da-f-]{27}/g, (uid) => uids.get(uid) ?? uid));
+  async function create(object) {
+    const { status: _, metadata, ...rest } = remapped(object);
+    const { name, namespace, labels, annotations, finalizers, deletionTimestamp } = metadata;
+    const copy = { ...rest, metadata: { name, namespace, labels, annotations, finalizers } };
+    uids.set(object.metadata.uid, (await client.create(targetOf(copy), copy)).metadata.uid);
+    if (deletionTimestamp) await client.delete(targetOf(copy), name, { gracePeriodSeconds: 0 });
+  }
+  await scene.until(() => scene.database.object('core/serviceaccounts', 'default'), 60_000);
+  for (const name of ['fast', 'cheap']) await scene.apply(storageClass(name));
+  await scene.applyServices('app');
+  for (const [key, content] of Object.entries(data)) scene.database.volumes.set(key, { key, data: content });
+  for (const [path, text] of Object.entries(store)) scene.store.files.set(path, Buffer.from(text));
+  await create(records.find(({ kind }) => kind === 'Secret'));
+  // The claims are created unbound, so that the controller binds them to the volumes that follow.
+  const unbound = ({ metadata, ...claim }) => {
+    const annotations = Object.entries(metadata.annotations).filter(([key]) => !key.startsWith('pv.kubernetes.io/'));
+    return { ...claim, metadata: { ...metadata, annotations: Object.fromEntries(annotations) } };
+  };
+  for (const object of [...heldPods, ...claims.map(unbound), ...volumes, ...sets]) await create(object);
+  for (const { metadata } of heldPods) {
+    const { ownerReferences } = remapped(metadata);
+    await client.patch({ version: 'v1', group: '', resource: 'pods', namespace: 'default' }, metadata.name, 'merge', {
+      metadata: { ownerReferences },
+    });
+  }
+  for (const record of records.filter(({ metadata }) => metadata.name.startsWith('perdure-'))) await create(record);
+  await scene.pass(20_000);
+}
+
+/** Runs `test` in the cluster of this name. `rows` has the rows of each volume, oldest volume first. */
+async function within(name, test) {
+  const scene = await Scene.start(2, { engine: 'postgresql', replicas: 1 }, undefined, { everyKind: true });
+  // No client writes, so that the rows can be compared.
+  scene.database.write = () => {};
+  const run = (operation, options = {}) =>
+    new Promise((resolve, reject) => {
+      const process = new Process(scene, { command: 'overwrite' });
+      void process.run((context) => operation({ ...DB, ...options }, context).then(resolve, reject));
+    });
+  const served = () => scene.database.serving?.data.rows;
+  const kept = async () => (await run(listKeptVolumes)).map((each) => each.name);
+  const rows = Object.values(CLUSTERS[name].data).map((data) => data?.rows);
+  const inPlace = { backup: { store: scene.store, name: 'db' }, name: undefined, inPlace: true };
+  const work = load(scene, CLUSTERS[name]).then(() => test({ scene, run, served, kept, rows, inPlace }));
+  await scene.world.clock.settle(work).finally(() => scene.stop());
+}
+
+it('releases the volumes that a move kept', () =>
+  within('kept-by-move', async ({ run, kept, served, rows }) => {
+    await run(releaseVolumes, { name: (await kept())[0] });
+    expect([await kept(), served()]).toEqual([[], rows[1]]);
+  }));
+
+it('does not release them once the database has come back empty', () =>
+  within('kept-by-move', async ({ scene, run, kept }) => {
+    await scene.act({ action: 'come-back-empty', pick: 0 });
+    await scene.pass(30_000);
+    await expect(run(releaseVolumes, { name: (await kept())[0] })).rejects.toThrow('may have lost data');
+  }));
+
+it('goes back to the volumes that a restore kept', () =>
+  within('kept-by-restore', async ({ run, kept, served, rows }) => {
+    await run(useVolumes, { name: (await kept())[0] });
+    expect(served()).toEqual(rows[0]);
+  }));
+
+it('finishes a killed move', () =>
+  within('killed-move', async ({ run, served, rows }) => {
+    expect(served()).toBeUndefined();
+    const { keptVolumes } = await run(move, { storageClass: 'cheap' });
+    expect([served(), keptVolumes.length]).toEqual([rows[0], 1]);
+  }));
+
+it('finishes a killed major upgrade', () =>
+  within('killed-cut-over', async ({ scene, run, served, rows }) => {
+    await run(upgrade, { image: 'postgres:17.1', store: false });
+    expect([served(), scene.database.serving.version]).toEqual([rows[0], '17.1']);
+  }));
+
+it('finishes a killed restore, which can then be undone', () =>
+  within('killed-restore', async ({ run, served, rows, inPlace }) => {
+    const { keptVolumes: name } = await run(restore, inPlace);
+    expect(served()).toEqual(rows[1]);
+    await run(useVolumes, { name });
+    expect(served()).toEqual(rows[0]);
+  }));
+
+it('finishes a killed overwrite with its first safety copy', () =>
+  within('killed-overwrite', async ({ scene, run, served, inPlace }) => {
+    const copies = [...(await scene.store.list('db-before-restore')).keys()];
+    const { safetyCopy } = await run(restore, { ...inPlace, overwrite: true });
+    expect([served().length > 0, safetyCopy]).toEqual([true, `memory://${copies.at(-1)}`]);
+  }));
+
+it('keeps a recorded loss until the member is back on its old volume', () =>
+  within('recorded-loss', async ({ run, kept, served, rows }) => {
+    const [name] = await kept();
+    await expect(run(upgrade, { image: 'postgres:16.2', store: false })).rejects.toThrow('came back empty');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
+    await run(useVolumes, { name, discard: true });
+    expect(served()).toEqual(rows[0]);
+    await run(upgrade, { image: 'postgres:16.2', store: false });
+  }));
+
+it('protects the volumes of a loss that a restore followed, and brings that loss back with them', () =>
+  within('loss-before-restore', async ({ run, kept }) => {
+    for (const name of await kept()) await expect(run(releaseVolumes, { name })).rejects.toThrow('may have data');
+    await run(useVolumes, { name: (await kept()).at(-1) });
+    await expect(run(upgrade, { image: 'postgres:16.2', store: false })).rejects.toThrow('came back empty');
+  }));
