@@ -29,6 +29,7 @@ import {
 } from '../../src/operations/index.ts';
 import { END_OF_OUTPUT, memberTransport } from '../../src/operations/members/transport.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/index.ts';
+import { SimulatedContainers } from '../../src/simulator/backup/containers.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { crashLooping, intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -807,6 +808,9 @@ describe('after a run that failed', () => {
   const asPostgres = (edit) => (context) =>
     intercepted(async (call, verb, [{ pod, command }, streams]) => {
       if (verb !== 'exec') return call();
+      // The check of the sort order finds no index that depends on it.
+      if (command.at(-1) === 'perdure')
+        return new SimulatedContainers(context.client, context.clock).exec({ namespace, pod, command }, streams);
       const output = command.join().includes('coalesce(name, error)') ? END_OF_OUTPUT : outputOf(pod, command.join());
       streams.output.write(await edit(output, await context.client.get(here(PODS), pod), context.client));
     })(context);

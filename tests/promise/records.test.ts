@@ -37,6 +37,9 @@ async function load(scene, { volumes, claims, heldPods, sets, records, data, sto
     return { ...claim, metadata: { ...metadata, annotations: Object.fromEntries(annotations) } };
   };
   for (const object of [...heldPods, ...claims.map(unbound), ...volumes, ...sets]) await create(object);
+  // A recreated StatefulSet has its own UID in an annotation.
+  for (const set of sets)
+    await client.patch(targetOf(set), 'db', 'merge', { metadata: { annotations: remapped(set).metadata.annotations } });
   for (const { metadata } of heldPods) {
     const { ownerReferences } = remapped(metadata);
     await client.patch({ version: 'v1', group: '', resource: 'pods', namespace: 'default' }, metadata.name, 'merge', {

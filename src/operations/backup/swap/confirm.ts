@@ -50,7 +50,7 @@ async function stateOfSets(
   };
 }
 
-export interface Shortfall {
+interface Shortfall {
   readonly why: string;
   /** The leader serves, and the only members that are missing are still starting, perhaps copying a large database. */
   readonly isStarting: boolean;

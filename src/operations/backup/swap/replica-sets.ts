@@ -38,7 +38,7 @@ const followsAnother = ({ link }: MemberFacts): boolean =>
   link?.known === true && link.value.receiving && link.value.upstream === null;
 
 /** The related StatefulSets whose members report that they are followers, and what all members report. */
-export async function replicaSetsOf(context: Context, set: StatefulSet) {
+async function replicaSetsOf(context: Context, set: StatefulSet) {
   const related = isDeployment(set) ? [] : await relatedSets(context, set.metadata.namespace ?? '', nameOf(set));
   const { profile } = related.length === 0 ? { profile: undefined } : await workloadOf(context, set);
   if (profile === undefined || profile.votes || profile.verdicts) return undefined;

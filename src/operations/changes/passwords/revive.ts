@@ -1,9 +1,11 @@
 // A member that cannot start with the password in the Secret would block the rotation that takes that password back.
 // So the Secret changes first, before every member has accepted the change.
+
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';
 import { containersOf, isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
+import { deleteObject } from '../../custody/effects.ts';
 import type { Run } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import type { Rotation } from './record.ts';
@@ -26,11 +28,11 @@ export async function revive(run: Run, rotation: Rotation): Promise<void> {
   // The kubelet reads the Secret again at each restart, so deleting a pod only cuts its backoff short. Do that only if
   // it can lose nothing, and ignore a refusal.
   for (const { metadata, spec, status } of crashingIn(await viewsOf(run, rotation.sets))) {
-    const { namespace = '', name = '', uid = '' } = metadata;
+    const { namespace = '' } = metadata;
     const hasFiles = spec.volumes?.some(({ emptyDir, ephemeral }) => emptyDir ?? ephemeral);
     if (hasFiles || status.containerStatuses?.some(({ state }) => state?.running)) continue;
-    await run.context.client
-      .delete({ ...PODS, namespace }, name, { preconditions: { uid } })
-      .catch((error: unknown) => error instanceof StatusError || Promise.reject(error));
+    await deleteObject(run.context, { ...PODS, namespace }, { metadata }).catch(
+      (error: unknown) => error instanceof StatusError || Promise.reject(error),
+    );
   }
 }
