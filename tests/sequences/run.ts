@@ -45,7 +45,9 @@ class Sequence {
       if (fault.kind === 'interrupt') process.interrupt();
       if (fault.kind === 'deny') process.denied = fault.permission;
       if (fault.kind === 'lose-response') throw Object.assign(new Error('connection reset'), { code: 'ECONNRESET' });
-      if (fault.kind === 'action') {
+      // A release takes effect with its first deletion. No command can foresee a loss that comes after that.
+      const isTooLate = step.command === 'release' && [...this.scene.deletedClaims.values()].includes(process);
+      if (fault.kind === 'action' && !(isTooLate && HARMFUL.includes(fault.action))) {
         beside.push(this.act(fault));
         // A real command is slower than the model's, so let the action take some effect first.
         await (fault.action === 'start-briefly' ? beside[0] : this.scene.pass(fault.pick * 1000));
