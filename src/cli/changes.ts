@@ -84,7 +84,7 @@ export function registerChanges(program: Command): void {
       .description("grow or shrink a StatefulSet's claims and their template")
       .argument('<set>', SET)
       .requiredOption('--to <size>', 'the new size, such as 50Gi')
-      .option('--claim <template>', 'the volumeClaimTemplate, if there are several')
+      .option('--claim <template>', 'the volumeClaimTemplate or named claim, if there are several')
       .option('--move', 'grow by copying to new volumes, for a class that cannot expand them'),
   ).action(action('resize'));
   copying(
@@ -96,7 +96,7 @@ export function registerChanges(program: Command): void {
       .option('--zone <zone>', 'the zone of the new volumes')
       .option('--node <node>', 'the node of the new volumes')
       .option('--member <member>', 'only this ordinal or pod')
-      .option('--claim <template>', 'only the claims of this volumeClaimTemplate'),
+      .option('--claim <template>', 'only this volumeClaimTemplate or named claim'),
   ).action(action('move'));
   restarting(
     program

@@ -6,6 +6,7 @@ import { NO_EVENTS } from '../../src/client/events.ts';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
 import { recordOf } from '../../src/operations/backup/swap/volume-set.ts';
+import { waysToEndUpgrade } from '../../src/operations/base/facts/unfinished-upgrade.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
 import { runChange } from '../../src/operations/changes/run.ts';
@@ -162,11 +163,12 @@ const ahead = (matches, act) => (context) => {
   })(context);
 };
 
-async function install(settings = {}) {
+async function install({ claims = {}, ...settings } = {}) {
   await cluster.client.delete(NAMESPACES, namespace ?? 'none').catch(() => {});
   namespace = `shop-${serial++}`;
   [disks, acknowledged, mostDown, database] = [{}, {}, 0, { leader: 'db-0', lag: {}, switchovers: 0 }];
   await cluster.client.create(NAMESPACES, { metadata: { name: namespace } });
+  for (const [name, spec] of Object.entries(claims)) await add('v1', 'PersistentVolumeClaim', name, { spec });
   await applyAsHelm(workload(settings));
   await ready();
   await write();
@@ -360,6 +362,39 @@ describe('resize', () => {
     await expectWhole();
     await expectTidy();
     expect(await uids(PODS)).toEqual(pods);
+  });
+});
+
+describe('a claim that the pod template names', () => {
+  // `write` looks for the claim `data-MEMBER`.
+  const NAME = 'data-db-0';
+  async function installNamed() {
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '2Gi' } } };
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: NAME } }];
+    await install({ claims: { [NAME]: spec }, replicas: 1, volumeClaimTemplates: [], pod: { volumes } });
+  }
+
+  it('grows, shrinks and moves, and leaves the StatefulSet as it is', async () => {
+    await installNamed();
+    const { metadata } = await get(STATEFUL_SETS);
+    expect((await run(resize, { to: '3Gi' })).restarts).toEqual([]);
+    expect((await get(CLAIMS, NAME)).status.capacity.storage).toBe('3Gi');
+    await run(resize, { to: '1Gi', claim: NAME });
+    const { risks } = await run(move, { storageClass: 'fast' });
+    expect(risks).toContain(`set class fast in the manifest of ${NAME} too, or its next apply is rejected`);
+    const { spec } = await get(CLAIMS, NAME);
+    expect([spec.resources.requests.storage, spec.storageClassName]).toEqual(['1Gi', 'fast']);
+    expect(disks[spec.volumeName]).toBe(acknowledged['db-0']);
+    expect((await get(STATEFUL_SETS)).metadata.uid).toBe(metadata.uid);
+  });
+
+  it('is not copied while several members share it', async () => {
+    await installNamed();
+    await expectRefused(resize, { to: '1Gi', claim: 'other' }, `no volumeClaimTemplate or claim other; it has ${NAME}`);
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 2 } });
+    await ready();
+    await expectRefused(resize, { to: '1Gi' }, 'Scale to one member first');
+    await expectRefused(move, { storageClass: 'fast' }, 'Scale to one member first');
   });
 });
 
@@ -726,6 +761,25 @@ describe('upgrade', () => {
     expect((await run(upgrade, { ...NEW_IMAGE, image: 'app:1' })).restarts).toMatchObject([{ member: 'db-1' }]);
     expect((await get(STATEFUL_SETS)).spec.updateStrategy.type).toBe('RollingUpdate');
     await expectApplies({});
+  });
+
+  it('tells how to end it while it is unfinished, and restores the strategy after another client set a third image', async () => {
+    await install();
+    const failing = ahead(atSecondEviction, () => Promise.reject(new Error('planted')));
+    await expect(run(upgrade, NEW_IMAGE, failing)).rejects.toThrow('planted');
+    await cluster.advance(60_000);
+    expect(waysToEndUpgrade(await get(STATEFUL_SETS)).map(({ commands }) => commands[0])).toEqual(
+      ['app:2', 'app:1'].map((image) => `perdure upgrade sts/db --image ${image} -n ${namespace}`),
+    );
+    const template = { spec: { containers: [{ name: 'db', image: 'app:3' }] } };
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'strategic', { spec: { template } });
+    for (const name of ['db-0', 'db-1']) await cluster.client.delete(here(PODS), name);
+    await cluster.advance(120_000);
+    await run(upgrade, { ...NEW_IMAGE, image: 'app:4' });
+    expect([await images(), (await get(STATEFUL_SETS)).spec.updateStrategy.type]).toEqual([
+      ['app:4', 'app:4'],
+      'RollingUpdate',
+    ]);
   });
 
   it('reports no success if a controller applies the old manifest', async () => {

@@ -14,8 +14,24 @@ export const firstValues = ({ engine, replicas, isEphemeral }) => ({
   isEphemeral,
 });
 
-export function statefulSet(name, values, { engine, deletesClaims }) {
-  const { image, replicas, size, storageClass, label, serviceName, podManagementPolicy, isEphemeral } = values;
+const claimSpec = ({ storageClass, size }) => ({
+  accessModes: ['ReadWriteOnce'],
+  storageClassName: storageClass,
+  resources: { requests: { storage: size } },
+});
+
+export const claimOf = (member, { namesClaim }) => (namesClaim ? 'shared' : `data-${member}`);
+
+/** The claim of a chart whose pod template names it. */
+export const namedClaim = (values) => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { name: 'shared' },
+  spec: claimSpec(values),
+});
+
+export function statefulSet(name, values, { engine, deletesClaims, namesClaim }) {
+  const { image, replicas, label, serviceName, podManagementPolicy, isEphemeral } = values;
   const isMain = name === 'db';
   const labels = { [isMain ? label : 'app']: name };
   const secret = { name: PASSWORDS[engine] ?? 'TOKEN', valueFrom: { secretKeyRef: { name: 'db', key: 'password' } } };
@@ -26,14 +42,8 @@ export function statefulSet(name, values, { engine, deletesClaims }) {
     env: [secret],
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
   };
-  const claim = {
-    metadata: { name: 'data' },
-    spec: {
-      accessModes: ['ReadWriteOnce'],
-      storageClassName: storageClass,
-      resources: { requests: { storage: size } },
-    },
-  };
+  const claim = { metadata: { name: 'data' }, spec: claimSpec(values) };
+  const own = namesClaim ? { persistentVolumeClaim: { claimName: 'shared' } } : isEphemeral && { emptyDir: {} };
   const chartLabels = {
     'app.kubernetes.io/name': engine,
     'app.kubernetes.io/instance': 'db',
@@ -50,13 +60,13 @@ export function statefulSet(name, values, { engine, deletesClaims }) {
       podManagementPolicy,
       selector: { matchLabels: labels },
       persistentVolumeClaimRetentionPolicy: { whenDeleted: retention, whenScaled: retention },
-      volumeClaimTemplates: isEphemeral ? [] : [claim],
+      volumeClaimTemplates: own ? [] : [claim],
       template: {
         metadata: { labels },
         spec: {
           terminationGracePeriodSeconds: 5,
           containers: [container],
-          volumes: isEphemeral ? [{ name: 'data', emptyDir: {} }] : [],
+          volumes: own ? [{ name: 'data', ...own }] : [],
         },
       },
     },

@@ -136,7 +136,7 @@ const ENGINES = [
   ['files', 1],
 ];
 
-export function generate(seed, { engines = ENGINES, canElect = true } = {}) {
+export function generate(seed, { engines = ENGINES, canElect = true, canNameClaim = true } = {}) {
   const random = new SeededRandom(seed);
   random.theme = random.pick(THEMES);
   const setup = drawSetup(random, engines, canElect);
@@ -149,5 +149,7 @@ export function generate(seed, { engines = ENGINES, canElect = true } = {}) {
       steps.push(random.chance(faultChance) ? { ...step, fault: drawFault(random, setup, step, steps) } : step);
     }
   }
-  return { seed, setup, steps };
+  const namesClaim =
+    canNameClaim && setup.replicas === 1 && !setup.hasReaders && !setup.isEphemeral && random.chance(0.2);
+  return { seed, setup: { ...setup, namesClaim }, steps };
 }

@@ -40,6 +40,17 @@ export const PLANTED = {
     'if (!deepEqual(imagesOf(current), imagesOf(workload))) return false;',
     '',
   ]),
+  'forward-only-rotation': bug(
+    'a rotation that crashed the database cannot be reversed',
+    after('redis', '"rotate","pick":0'),
+    ['changes/rotate.ts', 'record !== null && password === record.old', 'false'],
+    ['changes/rotate.ts', 'isRepair: options.password !== undefined', 'isRepair: false'],
+  ),
+  'lost-finalizer': bug(
+    'a swap continues although its member was restarted',
+    after('"(move|resize)"', 'delete-finalizer'),
+    ['changes/volumes/swap.ts', '(await heldPod(run)) === null && !(await regain(run))', 'false'],
+  ),
   'one-statefulset': bug(
     'read replicas are left on the old data',
     after('postgresql', '"hasReaders":true', 'restore'),

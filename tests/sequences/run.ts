@@ -199,7 +199,7 @@ export async function shrink(sequence, rule) {
   const simpler = [
     ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
     ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
-    ...['hasPolicy', 'hasReaders', 'deletesClaims', 'elects', 'savesSlowly'].flatMap((key) =>
+    ...['hasPolicy', 'hasReaders', 'deletesClaims', 'elects', 'savesSlowly', 'namesClaim'].flatMap((key) =>
       setup[key] ? { setup: { ...setup, [key]: false } } : [],
     ),
   ];

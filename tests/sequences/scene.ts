@@ -12,7 +12,7 @@ import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/
 import { MemoryBackupStore } from '../../src/simulator/backup/memory-store.ts';
 import { SELDOM_SIGNS_OF_LIFE } from '../../src/simulator/world/signs-of-life.ts';
 import { World } from '../../src/simulator/world/world.ts';
-import { firstValues, service, statefulSet, storageClass } from './chart.ts';
+import { claimOf, firstValues, namedClaim, service, statefulSet, storageClass } from './chart.ts';
 import { Containers, useModelProfile } from './containers.ts';
 import { Database, NAMESPACE } from './database.ts';
 import { Oracle } from './oracle.ts';
@@ -133,6 +133,7 @@ export class Scene {
     const live = this.database.object('apps/statefulsets', 'db');
     const isStoppedByPerdure = this.isCommandUnfinished && !live?.spec.replicas;
     this.isUserDeleting ||= live?.spec.replicas > values.replicas;
+    if (this.setup.namesClaim) await attempt(this.apply(namedClaim(values)));
     if ((await attempt(this.apply(statefulSet('db', values, this.setup)))) === null) return;
     const imageOf = (set) => set?.spec.template.spec.containers[0].image;
     this.hasOwnImage ||= !isStoppedByPerdure && imageOf(live) !== values.image;
@@ -187,7 +188,7 @@ export class Scene {
       case 'reinstall':
         oracle.lossEnded();
         await this.#deleteSet();
-        for (const ordinal of [0, 1, 2]) await this.#deleteClaim(`data-db-${ordinal}`);
+        for (const ordinal of [0, 1, 2]) await this.#deleteClaim(claimOf(`db-${ordinal}`, this.setup));
         await this.pass(2000);
         return this.#release(this.values);
       case 'delete-set':
@@ -215,7 +216,7 @@ export class Scene {
           }
         return;
       case 'delete-claim':
-        return this.#deleteClaim(`data-${member}`);
+        return this.#deleteClaim(claimOf(member, this.setup));
       case 'delete-finalizer':
         database.isUnguarded = Boolean(database.object('core/configmaps', 'perdure-change-db'));
         for (const name of ['db-0', 'db-1', 'db-2'])
@@ -257,8 +258,10 @@ export class Scene {
         await attempt(client.delete(here(PODS), metadata.name));
     }
     if (live === null) return;
+    if (setup.namesClaim && !database.object('core/persistentvolumeclaims', 'shared'))
+      await this.apply(namedClaim(this.values));
     await this.applyServices(Object.keys(live.spec.selector.matchLabels)[0]);
-    const claim = database.object('core/persistentvolumeclaims', 'data-db-0');
+    const claim = database.object('core/persistentvolumeclaims', claimOf('db-0', setup));
     const { format } = database.volumes.get(claim?.spec.volumeName)?.data ?? {};
     if (!this.hasOwnImage || setup.engine !== 'postgresql' || !format || database.serving) return;
     const containers = [{ name: 'db', image: `postgres:${format}.1` }];

@@ -37,13 +37,14 @@ import {
 } from './volumes/placement.ts';
 import { copyOf, planMoves, planRechecks } from './volumes/plan-moves.ts';
 import type { CopyOptions, Relocation } from './volumes/relocate.ts';
-import { claimInService, templatesOf } from './volumes/swap.ts';
+import { checkUnshared, claimsOfMember, planManifests, type Selection, select } from './volumes/selection.ts';
+import { claimInService } from './volumes/swap.ts';
 
 export interface MoveOptions extends ChangeOptions, CopyOptions, Destination {
   readonly storageClass?: string | undefined;
   /** The member to move, as a pod name or an ordinal. Default: all members. */
   readonly member?: string | undefined;
-  /** The name of the volumeClaimTemplate whose claims are moved. Default: all templates. */
+  /** A volumeClaimTemplate, or a claim that the pod template names. Default: all templates, or else all such claims. */
   readonly claim?: string | undefined;
 }
 
@@ -69,13 +70,13 @@ async function checkDestination({ context: { client } }: Run, options: MoveOptio
 async function relocationOf(
   run: Run,
   member: string,
-  templates: readonly string[],
+  selection: Selection,
   nodes: readonly KubeObject[],
   options: MoveOptions,
 ): Promise<Relocation> {
   const { storageClass, zone, node } = options;
   const to = { zone, node };
-  const claims = await Promise.all(templates.map((template) => claimInService(run, `${template}-${member}`)));
+  const claims = await Promise.all(claimsOfMember(selection, member).map((name) => claimInService(run, name)));
   const volumes = isGiven(to) ? await Promise.all(claims.map((claim) => volumeOf(run.context, claim))) : [];
   const isElsewhere = (index: number): boolean =>
     isGiven(to) && nodesWithin([selectorOf(to), ...affinitiesOf([volumes[index]!])], nodes).length === 0;
@@ -93,11 +94,13 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
   const { storageClass, member, namespace } = options;
   const { facts } = view.snapshot;
   const nodes = await checkDestination(run, options);
-  const templates = templatesOf(view, options.claim);
+  const selection = select(facts, options.claim);
+  const { templates } = selection;
   const members = member === undefined ? facts.members : [memberOf(facts, member)];
   if (members.length === 0) refuse(`sts/${facts.name} is scaled to 0, so no member could prove its new volume`);
-  const all = await Promise.all(members.map(({ name }) => relocationOf(run, name, templates, nodes, options)));
+  const all = await Promise.all(members.map(({ name }) => relocationOf(run, name, selection, nodes, options)));
   const relocations = all.filter(({ claims }) => claims.length > 0);
+  if (relocations.length > 0) checkUnshared(facts, selection);
   const pods = isGiven(options) ? await podsIn(run.context, namespace) : [];
   for (const { member: name, to } of relocations) {
     const others = pods.filter((pod) => nameOf(pod) !== name && !isDone(pod));
@@ -122,10 +125,12 @@ async function plan(run: Run, view: View, options: MoveOptions): Promise<Work> {
   const isPartial = left.some((name) => facts.members.some((each) => name.endsWith(`-${each.name}`)));
   if (isPartial) risks.push(`the old class remains for ${listed([...left, 'new members'])}`);
   else for (const name of left) run.context.warn(`claim ${name} keeps its class, because its member is scaled away`);
-  return inSequence(moves, isPartial ? NO_WORK : await planTemplates(run, view, templates, { storageClass }), {
-    steps: [],
-    risks,
-  });
+  return inSequence(
+    moves,
+    isPartial ? NO_WORK : await planTemplates(run, view, templates, { storageClass }),
+    moved.length > 0 ? planManifests(selection, `class ${storageClass}`) : NO_WORK,
+    { steps: [], risks },
+  );
 }
 
 /** Moves members' data to another StorageClass, zone or node, one member at a time. The old volumes are kept. @throws OperationError */

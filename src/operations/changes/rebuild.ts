@@ -26,7 +26,8 @@ import { runChange } from './run.ts';
 import { isRecent, isUnreadySince } from './volumes/first-start.ts';
 import { checkNewClaims } from './volumes/quota.ts';
 import { restartOnVolumes } from './volumes/restart-on.ts';
-import { checkSwap, claimInService, KEEPS_VOLUMES, templatesOf } from './volumes/swap.ts';
+import { templatesOf } from './volumes/selection.ts';
+import { checkSwap, claimInService, KEEPS_VOLUMES } from './volumes/swap.ts';
 
 export interface RebuildOptions extends ChangeOptions {
   /** The member to rebuild, as a pod name or an ordinal. */
@@ -85,8 +86,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const discard = accepts(options, 'replica-data');
   const templates =
     chosen.length === 0
-      ? templatesOf(view, undefined)
-      : [...new Set(chosen)].flatMap((each) => templatesOf(view, each));
+      ? templatesOf(view.snapshot.facts, undefined)
+      : [...new Set(chosen)].flatMap((each) => templatesOf(view.snapshot.facts, each));
   if (chosen.length === 0 && templates.length > 1)
     refuse(
       `replication refills only the database's own volumes. Name those among ${templates.join(', ')} with --claim`,

@@ -22,12 +22,13 @@ import { planTemplates } from './set/templates.ts';
 import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
 import { copyOf, planMoves, planRechecks } from './volumes/plan-moves.ts';
 import type { CopyOptions, Relocation } from './volumes/relocate.ts';
-import { claimInService, templatesOf } from './volumes/swap.ts';
+import { checkUnshared, claimsOfMember, planManifests, select } from './volumes/selection.ts';
+import { claimInService } from './volumes/swap.ts';
 
 export interface ResizeOptions extends ChangeOptions, CopyOptions {
   /** The new size, such as `50Gi`. */
   readonly to: string;
-  /** The name of the volumeClaimTemplate to resize. Required if the StatefulSet has several. */
+  /** The volumeClaimTemplate to resize, or a claim that the pod template names. Required if there are several. */
   readonly claim?: string | undefined;
   /** Copies the data to larger volumes instead of expanding the claims. Use it if the StorageClass cannot expand. */
   readonly move?: boolean | undefined;
@@ -45,18 +46,23 @@ function directionOf(claim: KubeObject, size: string): 'grow' | 'shrink' | null 
 
 async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work> {
   const { context } = run;
-  const { set, members } = view.snapshot.facts;
+  const { facts } = view.snapshot;
+  const { set, members } = facts;
   if (!/^\d{1,12}(\.\d{1,3})?[MGTP]i?$/.test(options.to) || quantityValue(options.to) === 0)
     refuse(`"${options.to}" is not a size such as 500Mi or 50Gi`);
   const size = canonicalQuantity(options.to);
-  const templates = templatesOf(view, options.claim);
+  const selection = select(facts, options.claim);
+  const { templates, named } = selection;
   if (templates.length > 1) refuse(`choose one of the volumeClaimTemplates ${templates.join(', ')} with --claim`);
+  if (named.length > 1) refuse(`choose one of the claims ${named.join(', ')} with --claim`);
+  for (const name of named) await claimInService(run, name);
   const [growing, moving]: [KubeObject[], Relocation[]] = [[], []];
   for (const claim of await claimsIn(context, options.namespace)) {
     const name = nameOf(claim);
-    const direction = isClaimOf(set, templates[0]!, name) ? directionOf(claim, size) : null;
+    const isSelected = named.includes(name) || templates.some((template) => isClaimOf(set, template, name));
+    const direction = isSelected ? directionOf(claim, size) : null;
     if (direction === null) continue;
-    const member = members.find((each) => name.endsWith(`-${each.name}`))?.name;
+    const member = members.find((each) => claimsOfMember(selection, each.name).includes(name))?.name;
     const moves = direction === 'shrink' || options.move === true;
     await claimInService(run, name);
     if (claim.status?.phase !== 'Bound') context.warn(`claim ${name} keeps its size, because it has no volume`);
@@ -64,6 +70,7 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
     else if (member === undefined) context.warn(`claim ${name} keeps its size, because its member is scaled away`);
     else moving.push({ member, claims: [copyOf(claim, { size })], to: {} });
   }
+  if (moving.length > 0) checkUnshared(facts, selection);
   for (const claim of growing) {
     const storageClass = await classOf(context, claim).catch(unlessForbidden);
     if (storageClass !== null && storageClass.allowVolumeExpansion !== true)
@@ -75,6 +82,7 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
     await planGrowth(run, view, growing, size),
     await planMoves(run, view, moving, options, `a ${options.move ? 'new' : 'smaller'} volume of ${size}`),
     await planTemplates(run, view, templates, { size }),
+    growing.length + moving.length > 0 ? planManifests(selection, size) : NO_WORK,
     // An expansion needs no healthy members, because it may be the fix for a full disk.
     growing.length > 0 ? NO_WORK : await planRechecks(run, view, members, moving),
   );

@@ -1,6 +1,7 @@
 import { metadataHostsOf } from '../backup/metadata-store.ts';
 import { hasMembers, isSharded, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
+import { type Rollout, unfinishedUpgrade } from '../base/facts/unfinished-upgrade.ts';
 import { shellQuote } from '../base/text.ts';
 import { accepts } from '../custody/risks.ts';
 import { databaseOf } from '../databases/identify.ts';
@@ -28,7 +29,7 @@ import { planMajor, planStart } from './upgrade/postgresql/plan.ts';
 import { planOrderCheck, REINDEXING, reindex } from './upgrade/postgresql/sort-order.ts';
 import { planSafeguards } from './upgrade/rehearse.ts';
 import { planFinalizing, planRollout } from './upgrade/rolling.ts';
-import { type Rollout, rolloutOf, withImage } from './upgrade/template.ts';
+import { rolloutOf, withImage } from './upgrade/template.ts';
 
 export type { UpgradeOptions };
 
@@ -85,7 +86,9 @@ function newRollout({ set, snapshot }: View, { image, toVersion }: UpgradeOption
       `${present} runs version ${version}, so the tag of ${image} may not tell its version either. Pass --to-version`,
     );
   const to = { image, version: image === present ? version : (toVersion ?? versionIn(image)) };
-  return { from: { image: present, version }, to, strategy: set.spec.updateStrategy };
+  // Another client may have set a third image during an earlier upgrade, whose OnDelete is not the user's strategy.
+  const strategy = unfinishedUpgrade(snapshot.facts.set)?.strategy ?? set.spec.updateStrategy;
+  return { from: { image: present, version }, to, strategy };
 }
 
 /** Returns the target release series. @throws OperationError if a member cannot be upgraded to it */
@@ -143,7 +146,7 @@ async function plan(
   const { snapshot } = view;
   const { image, name } = options;
   const present = dataImage(snapshot.facts.set, snapshot);
-  const begun = rolloutOf(view.set, present);
+  const begun = rolloutOf(view.snapshot.facts.set, present);
   const rules = releaseRules(snapshot);
   run.journal.state = {
     ...run.journal.state,

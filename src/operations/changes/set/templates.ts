@@ -15,6 +15,7 @@ export async function planTemplates(
   templates: readonly string[],
   storage: Storage,
 ): Promise<Work> {
+  if (templates.length === 0) return NO_WORK;
   const change = (manifest: KubeObject): KubeObject => {
     const volumeClaimTemplates = manifest.spec.volumeClaimTemplates.map((each: KubeObject) =>
       templates.includes(nameOf(each)) ? withStorage(each, storage) : each,

@@ -7,6 +7,7 @@ import { detached, restoreManagers } from '../../backup/swap/objects.ts';
 import { typed } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
+import { type Rollout, UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
 import { listed } from '../../base/text.ts';
 import { compare, isFormatOf, type ReleaseRules, seriesOf } from '../../databases/upgrade-paths.ts';
 import { afterStep } from '../../policy/actions.ts';
@@ -22,7 +23,7 @@ import { setsOf } from '../set/replace.ts';
 import { waitUntil } from '../wait.ts';
 import { FINALIZERS, finalize } from './finalize.ts';
 import { stillFit } from './fitness.ts';
-import { type Rollout, UPGRADE_ANNOTATION, withImage } from './template.ts';
+import { withImage } from './template.ts';
 
 export interface Target {
   readonly image: string;
@@ -199,7 +200,7 @@ export async function planRollout(
     run: (within) =>
       step.run(within).catch((error: unknown) => {
         within.context.warn(
-          `the upgrade is unfinished. The update strategy stays OnDelete, but a pod that is deleted gets ${target.image}. Run the command again, or go back if the data allows it: ${goBack}`,
+          `the upgrade is unfinished. The update strategy stays OnDelete, so helm upgrade restarts no pod, but a pod that is deleted gets ${target.image}. Run the command again, or go back if the data allows it: ${goBack}`,
         );
         throw error;
       }),

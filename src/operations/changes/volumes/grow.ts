@@ -4,6 +4,7 @@ import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { podsIn, usersOf } from '../../backup/pods/claims.ts';
+import { volumesOf } from '../../backup/proof/volumes.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { OperationError } from '../../base/context.ts';
 import { detail, listed } from '../../base/text.ts';
@@ -111,7 +112,15 @@ export async function planGrowth(
   );
   await request(true).catch((error: Error) => refuse(error.message));
   const members = restartOrder(snapshot.facts.members, snapshot).map(({ name }) => name);
-  const turnOf = (claim: string): number => members.findIndex((member) => claim.endsWith(`-${member}`));
+  // A claim that several members share has no turn, because restarting one of them would not unmount it.
+  const turnOf = (claim: string): number => {
+    const users = members.filter((member) =>
+      volumesOf(snapshot.facts.set, member).some(
+        ({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === claim,
+      ),
+    );
+    return users.length === 1 ? members.indexOf(users[0]!) : -1;
+  };
   const grow = async (within: Run): Promise<void> => {
     await request(false);
     const requestedAt = within.context.clock.monotonic();

@@ -7,7 +7,6 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { claimIn, podsIn } from '../../backup/pods/claims.ts';
-import { templateNames } from '../../backup/proof/volumes.ts';
 import { bindingOf, exchangesOf, inheritingRetain, parkedBindings, successorOf } from '../../backup/swap/bindings.ts';
 import { detached, nameOf } from '../../backup/swap/objects.ts';
 import { checkSwappable } from '../../backup/swap/preflight.ts';
@@ -33,18 +32,8 @@ import { updateLedger } from '../../custody/ledger.ts';
 import { type Run, refuse } from '../change.ts';
 import { ANY_REFUSAL, evictMember, type Gate } from '../gate/evict.ts';
 import { heldPod, podNamed, untilStopped } from '../gate/hold.ts';
-import type { View } from '../gate/view.ts';
 
 export const KEEPS_VOLUMES = 'the old volumes are kept, and cost storage, until you release them';
-
-/** The volumeClaimTemplate with this name, or all templates if no name is given. */
-export function templatesOf({ snapshot: { facts } }: View, wanted: string | undefined): readonly string[] {
-  const all = templateNames(facts.set);
-  if (all.length === 0) refuse(`sts/${facts.name} has no volumeClaimTemplates`);
-  if (wanted !== undefined && !all.includes(wanted))
-    refuse(`sts/${facts.name} has no volumeClaimTemplate ${wanted}; it has ${all.join(', ')}`);
-  return wanted === undefined ? all : [wanted];
-}
 
 /** @throws OperationError if the claim is missing or being deleted */
 export async function claimInService({ context, options: { namespace } }: Run, name: string): Promise<KubeObject> {

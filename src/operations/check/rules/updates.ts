@@ -1,4 +1,5 @@
 import { majorityOf } from '../../base/facts/quorum.ts';
+import { waysToEndUpgrade } from '../../base/facts/unfinished-upgrade.ts';
 import { risk } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
@@ -156,7 +157,7 @@ export const updatesByHand = check({
         () =>
           'the update strategy is OnDelete; a pod gets a new version whenever it is next deleted or evicted, planned or not',
       ),
-      ways: [
+      ways: waysToEndUpgrade(target.set) ?? [
         patchSet(
           target,
           'use RollingUpdate, unless members must restart in a special order or need manual steps',

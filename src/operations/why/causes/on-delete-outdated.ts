@@ -3,6 +3,7 @@ import { deletePod } from '../../base/commands.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import { revisionRef, revisionText } from '../../base/facts/rollout.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
+import { waysToEndUpgrade } from '../../base/facts/unfinished-upgrade.ts';
 import { fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import { listedAre } from '../../base/text.ts';
@@ -29,14 +30,16 @@ export const onDeleteOutdated = cause({
         (p) => `${listedAre(p.pods)} not at ${revisionText(p.revision)} and will not be updated automatically`,
       ),
       rule: { text: isFailing ? `${RULE} ${IF_FAILING}` : RULE, source: 'spec.updateStrategy.type' },
-      ways: isFailing
-        ? []
-        : [
-            fix(
-              'delete the pods one at a time, highest ordinal first, and wait for each to be Ready',
-              deletePod(namespace, first.name),
-            ),
-          ],
+      ways:
+        waysToEndUpgrade(set) ??
+        (isFailing
+          ? []
+          : [
+              fix(
+                'delete the pods one at a time, highest ordinal first, and wait for each to be Ready',
+                deletePod(namespace, first.name),
+              ),
+            ]),
     };
   },
 });
