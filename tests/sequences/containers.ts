@@ -32,6 +32,7 @@ export function useModelProfile({ engine, elects }) {
     reports: ['identity', 'link', 'writes', 'soleCopies'],
     handOver: elects ? { exec: { command: model('hand-over', '{candidate}') } } : undefined,
     saveBeforeStop: engine === 'redis' ? model('flush') : undefined,
+    shutdown: engine === 'postgresql' ? { ask: model('before-stop'), signal: 'INT' } : undefined,
     backup: {
       verbatim: true,
       ...Object.fromEntries(['survey', 'save', 'load', 'read'].map((each) => [each, model(each)])),
@@ -75,6 +76,7 @@ export class Containers {
     const server = this.#member(pod);
     if (verb === 'status') return JSON.stringify(database.report(server));
     if (verb === 'hand-over') return void database.switchOver(argument);
+    if (verb === 'before-stop') return `${DATA}/pid\n${database.setup.dropsSignal ? 'its latest commits' : ''}`;
     if (verb === 'flush') return database.save(server) ?? 'sealed\n';
     return dumpOf(server.data);
   }
@@ -157,6 +159,7 @@ export class Containers {
     if (name.endsWith('-mover')) return this.#mover(pod, script, args, input, process);
     if (name.endsWith('-upgrade')) return this.#converter(pod, script);
     const [verb, ...rest] = args;
+    if (verb === 'shut-down') return this.database.shutDown(this.#member(pod)) ?? 'stopped\n';
     if (verb === 'resolve') return rest.map((path) => `${path}\n`).join('');
     if (verb === 'sample' || verb === 'stat') return `${this.#member(pod).data.files} - ${DATA}/file\n`;
     if (['inspect', 'add', 'follow', 'revoke', 'outdated'].includes(verb))

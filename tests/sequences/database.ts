@@ -1,6 +1,7 @@
 // One model of a database, in four variants:
 // - `postgresql` writes to disk, has an identity and a position, and cannot open another major version's files. A
-//   follower clones the leader if it is empty, and otherwise follows only a history that continues its own.
+//   follower clones the leader if it is empty, and otherwise follows only a history that continues its own. With
+//   `dropsSignal`, its entrypoint does not pass on SIGTERM, and a kill loses its latest commit.
 // - `redis` keeps writes in memory until it saves. Its stream ID changes at each start, and a follower discards its own
 //   data when it connects.
 // - `mariadb` is a single server that reports the same ID whatever its data.
@@ -46,7 +47,9 @@ export class Database {
         [`${SIMULATE}exit-after`]: this.#crashing.has(uid) ? '0s' : 'never',
         ...(this.#crashing.has(uid) && { [`${SIMULATE}exit-code`]: '1' }),
         ...(this.servers.get(name)?.data === null && { [`${SIMULATE}never-ready`]: 'true' }),
-        ...(this.isInMemory && this.savesSlowly ? { [`${SIMULATE}ignore-sigterm`]: 'true' } : {}),
+        ...((this.isInMemory && this.savesSlowly) || this.setup.dropsSignal
+          ? { [`${SIMULATE}ignore-sigterm`]: 'true' }
+          : {}),
         [`${SIMULATE}stop-delay`]: '1s',
       };
     },
@@ -174,6 +177,10 @@ export class Database {
     server.pausedUntil = this.world.clock.now() + PAUSE_MS;
   }
 
+  shutDown(server) {
+    server.pausedUntil = Number.POSITIVE_INFINITY;
+  }
+
   #exited({ pod: name, podUid: uid }, exitCode) {
     const startsEmpty = this.#crashing.get(uid);
     if (this.#crashing.delete(uid)) this.notify();
@@ -182,6 +189,9 @@ export class Database {
     this.servers.delete(name);
     const { volume, role } = server;
     if (this.isInMemory && exitCode === 0) volume.data = copyOf(server.data);
+    // A command that is killed or paused while the server stops cannot prevent the crash, so only others are judged.
+    const crashes = this.setup.dropsSignal && server.pausedUntil !== Number.POSITIVE_INFINITY;
+    if (crashes && this.stoppedByCommand.has(uid) && !this.isDisturbed) volume.data?.rows.pop();
     if (startsEmpty || volume.isEphemeral) volume.data = null;
     const heir = [...this.servers.values()].find((each) => each.isLinked && /^db-\d/.test(each.name));
     const wanted = this.object('apps/statefulsets', 'db')?.spec.replicas;

@@ -136,10 +136,10 @@ const ENGINES = [
   ['files', 1],
 ];
 
-export function generate(seed, { engines = ENGINES, canElect = true, canNameClaim = true } = {}) {
+export function generate(seed, { engines = ENGINES, isModel = true } = {}) {
   const random = new SeededRandom(seed);
   random.theme = random.pick(THEMES);
-  const setup = drawSetup(random, engines, canElect);
+  const setup = drawSetup(random, engines, isModel);
   const faultChance = random.pick([0.1, 0.4, 0.7]);
   const steps = [];
   while (steps.length < LENGTH) {
@@ -149,7 +149,8 @@ export function generate(seed, { engines = ENGINES, canElect = true, canNameClai
       steps.push(random.chance(faultChance) ? { ...step, fault: drawFault(random, setup, step, steps) } : step);
     }
   }
-  const namesClaim =
-    canNameClaim && setup.replicas === 1 && !setup.hasReaders && !setup.isEphemeral && random.chance(0.2);
-  return { seed, setup: { ...setup, namesClaim }, steps };
+  const isAlone = isModel && setup.replicas === 1 && !setup.hasReaders;
+  const namesClaim = isAlone && !setup.isEphemeral && random.chance(0.2);
+  const dropsSignal = isAlone && setup.engine === 'postgresql' && random.chance(0.3);
+  return { seed, setup: { ...setup, namesClaim, dropsSignal }, steps };
 }

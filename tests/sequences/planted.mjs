@@ -10,6 +10,11 @@ export const PLANTED = {
     'profile?.saveBeforeStop !== undefined &&',
     'false &&',
   ]),
+  'unsent-signal': bug('a server that never gets SIGTERM is left to be killed', /"dropsSignal":true/, [
+    'custody/shutdown.ts',
+    'if (!pod) return true;',
+    'return true;',
+  ]),
   'undo-served': bug('recovery undoes volumes that have served', after('postgresql', 'upgrade', 'kill', 'apply-new'), [
     'changes/upgrade/postgresql/cut-over.ts',
     'if (!isStarted && state.copied === undefined) return false;',

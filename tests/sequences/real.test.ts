@@ -261,7 +261,7 @@ describe.skipIf(!canRun)('generated sequences', { concurrent: true }, () => {
     seeds.flatMap((seed) => PERDURE_DATABASES.split(',').map((engine) => [engine, seed])),
   )('%s, seed %d, loses nothing', async ([engine, seed]) => {
     // These servers elect no leader.
-    const { setup, steps } = generate(seed, { engines: [[engine, 1]], canElect: false, canNameClaim: false });
+    const { setup, steps } = generate(seed, { engines: [[engine, 1]], isModel: false });
     const sequence = new RealSequence(seed, setup);
     const error = await sequence.run(steps).catch((each) => each);
     const report = [`${engine}, seed ${seed}: ${JSON.stringify(setup)}`, ...sequence.log].join('\n  ');

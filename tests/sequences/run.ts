@@ -67,6 +67,7 @@ class Sequence {
     scene.trace?.(`${command} (${step.pick}) ${JSON.stringify(options)}`);
     const [wasDown, wasPartial] = [database.whyDown(), database.whyNotWhole()];
     const beside = [];
+    database.isDisturbed ||= fault !== undefined || wasDown !== null;
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
     process.acceptsRisks = Object.keys(options).length > 0;
     process.mayOverwrite = [step, ...this.unfinished.map((each) => each.step)].some(
@@ -153,6 +154,7 @@ class Sequence {
       if (status === 'killed' && step.fault.next !== undefined) await this.act(step.fault.next);
     }
     await this.settle();
+    this.database.isDisturbed = this.unfinished.length > 0;
   }
 
   /** Once faults stop, running the unfinished commands again and following their advice must bring the database back. */
@@ -199,8 +201,8 @@ export async function shrink(sequence, rule) {
   const simpler = [
     ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
     ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
-    ...['hasPolicy', 'hasReaders', 'deletesClaims', 'elects', 'savesSlowly', 'namesClaim'].flatMap((key) =>
-      setup[key] ? { setup: { ...setup, [key]: false } } : [],
+    ...['hasPolicy', 'hasReaders', 'deletesClaims', 'elects', 'savesSlowly', 'namesClaim', 'dropsSignal'].flatMap(
+      (key) => (setup[key] ? { setup: { ...setup, [key]: false } } : []),
     ),
   ];
   for (const change of simpler) {

@@ -8,7 +8,7 @@ import { ACCEPT_DATA, DATA_POLICIES, OVERRIDE_ANNOTATION } from '../base/data-po
 import type { KnownData } from '../base/member-facts.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { ledgerName, readLedger, updateLedger } from '../custody/ledger.ts';
-import { historyIn, LOSS_ADVICE, recordsLoss, withHistoryOf } from '../custody/losses.ts';
+import { historyIn, LOSS_ADVICE, merged, recordsLoss, withHistoryOf } from '../custody/losses.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { type Run, refuse } from './change.ts';
@@ -82,12 +82,17 @@ export async function acceptLoss(run: Run): Promise<void> {
 }
 
 /**
- * Removes the history entries that were recorded while this member was the leader. Call it once the member has the older
- * data that the user chose.
+ * Replaces the history that was recorded while this member was the leader by `held`, which describes the older data that
+ * the user chose. Call it once the member has those volumes. If it then starts without that data, that is a new loss.
  */
-export async function forgetDataOf(run: Run, name: string): Promise<void> {
+export async function expectOlderData(run: Run, name: string, held: History = []): Promise<void> {
   const { memory } = run.journal.state;
-  const history = (memory?.history ?? []).filter(({ member }) => member !== name);
+  const { uid: setUid = '' } = (await holdingsOf(run)) ?? {};
+  const expected = held.map((each) => ({ ...each, setUid }));
+  const history = merged(
+    (memory?.history ?? []).filter(({ member }) => member !== name),
+    expected,
+  );
   await run.journal.save({ memory: { ...memory, history } });
   await store(run, history);
 }

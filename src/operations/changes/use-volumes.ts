@@ -24,7 +24,7 @@ import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work }
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';
 import type { View } from './gate/view.ts';
-import { forgetDataOf } from './memory.ts';
+import { expectOlderData } from './memory.ts';
 import { runChange } from './run.ts';
 import { isUnreadySince } from './volumes/first-start.ts';
 import { gateBackTo, restartOnVolumes } from './volumes/restart-on.ts';
@@ -98,7 +98,11 @@ async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Pr
     name: 'swap',
     description: `restart ${member.name} on ${setName(kept)}`,
     run: (within) =>
-      restartOnVolumes(within, exchange, discard ? { afterSwap: () => forgetDataOf(within, member.name) } : {}),
+      restartOnVolumes(
+        within,
+        exchange,
+        discard ? { afterSwap: () => expectOlderData(within, member.name, kept.held) } : {},
+      ),
   };
   return inSequence(await planStops(run, view, [member], gate), { steps: [step] });
 }

@@ -162,6 +162,11 @@ export interface DataProfile {
    * the member then refuses writes for `{seconds}`, and otherwise `saved`.
    */
   readonly saveBeforeStop?: readonly string[];
+  /**
+   * Built-in profiles only. `ask` prints the server's PID file, and then a line for each thing that a crash would lose.
+   * `signal` makes the server shut down cleanly without waiting for its clients.
+   */
+  readonly shutdown?: { readonly ask: readonly string[]; readonly signal: 'INT' | 'TERM' };
   readonly actions?: Readonly<Partial<Record<ActionName, DeclaredAction>>>;
   readonly backup?: BackupProfile;
   /** Built-in profiles only: used instead of `backup` if the user passes `--physical`. */

@@ -17,7 +17,7 @@ const QUESTIONS: Readonly<Record<SafetyFact, (member: string) => string>> = {
 
 export const HOW_TO_QUERY =
   'To see the query, run perdure profile try; to change the login, set spec.connection in the DataPolicy';
-export const RESTORE_OR_ACCEPT = `Restore the data, or accept its loss by annotating the DataPolicy with ${OVERRIDE_ANNOTATION}=${ACCEPT_DATA}`;
+export const RESTORE_OR_ACCEPT = `Restore the data, or accept its loss with --accept data-loss, or by annotating a DataPolicy with ${OVERRIDE_ANNOTATION}=${ACCEPT_DATA}`;
 
 export const trouble = reasons({
   MemberStateUnknown: (p: Member & { error?: string }) =>

@@ -69,6 +69,10 @@ export class Execution {
     if (abandoned?.decision === 'roll-back') {
       this.#announce(UNDO);
       await rollBack(context, target, journal.state);
+    } else if (abandoned?.decision === 'ignore' && target.inPlace) {
+      // Its helper pods hold no data, but would keep the claims in use.
+      const { created, token } = journal.state;
+      for (const each of created) if (each.target.resource === 'pods') await deleteIfMarked(context, each, token);
     }
     journal.state = state;
     await journal.save({});

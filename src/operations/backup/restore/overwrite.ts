@@ -86,7 +86,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   const { replaced, safetyCopy: earlier } = journal.state;
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
   const stoppedAt = context.clock.monotonic();
-  if (current !== null) await saveMembers(context, current);
+  const followStop = current && (await saveMembers(context, current));
   const scaled =
     current &&
     (await scaleToZero(context, workloadsOf(target), current).catch(
@@ -95,6 +95,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   try {
     const isStopped = async (): Promise<boolean> => {
       const pods = await podsIn(context, namespace);
+      await followStop?.(pods);
       if (current !== null) await unblockScaleDown(context, podsOf(current, pods));
       return (
         podsOf(current ?? set, pods).length === 0 && claims.every((claim) => usersOf(nameOf(claim), pods).length === 0)

@@ -175,9 +175,13 @@ async function startOf(
   if (abandoned?.decision === 'resume') return { state: abandoned.journal.state, abandoned, swaps: swap !== undefined };
 
   const isLeftOver = (object: KubeObject): boolean =>
-    abandoned?.decision === 'roll-back' &&
-    (isMarked(object, abandoned.journal.state.token) ||
-      (abandoned.journal.state.test && object.metadata.name === firstMember(target.set)));
+    abandoned?.decision === 'roll-back'
+      ? isMarked(object, abandoned.journal.state.token) ||
+        (abandoned.journal.state.test && object.metadata.name === firstMember(target.set))
+      : abandoned !== null &&
+        target.inPlace &&
+        'containers' in (object.spec ?? {}) &&
+        isMarked(object, abandoned.journal.state.token);
   const { safetyCopy, replaced } =
     target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
   // An in-place restore normally swaps in new volumes, to preserve the old data. If an earlier run has begun to

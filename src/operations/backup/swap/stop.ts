@@ -72,7 +72,7 @@ export async function stopWorkload(context: Context, namespace: string, workload
   const set = typed(workload);
   await disownClaims(context, namespace, workload);
   const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
-  await saveMembers(context, set);
+  const followStop = await saveMembers(context, set);
   const stopped = await scaleToZero(context, addressOf(workload, namespace), workload, policy || {}).catch(
     failedTo(context, `${referenceTo(set)} could not be stopped`),
   );
@@ -81,6 +81,7 @@ export async function stopWorkload(context: Context, namespace: string, workload
     isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
     const pods = podsOf(set, await podsIn(context, namespace));
     if (isScaledUp || pods.length === 0) return true;
+    await followStop(pods);
     await unblockScaleDown(context, pods);
     const { metadata, spec } = pods.find(isTerminating) ?? pods.at(-1)!;
     const advice = `see: perdure why pod/${metadata.name} -n ${namespace}`;

@@ -1,10 +1,12 @@
 // A volume set is a version of a workload's data that is not in service, such as the data that a restore replaced. Its
 // volumes are kept under renamed claims (see `parkedName`). A ConfigMap records the workload and configuration that
 // used them.
+
 import { parsedObject } from '../../../base/json.ts';
 import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { KnownData } from '../../base/member-facts.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { nameOf } from './objects.ts';
 
@@ -43,6 +45,8 @@ export interface VolumeSet {
   readonly isOutdated?: boolean;
   /** The UID of the member's pod on its new volumes, if the change failed before that pod became Ready. */
   readonly unreadyPod?: string | undefined;
+  /** The identity and position that `member` had on these volumes, if it led. */
+  readonly held?: readonly KnownData[] | undefined;
   /** The UID of the workload that ran on these volumes. Absent if none existed. */
   readonly workloadUid?: string | undefined;
   /** True if no workload has run on these volumes, so they hold no writes from the user. */

@@ -20,6 +20,7 @@ import {
 } from '../../custody/clean-stop.ts';
 import { evictPod } from '../../custody/effects.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
+import { Shutdown } from '../../custody/shutdown.ts';
 import { containerFor } from '../../members/index.ts';
 import { refusalReason } from '../../policy/refusal.ts';
 import { allMembers } from '../../policy/sets.ts';
@@ -27,13 +28,15 @@ import { reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
-import { hold, release, untilStopped } from './hold.ts';
+import { hold, podNamed, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
 import { whyStuck } from './stuck.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
+const CLEAN_STOP_ADVICE =
+  'Check its data. To let it stop cleanly, start the server with exec, and raise terminationGracePeriodSeconds';
 const MAX_SWITCHOVERS = 3;
 const PLANNING_TRIES = 3;
 const RETRY_MS = 1000;
@@ -207,8 +210,16 @@ async function save(run: Run, view: View, name: string): Promise<number | undefi
   }
 }
 
+async function prepareShutdown(run: Run, view: View, pod: Pod, container = ''): Promise<Shutdown | undefined> {
+  const { shutdown } = view.snapshot.profile ?? {};
+  if (shutdown === undefined) return undefined;
+  return new Shutdown(run.context, pod, container).prepare(shutdown, (command, timeoutMs) =>
+    databaseOf(run).exec(view, pod.metadata.name ?? '', command, timeoutMs),
+  );
+}
+
 /**
- * Waits until a member may safely stop, and evicts it. If `holds` is true, or the member had to be saved, this waits
+ * Waits until a member may safely stop, and evicts it. If `holds` is true, or a crash could lose writes, this waits
  * until it has stopped, and a finalizer keeps its pod from being replaced until the caller calls `release`.
  * @returns the time of the eviction, on the monotonic clock
  * @throws OperationError if it may have lost writes as it stopped
@@ -217,6 +228,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
   const { judge = usualJudge(run) } = gate;
   const answers = answersOf(run, gate);
   let saved: { readonly container: string | undefined; readonly until: number } | undefined;
+  let shutdown: Shutdown | undefined;
   const isRepair = gate.judge !== undefined;
   const { journal } = run;
   let switchovers = 0;
@@ -259,18 +271,26 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
       await annotatePolicy(run, overrides, name);
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
-    if (holds || saves) await hold(run, pod);
-    const until = saves ? await save(run, view, name) : undefined;
     const container = containerFor(facts.set, view.snapshot.profile, pod.spec.containers)?.name;
+    shutdown = report?.role === 'leader' ? await prepareShutdown(run, view, pod, container) : undefined;
+    if (holds || saves || shutdown?.atStake.length) await hold(run, pod);
+    const until = saves ? await save(run, view, name) : undefined;
     saved = until === undefined ? undefined : { container, until };
     const refusal = await evict(run, pod, false);
     await withdrawOverride(run);
     return refusal?.message ?? null;
   });
   const evictedAt = run.context.clock.monotonic();
-  if (!holds && saved === undefined) return evictedAt;
+  const whyRunning = async (): Promise<string | null> =>
+    (await shutdown!.follow([await podNamed(run, name)])) ? null : `${name} is shutting down`;
+  if (shutdown !== undefined) await waitUntil(run, `${name} has stopped`, whyRunning);
+  if (!holds && saved === undefined && !shutdown?.atStake.length) return evictedAt;
   const pod = await untilStopped(run, name);
-  const loss = saved && whyStopLostWrites(pod, saved.container, saved.until, run.context.clock.now());
-  if (loss) throw new OperationError(`${loss}. Check its data, and raise its terminationGracePeriodSeconds`);
+  await shutdown?.follow([pod]);
+  const loss = saved
+    ? whyStopLostWrites(pod, saved.container, saved.until, run.context.clock.now())
+    : shutdown?.whyLost();
+  if (loss && accepts(run.options, 'volatile-data')) run.context.warn(loss);
+  else if (loss) throw new OperationError(`${loss}. ${CLEAN_STOP_ADVICE}`);
   return evictedAt;
 }

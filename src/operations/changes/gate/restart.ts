@@ -8,6 +8,7 @@ import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
 import { conditionOf, containersOf, isReady, startFailureOf } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
 import { whySplit } from '../../members/health.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
 import type { Disruption, Run, Step } from '../change.ts';
@@ -62,6 +63,8 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
     const view = await look(run);
     const why = whyNotBack(memberIn(view, name), view.snapshot);
     const { data } = view.snapshot;
+    // The next write may destroy the lost data, so the advice cannot wait for the timeout.
+    if (recordsLoss(data?.history)) run.context.warn(LOSS_ADVICE);
     splitAt =
       data && whySplit(data) && leadersOf(view.snapshot).includes(name) ? (splitAt ?? clock.monotonic()) : undefined;
     if (splitAt !== undefined && clock.monotonic() - splitAt > SECOND_LEADER_MS)

@@ -1,10 +1,31 @@
 import { expect, it } from 'vitest';
 import { SETTINGS_CHECKS } from './settings.ts';
 
-it('notes users that exist only in memory', () => {
-  expect(
-    ['acl|setuser', 'config|get'].map(
-      (name) => SETTINGS_CHECKS.redis.judge(`cmdstat_${name}:calls=1`, 'r-0').notes.length,
-    ),
-  ).toEqual([1, 0]);
+const { redis, mariadb, postgresql } = SETTINGS_CHECKS;
+
+it('notes settings that Redis has only in memory', async () => {
+  const notes = async (name) => (await redis.judge(`cmdstat_${name}:calls=1`, 'r-0')).notes.length;
+  expect([await notes('acl|setuser'), await notes('config|get')]).toEqual([1, 0]);
+});
+
+it('objects to dropping a Redis user that no manifest declares', async () => {
+  const printed = ['default', 'app', 'by-flag', 'by-file'].map((user) => `unsaved ${user}\n`).join('');
+  const declared = async () => '{"labels":{"app":"db"},"args":["--user","by-flag"]}\nuser by-file on';
+  expect((await redis.judge(printed, 'r-0', declared)).dangers).toEqual([
+    'a restart of r-0 drops the user app, which its configuration lacks',
+  ]);
+});
+
+it('objects to dropping a replication filter, and notes other global variables', () => {
+  expect(mariadb.judge('read_only\nevent_scheduler\nreplicate_ignore_table\n', 'm-0')).toEqual({
+    dangers: [expect.stringContaining('for replicate_ignore_table,')],
+    notes: [expect.stringContaining('for event_scheduler,')],
+  });
+});
+
+it("reports PostgreSQL's pending settings apart from its other obstacles", () => {
+  expect(postgresql.judge('port\n!would start in recovery\n', 'p-0').dangers).toEqual([
+    'p-0 would start in recovery',
+    'a restart of p-0 applies untried changes to port; see pg_file_settings',
+  ]);
 });

@@ -1,5 +1,7 @@
 // Finds the effects of restarting a member, other than the requested change.
 
+import { readSources } from '../../accounts/sources.ts';
+import { unlessForbidden } from '../../backup/manifests.ts';
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -11,6 +13,7 @@ import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/
 import { type Run, refuse } from '../change.ts';
 import { whyNotEmpty } from '../set/dropped-files.ts';
 import { waitUntil } from '../wait.ts';
+import { byConfigMaps } from './frozen-config.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
 import { SETTINGS_CHECKS, type SideEffects } from './settings.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
@@ -45,13 +48,20 @@ function byState(member: Member, snapshot: PolicySnapshot, intent: Intent): Side
   };
 }
 
+/** The text of a pod template, and of the ConfigMaps and Secrets that it uses, as far as the user may read them. */
+async function declaredBy({ context, options }: Run, set: StatefulSet): Promise<string> {
+  const sources = await readSources(context, options.namespace, [set]).catch(unlessForbidden);
+  const files = [...(sources?.values() ?? [])].flatMap((entries) => Object.values(entries));
+  return [JSON.stringify(set.spec.template.spec).replaceAll('\\n', ' '), ...files].join('\n');
+}
+
 async function bySettings(run: Run, view: View, { name }: Member): Promise<SideEffects> {
   const check = SETTINGS_CHECKS[view.snapshot.profile?.name ?? ''];
   if (check === undefined) return NONE;
   return databaseOf(run)
     .exec(view, name, check.command)
     .then(
-      (printed) => check.judge(printed, name),
+      (printed) => check.judge(printed, name, () => declaredBy(run, view.snapshot.facts.set)),
       ({ message }: Error) => ({
         notes: [],
         dangers: [`it is not known whether ${name} keeps its settings: ${shortened(message)}`],
@@ -80,6 +90,7 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
   const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
   for (const member of serving) {
     found.push(await bySettings(run, view, member), await byFiles(run, view, member));
+    found.push(await byConfigMaps(run, view, set, member.pod!));
     if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
   }
   return {

@@ -105,6 +105,10 @@ export async function swapMember(
     id: newSetId(context, 'old'),
     bindings: displaced,
     isRebuilt: bindings.every(({ volume }) => !volume),
+    held:
+      typeof found?.reading === 'object'
+        ? found.reading.evidence.leaders.filter((each) => each.member === member)
+        : undefined,
   };
   if (outgoing.isRebuilt && displaced.some(({ volume }) => volume?.reclaimPolicy === 'Retain'))
     context.warn(`the old volumes of ${member} have the reclaim policy Retain. The new ones get that of their class`);

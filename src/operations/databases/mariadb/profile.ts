@@ -1,5 +1,6 @@
 import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import { dumpBackup, physicalBackup } from '../mysql/backup/index.ts';
+import { shutdownOf } from '../mysql/client.ts';
 import { replicationDriver } from '../mysql/replication.ts';
 import type { DataProfile } from '../profile.ts';
 
@@ -11,6 +12,7 @@ export const mariadb: DataProfile = {
   reports: SAFETY_FACTS,
   observe: [],
   driver: replicationDriver('mariadb'),
+  shutdown: shutdownOf('mariadb'),
   backup: dumpBackup('mariadb'),
   physicalBackup: physicalBackup('mariadb'),
 };

@@ -1,4 +1,5 @@
 import type { Peer, Report, Session } from '../driver.ts';
+import type { DataProfile } from '../profile.ts';
 import { CREDENTIALS, shell } from '../shell/script.ts';
 import login from './login.sh?raw' with { type: 'text' };
 import { parseServer, type Server } from './server.ts';
@@ -25,6 +26,14 @@ const GALERA = 'this profile does not support Galera, where every member accepts
 
 export const execute = (session: Session, member: Peer, statement: string): Promise<string> =>
   session.exec(member, shell([...loginTo('mysql'), 'sql -e "$1"'], statement), { timeoutMs: 90_000 });
+
+const BEFORE_STOP = `SELECT @@pid_file;
+  SELECT 'its latest commits, because innodb_flush_log_at_trx_commit is 0' FROM DUAL WHERE @@innodb_flush_log_at_trx_commit = 0`;
+
+export const shutdownOf = (flavor: Flavor): NonNullable<DataProfile['shutdown']> => ({
+  ask: shell([...loginTo(flavor), 'sql -e "$1"'], BEFORE_STOP),
+  signal: 'TERM',
+});
 
 async function query(session: Session, flavor: Flavor, peer: Peer): Promise<Server> {
   const server = parseServer(await session.exec(peer, shell([...loginTo(flavor), status])));

@@ -2,7 +2,7 @@ import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import type { Action, Session, Task } from '../driver.ts';
 import type { DataProfile } from '../profile.ts';
 import { dumpBackup, physicalBackup } from './backup/index.ts';
-import { execute, type Sample, sampleAll } from './client.ts';
+import { execute, type Sample, sampleAll, shutdownOf } from './client.ts';
 import { groupOf, groupReports, lagOf } from './group.ts';
 import { beforeStop, cancelDrain, drain, type Plan } from './group-actions.ts';
 import { replicationDriver } from './replication.ts';
@@ -21,6 +21,7 @@ export const mysql: DataProfile = {
   votes: false,
   reports: SAFETY_FACTS,
   driver: replicationDriver('mysql'),
+  shutdown: shutdownOf('mysql'),
 };
 
 const sampleGroup = (session: Session) =>

@@ -7,7 +7,7 @@
 -- a restart. The flag is up to date, because reading pg_file_settings sets it.
 do $block$ begin
   perform set_config('perdure.bad_setting', place, true) from (
-    select concat(sourcefile, ' line ', sourceline) as place from pg_file_settings f where error not like '%without restarting%'
+    select coalesce(sourcefile || ' line ' || sourceline, 'its configuration (' || error || ')') as place from pg_file_settings f where error not like '%without restarting%'
       and (select pending_restart from pg_settings where lower(name) = lower(f.name)) is not true
     union all select 'pg_hba.conf line ' || line_number from pg_hba_file_rules where error is not null and type is null
     union all select 'its data directory, which has no standby.signal' where pg_is_in_recovery() and not exists

@@ -1,7 +1,9 @@
 import { SAFETY_FACTS } from '../../base/member-facts.ts';
 import type { DataProfile } from '../profile.ts';
-import { compact } from '../shell/script.ts';
+import { compact, shell } from '../shell/script.ts';
 import { postgresqlBackup } from './backup.ts';
+import BEFORE_STOP from './before-stop.sh?raw' with { type: 'text' };
+import { LOGIN } from './login.ts';
 import OBSERVE from './observe.sql?raw' with { type: 'text' };
 import { derive } from './replication.ts';
 
@@ -30,5 +32,6 @@ export const postgresql: DataProfile = {
   derive,
   reports: SAFETY_FACTS,
   requires: ['term', 'received'],
+  shutdown: { ask: shell([...LOGIN, BEFORE_STOP]), signal: 'INT' },
   backup: postgresqlBackup,
 };

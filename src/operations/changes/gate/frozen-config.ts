@@ -1,0 +1,70 @@
+// A container gets its variables and its subPath files once, when it starts. If their ConfigMap has changed since, a
+// restart applies settings that nobody has tried, and that no query of the running server can reveal.
+import { parseTime } from '../../../base/time.ts';
+import { CONFIG_MAPS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { valuesIn } from '../../accounts/sources.ts';
+import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
+import { nameOf } from '../../backup/swap/objects.ts';
+import { referencesOf } from '../../base/facts/references.ts';
+import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
+import { listed, shortened } from '../../base/text.ts';
+import { shell } from '../../databases/shell/script.ts';
+import { containerFor, memberTransport } from '../../members/index.ts';
+import type { Run } from '../change.ts';
+import type { SideEffects } from './settings.ts';
+import type { View } from './view.ts';
+
+const SEPARATOR = '\x1e';
+const PRINT = `for name; do
+case $name in /*) cat "$name" ;; *) printenv "$name" ;; esac 2>/dev/null
+printf '\\036'
+done`;
+
+/** Whether the ConfigMap was written after the pod was created. Both times come from the API server. */
+export function isNewer({ metadata }: KubeObject, pod: Pod): boolean {
+  const times = [metadata.creationTimestamp, ...(metadata.managedFields ?? []).map(({ time }) => time)];
+  return times.some((time) => parseTime(time) > parseTime(pod.metadata.creationTimestamp));
+}
+
+/** The variables and subPath files that a new container would get from these ConfigMaps, with their text. */
+export function frozenValues(
+  container: Container,
+  { spec }: Pod,
+  configMaps: readonly KubeObject[],
+): readonly (readonly [string, string])[] {
+  const sources = new Map(configMaps.map((each) => [`ConfigMap/${nameOf(each)}`, each.data ?? {}]));
+  const others = valuesIn(container, spec, new Map());
+  return [...valuesIn(container, spec, sources)].flatMap(([name, { text, isLive }]) =>
+    text === undefined || isLive || others.get(name)?.text !== undefined ? [] : [[name, text] as const],
+  );
+}
+
+/** Compares what the database's container has with what its replacement in `set` would get. */
+export async function byConfigMaps(run: Run, { snapshot }: View, set: StatefulSet, pod: Pod): Promise<SideEffects> {
+  const { client, clock } = run.context;
+  const { namespace = '', name: member } = pod.metadata;
+  const references = referencesOf(set as unknown as KubeObject).filter(({ kind }) => kind === 'ConfigMap');
+  const newer: KubeObject[] = [];
+  for (const name of new Set(references.map((each) => each.name))) {
+    const read = client.get<KubeObject>({ ...CONFIG_MAPS, namespace }, name);
+    const found = await read.catch(nullIfMissing).catch(unlessForbidden);
+    if (found !== null && isNewer(found, pod)) newer.push(found);
+  }
+  const container = containerFor(snapshot.facts.set, snapshot.profile, pod.spec.containers);
+  if (newer.length === 0 || container === undefined) return { dangers: [], notes: [] };
+  const updated = `ConfigMap ${listed(newer.map(nameOf))} was updated after ${member} was created`;
+  const values = frozenValues(container, pod, newer);
+  try {
+    const command = shell([PRINT], ...values.map(([name]) => name));
+    const printed = values.length === 0 ? '' : await memberTransport(client, clock).exec(pod, container.name, command);
+    const held = printed.split(SEPARATOR);
+    const changed = values.filter(([, text], at) => text.trim() !== held[at]?.trim()).map(([name]) => name);
+    if (changed.length > 0)
+      return { dangers: [`${updated}, so a restart applies untried changes to ${listed(changed)}`], notes: [] };
+    return { dangers: [], notes: [`${updated}, and a restart reads it again`] };
+  } catch (error) {
+    const why = shortened((error as Error).message);
+    return { dangers: [`${updated}, and it is not known whether that changes its settings: ${why}`], notes: [] };
+  }
+}
