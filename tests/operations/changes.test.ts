@@ -44,6 +44,8 @@ let serial = 0;
 let [disks, acknowledged] = [{}, {}];
 let database: { leader: string; lag: object; switchovers: number };
 let mostDown = 0;
+/** The client of the running operation, without its faults. */
+let reader = null;
 
 // Simulated pods run no tar. copy.test.ts and tests/troubles cover the copy itself.
 vi.mock('../../src/operations/changes/volumes/copy.ts', () => {
@@ -53,10 +55,8 @@ vi.mock('../../src/operations/changes/volumes/copy.ts', () => {
     const { claimName } = spec.volumes.find((each) => each.name === name).persistentVolumeClaim;
     return (await client.get(here(CLAIMS), claimName)).spec.volumeName;
   }
-  let reader = null;
   const digestOf = async (side) => disks[await volumeAt(reader, side)];
   async function copy({ client }, { from, to }) {
-    reader = client;
     disks[await volumeAt(client, to)] = disks[await volumeAt(client, from)];
     return digestOf(from);
   }
@@ -149,7 +149,10 @@ const withDatabase = (context) =>
   })(context);
 
 const run = (operation, options = {}, change = (context) => context) =>
-  cluster.operate((context) => operation({ namespace, name: 'db', ...options }, change(withDatabase(context))));
+  cluster.operate((context) => {
+    reader = context.client;
+    return operation({ namespace, name: 'db', ...options }, change(withDatabase(context)));
+  });
 
 /** Calls `act` before the first request that `matches`. */
 const ahead = (matches, act) => (context) => {
