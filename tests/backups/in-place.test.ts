@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { CONFIG_MAPS, STATEFUL_SETS, STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, STATEFUL_SETS, STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { hasPostgres } from '../rig/backups/postgres.ts';
 import { cluster, home, install, LANES, STRIDE, start } from '../rig/backups/shop.ts';
 import { canRun, KEY_FILE } from '../rig/backups/site.ts';
@@ -140,20 +140,25 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     await expect(shop.run(['volumes', 'release', keptVolumes])).rejects.toThrow('may have lost data');
   });
 
-  it('keeps the old volumes if the user has recreated the workload, but not if Perdure has', async (test) => {
+  it('releases the old volumes of a recreated workload only if it has kept its data', async (test) => {
     const shop = await install('recreated', test);
     await shop.save();
     const restore = async () => (await shop.restore(['--no-safety-copy'])).keptVolumes;
-    const release = (name) => shop.digest().then(() => shop.run(['volumes', 'release', name]));
+    const release = (name) =>
+      retry('the database answers', () => shop.sql('select 1')).then(() => shop.run(['volumes', 'release', name]));
     const [first, second] = [await restore(), await restore()];
-    expect((await release(first)).deleted).toHaveLength(1);
     const { spec } = await shop.api.get(shop.in(STATEFUL_SETS), 'db');
-    await shop.kube.ok(['delete', 'sts/db', '--cascade=orphan']);
-    await shop.api.create(shop.in(STATEFUL_SETS), { metadata: { name: 'db' }, spec });
-    await shop.kube.ok(['rollout', 'status', 'sts/db']);
-    await expect(release(second)).rejects.toThrow('deleted and recreated');
+    const recreate = async (...deleted: string[]) => {
+      await shop.kube.ok(['delete', ...deleted]);
+      await shop.api.create(shop.in(STATEFUL_SETS), { metadata: { name: 'db' }, spec });
+      await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    };
+    await recreate('sts/db', '--cascade=orphan');
+    expect((await release(first)).deleted).toHaveLength(1);
+    await recreate('sts/db', 'pvc/data-db-0');
+    await expect(release(second)).rejects.toThrow('no longer has the volume');
     await restore();
-    await expect(release(second)).rejects.toThrow('deleted and recreated');
+    await expect(release(second)).rejects.toThrow('--force');
   });
 
   it.for(['killed', 'volatile'])('remembers a data loss when it returns to the safety copy: %s', async (kind, test) => {
@@ -185,7 +190,11 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
       await shop.run(['restore', safetyCopy, '--in-place']);
     } else await expect(shop.restore(['--query', 'select 1/0'])).rejects.toThrow('has its previous data again');
     expect(await shop.digest()).toBe(old);
-    expect(await shop.api.get(shop.in(CONFIG_MAPS), 'perdure-history-db')).toMatchObject(await record());
+    const { custody } = (await shop.api.get(shop.in(CONFIG_MAPS), 'perdure-history-db')).data;
+    const { volumeName } = (await shop.api.get(shop.in(PERSISTENT_VOLUME_CLAIMS), 'data-db-0')).spec;
+    expect(JSON.parse(custody).losses).toMatchObject([
+      { volumes: [volumeName], history: [{ lost: { reason: 'LeaderRewound' } }] },
+    ]);
   });
 
   it('does not stop the database if the new volume fills up', async (test) => {

@@ -89,12 +89,9 @@ export async function expectOlderData(run: Run, name: string, held: History = []
   const { memory } = run.journal.state;
   const { uid: setUid = '' } = (await holdingsOf(run)) ?? {};
   const expected = held.map((each) => ({ ...each, setUid }));
-  const history = merged(
-    (memory?.history ?? []).filter(({ member }) => member !== name),
-    expected,
-  );
-  await run.journal.save({ memory: { ...memory, history } });
-  await store(run, history);
+  const others = (memory?.history ?? []).filter(({ member }) => member !== name);
+  await run.journal.save({ memory: { ...memory, history: merged(others, expected) } });
+  await store(run, others);
 }
 
 /** Deletes a saved history once all members are healthy and have the data that it describes. */
