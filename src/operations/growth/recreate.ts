@@ -17,7 +17,7 @@ import { RECREATING } from './settings.ts';
  * A change records its progress in a journal, so that it can resume after an interruption. These are the journal fields
  * that a recreation by this controller writes. A journal with any other field belongs to another command.
  */
-const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'replacing'];
+const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'standing', 'replacing'];
 const TIMEOUT_MS = 2 * 60_000;
 
 /** `home` is the controller's namespace. */
