@@ -64,7 +64,7 @@ export async function recreateWithSize(
     planTemplates(within, view, [template], { size }),
   );
   await note(context, set, null);
-  return steps.length === 0 ? warnings.at(-1) : undefined;
+  return steps.length === 0 ? warnings.findLast((each) => each.includes('volumeClaimTemplate')) : undefined;
 }
 
 /**
