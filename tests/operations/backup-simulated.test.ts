@@ -679,8 +679,10 @@ describe('a restore in place', () => {
     expect(await cluster.pod('db-0').rows()).toEqual(LATER);
   });
 
-  it('names a safety copy with the previous data, wherever a first run was killed', async () => {
-    for (let count = 1; await killedAt(count, { inPlace: true }); count += 7) {
+  it('names a safety copy with the previous data, wherever a first run was killed', { timeout: 900_000 }, async () => {
+    // The run without messages repeats this test, and needs only a sample.
+    const stride = inject('renderCodes') ? 28 : 7;
+    for (let count = 1; await killedAt(count, { inPlace: true }); count += stride) {
       const hasJournal = (await objectsIn('default')).includes('configmaps/perdure-restore-db');
       // It was killed after it had finished.
       if (!hasJournal && (await cluster.pod('db-0').rows()).length === ROWS.length) break;

@@ -21,7 +21,7 @@ kill -s "$2" "$pid" || exit 1
 while [ -e "$3" ]; do sleep 0.2 2>/dev/null || sleep 1; done
 echo stopped`;
 
-export interface Ending {
+interface Ending {
   /** Undefined if the container's end was not seen. */
   readonly exitCode: number | undefined;
   /** `confirmed`: the server was seen to finish its shutdown. `overdue`: it still ran when the grace period ended. */
