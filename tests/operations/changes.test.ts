@@ -895,7 +895,9 @@ describe('after a run that failed', () => {
     await expect(run(releaseVolumes, { name })).rejects.toThrow('--force');
     await expect(run(useVolumes, { name }, emptied)).rejects.toThrow('--discard');
     await run(useVolumes, { name, discard: true }, emptied);
-    expect(await readLedger(cluster, { namespace, name: 'db' })).toMatchObject({ history: [], losses: [] });
+    const { history, losses } = await readLedger(cluster, { namespace, name: 'db' });
+    expect(history).toEqual([]);
+    expect(losses.flatMap(({ volumes }) => volumes)).not.toContain((await get(CLAIMS, 'data-db-0')).spec.volumeName);
   });
 
   it('the only member can go back if it later crashes on its new volume', async () => {
@@ -917,8 +919,17 @@ describe('after a run that failed', () => {
     await cluster.advance(30_000);
     await ready();
     await expect(run(releaseVolumes, { name })).rejects.toThrow('no longer has the volume');
-    await run(useVolumes, { name, discard: true }, emptied);
+    await run(useVolumes, { name, discard: true }, asPostgres(String));
     expect((await get(CLAIMS, 'data-db-0')).spec.storageClassName).toBe('standard');
+  });
+
+  it('going back fails if the member starts with other data than its old volumes had', async () => {
+    await install({ ...POSTGRES, replicas: 1 });
+    const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;
+    const impatient = (context) => ({ ...emptied(context), onProgress: ({ message }) => message?.includes('copy the members') && stop.abort(new Error('lost')), signal: stop.signal });
+    const stop = new AbortController();
+    await expect(run(useVolumes, { name, discard: true }, impatient)).rejects.toThrow('lost');
+    await expect(run(releaseVolumes, { name: (await run(listKeptVolumes))[0].name })).rejects.toThrow('--force');
   });
 
   it('an upgrade does not give the leader an image that ran the wrong version', async () => {

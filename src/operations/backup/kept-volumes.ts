@@ -4,9 +4,9 @@
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
-import { mayDestroy } from '../custody/decide.ts';
+import { mayDestroy, withRewindNoted } from '../custody/decide.ts';
 import { deleteObject, type Permit } from '../custody/effects.ts';
-import { readLedger } from '../custody/ledger.ts';
+import { readLedger, updateLedger } from '../custody/ledger.ts';
 import { type Acceptance, accepting, accepts, flagFor } from '../custody/risks.ts';
 import { uidsOf } from './claims.ts';
 import { observe, placeOf, recordReplaced } from './custodian.ts';
@@ -244,6 +244,7 @@ async function permitFor(
   const ledger = await readLedger(context, placeOf(set));
   const now = await observe(context, set, ledger);
   const verdict = mayDestroy(volumeNames(set), withProofOf(set, ledger, now), now);
+  if (verdict.kind === 'unproved') await updateLedger(context, placeOf(set), (latest) => withRewindNoted(latest, now));
   if (verdict.kind === 'unique')
     throw new OperationError(`${options.name} may have data that ${workload} lacks. To delete it anyway, ${override}`);
   const current = await liveVersionOf(context, set.namespace, set.workload);

@@ -151,7 +151,7 @@ const withAdvice = (step: Step, rotation: Rotation): Step => ({
   run: (run) =>
     step.run(run).catch((error: unknown) => {
       run.context.warn(
-        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. If no member has taken the new one, deleting that Secret cancels it. ${waysOut(run, rotation)}`,
+        `the rotation is unfinished, and Secret ${recordName(rotation.secret)} has both passwords. Keep it, because a member may have taken the new one. ${waysOut(run, rotation)}`,
       );
       throw error;
     }),

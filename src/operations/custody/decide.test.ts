@@ -8,6 +8,7 @@ import {
   evidenceIn,
   mayDestroy,
   withReturning,
+  withRewindNoted,
   witnessesIn,
 } from './decide.ts';
 import { hasMostOf, sampleIn } from './file-sample.ts';
@@ -40,6 +41,25 @@ const DATA = { id: 'a', position: 100 };
 const STREAM = { id: 'a', of: 'stream', position: 100, items: 10 };
 
 describe('a moved volume', () => {
+  it('stays unproved when new writes hide a rewind that was seen', () => {
+    const noted = (now) => withRewindNoted(moved(seen(DATA, 'old')), now);
+    const later = seen({ ...DATA, position: 200 });
+    expect(verdict(noted(seen({ ...DATA, position: 99 })), later)).toBe('unique');
+    expect(verdict(noted(seen({ ...DATA, id: 'b' })), later)).toBe('proved');
+  });
+
+  it('is unproved if the only member is on a new timeline', () => {
+    const on = (term, volume) => {
+      const data = { members: [leader(DATA, { term })], votes: false };
+      return { ...seen(DATA, volume), reading: { set, data, sampled: {}, evidence: evidenceIn(set, data, undefined) } };
+    };
+    const ledger = moved(on(2, 'old'));
+    expect([verdict(ledger, on(2, 'new')), verdict(ledger, on(3, 'new'))]).toEqual([
+      'proved',
+      expect.stringContaining('new timeline'),
+    ]);
+  });
+
   it.each([
     ['the same data', seen(DATA), 'proved'],
     ['another identity', seen({ ...DATA, id: 'b' }), 'may have lost data'],

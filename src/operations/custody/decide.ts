@@ -63,6 +63,10 @@ export function evidenceIn(set: StatefulSet, data: SetDataFacts | undefined, fil
   };
 }
 
+/** A lone server has no failover, so its new timeline may branch off before the known position, and outgrow it. */
+const mayHaveForked = ({ term }: KnownData, { members, votes }: SetDataFacts): boolean =>
+  !votes && members.length === 1 && term !== undefined && (members[0]!.term ?? term) > term;
+
 /**
  * The ID of a replication stream ends with its leader's process, and the next leader may not name it. So an unrelated
  * stream continues the data only if this run has watched the restart.
@@ -83,6 +87,7 @@ function whyOtherData(recorded: Evidence, { set, data, evidence, sampled }: Read
       return unchecked('it no longer reports the identity of its data');
     const stream = whyOtherStream(known, data, isWatched);
     if (stream !== undefined) return stream;
+    if (!isWatched && mayHaveForked(known, data)) return 'may have lost data (it was recovered to a new timeline)';
   }
   const earlier = recorded.leaders.map((each) => ({ ...each, setUid: lastingUid(set) ?? '' }));
   const loss = data && whyDataLost(withHistory(data, earlier, [set]));
@@ -161,6 +166,15 @@ export function advanced(ledger: Ledger, now: Observation, isWatched = false): L
   if (hasProofs(ledger) && typeof now.reading === 'string') return ledger;
   const kept = whyBroken(ledger.successor, now, isWatched) === undefined ? ledger : withoutProofs(ledger, now);
   return { ...kept, successor: successorIn(now) };
+}
+
+/** Withdraws the proofs if the leader is behind its recorded position, because new writes would soon hide that. */
+export function withRewindNoted(ledger: Ledger, now: Observation): Ledger {
+  const { reading } = now;
+  const leaders = typeof reading === 'string' ? [] : reading.evidence.leaders;
+  const isBehind = ({ identity, shard, position = 0 }: KnownData): boolean =>
+    leaders.some((each) => each.identity === identity && each.shard === shard && (each.position ?? position) < position);
+  return ledger.successor?.evidence?.leaders.some(isBehind) ? advanced(ledger, now) : ledger;
 }
 
 /** The volumes that a claim has before and after a swap. A claim without a new volume starts empty. */

@@ -53,7 +53,7 @@ export const RISKS = {
   },
   'replica-data': {
     harm: 'A replica loses data that the leader lacks.',
-    commands: '`rebuild`, `restore --in-place`, `volumes use`',
+    commands: '`rebuild`, `upgrade`, `restore --in-place`, `volumes use`',
     option: 'discard',
   },
   'volatile-data': {

@@ -11,7 +11,7 @@ export function whyRestartLoses(report: MemberFacts): string | undefined {
   const { name, role, link, soleCopies } = report;
   if (role !== 'follower') return undefined;
   if (link?.known && link.value.receiving && !link.value.applying)
-    return `replay is paused or has failed on ${name}, so it may hold data that was deleted since`;
+    return `replay has failed or is paused on ${name}, so it may hold data that was deleted since`;
   return soleCopies?.known && soleCopies.value.volatile ? whyUnique(report)?.message : undefined;
 }
 

@@ -16,6 +16,12 @@ it('objects to dropping a Redis user that no manifest declares', async () => {
   ]);
 });
 
+it('objects to loading an append-only file that was cut short', async () => {
+  expect((await redis.judge('short\ncmdstat_get:calls=1', 'r-0')).dangers).toEqual([
+    expect.stringContaining('BGREWRITEAOF'),
+  ]);
+});
+
 it('objects to dropping a replication filter, and notes other global variables', () => {
   expect(mariadb.judge('read_only\nevent_scheduler\nreplicate_ignore_table\n', 'm-0')).toEqual({
     dangers: [expect.stringContaining('for replicate_ignore_table,')],

@@ -25,8 +25,11 @@ const postgresql: SettingsCheck = {
       where name in ('ssl_cert_file', 'ssl_key_file', 'ssl_ca_file') and setting <> '' and current_setting('ssl')::bool
         and (pg_stat_file(setting, true)).size is null
     union all select '!would start in recovery, because its data directory has ' || f
-      from unnest('{standby.signal,recovery.signal}'::text[]) f
-      where not pg_is_in_recovery() and (pg_stat_file(f, true)).size is not null`),
+      from unnest('{standby.signal,recovery.signal,backup_label}'::text[]) f
+      where not pg_is_in_recovery() and (pg_stat_file(f, true)).size is not null
+    union all select '!has not reloaded ' || f || ' since it was edited, so a restart applies untried changes'
+      from (select sourcefile from pg_file_settings union select current_setting('hba_file')) files (f)
+      where (pg_stat_file(f, true)).modification > pg_conf_load_time()`),
   judge(printed, member) {
     const lines = printed.split('\n').filter(Boolean);
     const names = lines.filter((line) => !line.startsWith('!'));
@@ -47,15 +50,34 @@ cli ACL USERS | while read -r user; do
   grep -qsF -e "user $user " "$users" "$settings" </dev/null || echo "unsaved $user"
 done`;
 
+/** Prints "short" if the append-only files have fewer bytes than the server has written to them. */
+const REDIS_LOG = `written() { cli INFO persistence | tr -d '\\r' | sed -n 's/^aof_current_size://p'; }
+setting() { cli CONFIG GET "$1" 2>/dev/null | sed -n 2p; }
+before=$(written)
+if [ "\${before:-0}" != 0 ]; then
+  directory=$(setting dir) folder=$(setting appenddirname)
+  if [ -n "$folder" ]; then set -- "$directory/$folder"/*; else set -- "$directory/$(setting appendfilename)"; fi
+  if [ -f "$1" ] && [ -r "$1" ] && sizes=$(stat -Lc %s "$@" 2>/dev/null); then
+    found=0
+    for size in $sizes; do found=$((found + size)); done
+    [ "$found" -ge "$before" ] || [ "$found" -ge "$(written)" ] || echo short
+  fi
+fi`;
+
 const redis: SettingsCheck = {
-  command: shell([...REDIS_LOGIN, REDIS_CHANGES]),
+  command: shell([...REDIS_LOGIN, REDIS_LOG, REDIS_CHANGES]),
   async judge(printed, member, declared) {
     const unsaved = [...printed.matchAll(/^unsaved (?!default$)(\S+)$/gm)].map(([, user]) => user!);
     const text = unsaved.length === 0 ? '' : await declared();
     const known = [...text.matchAll(/user[\s"',\\]+([^\s"',\\]+)/gi)].map(([, user]) => user);
     const dropped = unsaved.filter((user) => !known.includes(user));
     return {
-      dangers: dropped.map((user) => `a restart of ${member} drops the user ${user}, which its configuration lacks`),
+      dangers: [
+        ...(/^short$/m.test(printed)
+          ? [`the append-only file of ${member} lacks some of what was written to it. Run BGREWRITEAOF before a restart`]
+          : []),
+        ...dropped.map((user) => `a restart of ${member} drops the user ${user}, which its configuration lacks`),
+      ],
       notes: /^cmdstat_(config\|set|acl\|setuser|acl):/m.test(printed)
         ? [
             `${member} was changed by CONFIG SET or ACL SETUSER. A restart drops the settings, users and passwords that its configuration lacks`,

@@ -7,7 +7,7 @@ import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
 import { untilGone } from '../../../backup/pods/wait.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
 import { bindingOf, exchangesOf, parkedBindings } from '../../../backup/swap/bindings.ts';
-import { detached, liveVersionOf, nameOf, putObject } from '../../../backup/swap/objects.ts';
+import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../../backup/swap/objects.ts';
 import { rebind, volumeNamed } from '../../../backup/swap/rebind.ts';
 import { stopWorkload, typed } from '../../../backup/swap/stop.ts';
 import { imagesOf, newSetId, recordOutgoing, releaseSet, swapVolumes, useSet } from '../../../backup/swap/swap.ts';
@@ -221,6 +221,8 @@ export async function settleCutOver(run: Run): Promise<boolean> {
       live !== null && outgoing !== undefined && deepEqual(imagesOf(live), imagesOf(outgoing.workload));
     if (isForOldVersion) await swapVolumes(context, { incoming, outgoing });
     if (live === null || isForOldVersion) await putObject(context, namespace, incoming.workload);
+    // A killed run may have created the StatefulSet, but not yet given its fields back to their managers.
+    else if (deepEqual(live.spec, incoming.workload.spec)) await restoreManagers(context, namespace, incoming.workload);
     await forgetSet(context, incoming);
   }
   await journal.save({ cutOver: undefined });

@@ -29,6 +29,7 @@ import { setsOf, whyNotReplaceable } from '../../set/replace.ts';
 import { checkNewClaims } from '../../volumes/quota.ts';
 import { isExclusive } from '../../volumes/relocate.ts';
 import { claimInService, KEEPS_VOLUMES } from '../../volumes/swap.ts';
+import { accepts } from '../../../custody/risks.ts';
 import type { UpgradeOptions } from '../options.ts';
 import { planSafeguards } from '../rehearse.ts';
 import { confirmUpgraded, type Target } from '../rolling.ts';
@@ -79,6 +80,11 @@ async function checkTopology(run: Run, view: View): Promise<void> {
   if (outside !== undefined)
     refuse(
       `${outside.name} could not follow the new version. Scale its StatefulSet to 0 first, and give it the new image and empty claims afterwards`,
+    );
+  const held = snapshot.data?.members.find(({ link }) => link?.known && (link.value.delayed || (link.value.receiving && !link.value.applying)));
+  if (held !== undefined && !accepts(run.options, 'replica-data'))
+    refuse(
+      `${held.name} is paused or delayed, so it may hold rows that were deleted since, and it would start empty. Save what you need, and pass --accept replica-data`,
     );
   if (members.length > 1 && !(await clonesPrimary(run, set)))
     refuse(
