@@ -926,7 +926,11 @@ describe('after a run that failed', () => {
   it('going back fails if the member starts with other data than its old volumes had', async () => {
     await install({ ...POSTGRES, replicas: 1 });
     const [name] = (await run(move, FAST, asPostgres(String))).keptVolumes;
-    const impatient = (context) => ({ ...emptied(context), onProgress: ({ message }) => message?.includes('copy the members') && stop.abort(new Error('lost')), signal: stop.signal });
+    const impatient = (context) => ({
+      ...emptied(context),
+      onProgress: ({ message }) => message?.includes('copy the members') && stop.abort(new Error('lost')),
+      signal: stop.signal,
+    });
     const stop = new AbortController();
     await expect(run(useVolumes, { name, discard: true }, impatient)).rejects.toThrow('lost');
     await expect(run(releaseVolumes, { name: (await run(listKeptVolumes))[0].name })).rejects.toThrow('--force');

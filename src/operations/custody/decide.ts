@@ -173,7 +173,9 @@ export function withRewindNoted(ledger: Ledger, now: Observation): Ledger {
   const { reading } = now;
   const leaders = typeof reading === 'string' ? [] : reading.evidence.leaders;
   const isBehind = ({ identity, shard, position = 0 }: KnownData): boolean =>
-    leaders.some((each) => each.identity === identity && each.shard === shard && (each.position ?? position) < position);
+    leaders.some(
+      (each) => each.identity === identity && each.shard === shard && (each.position ?? position) < position,
+    );
   return ledger.successor?.evidence?.leaders.some(isBehind) ? advanced(ledger, now) : ledger;
 }
 

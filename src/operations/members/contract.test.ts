@@ -74,7 +74,7 @@ describe.each(PROFILES)('the profile $name', (profile) => {
   });
 
   it.runIf(profile.driver === undefined)('is a valid DataProfile', () => {
-    const { name, matches: _, reports: __, requires: ___, shutdown: ____, ...spec } = profile;
+    const { name, matches: _, reports: __, requires: ___, shutdown: ____, saveBeforeStop: _____, ...spec } = profile;
     const object = { apiVersion: 'perdure.dev/v1alpha1', kind: 'DataProfile', metadata: { name }, spec };
     expect(checkedProfile(JSON.parse(JSON.stringify(object))).name).toBe(name);
   });

@@ -74,7 +74,9 @@ const redis: SettingsCheck = {
     return {
       dangers: [
         ...(/^short$/m.test(printed)
-          ? [`the append-only file of ${member} lacks some of what was written to it. Run BGREWRITEAOF before a restart`]
+          ? [
+              `the append-only file of ${member} lacks some of what was written to it. Run BGREWRITEAOF before a restart`,
+            ]
           : []),
         ...dropped.map((user) => `a restart of ${member} drops the user ${user}, which its configuration lacks`),
       ],

@@ -17,6 +17,7 @@ import { Movers, PENDING_MS } from '../../../backup/volumes/mover.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { listed } from '../../../base/text.ts';
 import { converted } from '../../../custody/decide.ts';
+import { accepts } from '../../../custody/risks.ts';
 import { CLONES_PRIMARY } from '../../../databases/postgresql/index.ts';
 import { psql } from '../../../databases/postgresql/login.ts';
 import { containerFor } from '../../../members/index.ts';
@@ -29,7 +30,6 @@ import { setsOf, whyNotReplaceable } from '../../set/replace.ts';
 import { checkNewClaims } from '../../volumes/quota.ts';
 import { isExclusive } from '../../volumes/relocate.ts';
 import { claimInService, KEEPS_VOLUMES } from '../../volumes/swap.ts';
-import { accepts } from '../../../custody/risks.ts';
 import type { UpgradeOptions } from '../options.ts';
 import { planSafeguards } from '../rehearse.ts';
 import { confirmUpgraded, type Target } from '../rolling.ts';
@@ -81,7 +81,9 @@ async function checkTopology(run: Run, view: View): Promise<void> {
     refuse(
       `${outside.name} could not follow the new version. Scale its StatefulSet to 0 first, and give it the new image and empty claims afterwards`,
     );
-  const held = snapshot.data?.members.find(({ link }) => link?.known && (link.value.delayed || (link.value.receiving && !link.value.applying)));
+  const held = snapshot.data?.members.find(
+    ({ link }) => link?.known && (link.value.delayed || (link.value.receiving && !link.value.applying)),
+  );
   if (held !== undefined && !accepts(run.options, 'replica-data'))
     refuse(
       `${held.name} is paused or delayed, so it may hold rows that were deleted since, and it would start empty. Save what you need, and pass --accept replica-data`,
