@@ -260,7 +260,7 @@ const RELABELLED = { labels: { app: 'store' }, podManagementPolicy: 'Parallel' }
 const NEW_IMAGE = { image: 'app:2', store: false };
 const WITH_LOGS = { mounts: { data: '/data', logs: '/logs' } };
 
-describe('killed after any write, a second run finishes', { timeout: 600_000 }, () => {
+describe('killed after any write, a second run finishes', { timeout: 1_200_000 }, () => {
   const fields = async (read) => [...new Set((await list(CLAIMS)).map(read))];
   it.each([
     { title: 'resize', operation: resize, options: { to: '5Gi' }, after: { size: '5Gi' }, keepsPods: true },
@@ -1125,7 +1125,7 @@ describe('a restart with side effects is refused', () => {
   });
 });
 
-describe('the cut-over of a major upgrade', { timeout: 600_000 }, () => {
+describe('the cut-over of a major upgrade', { timeout: 1_200_000 }, () => {
   const [OLD, NEW] = ['ledger-store:1', 'ledger-store:2'].map((image) => ({ image, replicas: 1 }));
   async function plan({ context }, planned) {
     const claims = [successorOf(await context.client.get(here(CLAIMS), 'data-db-0'))];

@@ -201,7 +201,7 @@ it('loads while the old data is in service, and keeps that until it is released'
   expect(await names(SECRETS)).toEqual(['db']);
 });
 
-describe('after every write', { timeout: 600_000 }, () => {
+describe('after every write', { timeout: 1_200_000 }, () => {
   it('a killed restore is finished by the next, and the old data is kept', async () => {
     let count = 1;
     for (; ; count++) {

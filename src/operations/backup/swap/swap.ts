@@ -282,9 +282,12 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
   let outgoing =
     others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
   if (!incoming.isUnused)
-    await updateLedger(context, placeOf(incoming), (ledger) =>
-      withLossesOf(incoming, withReturning(ledger, volumeNames(incoming))),
-    );
+    await updateLedger(context, placeOf(incoming), (ledger) => {
+      // Volumes whose replacement never finished were the database until then, so they need no proof to return. An
+      // earlier attempt to return them may already have cleared their state.
+      const names = volumeNames(incoming).filter((name) => incoming.replacedBy === undefined || name in ledger.volumes);
+      return withLossesOf(incoming, withReturning(ledger, names));
+    });
   if (!incoming.isUnused && (await isInPlace(context, incoming))) await scaleBack(context, { outgoing, incoming });
   else {
     if (unfinished !== undefined) outgoing = await recordAgain(context, { outgoing, incoming }, objects);
