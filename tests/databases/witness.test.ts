@@ -62,12 +62,12 @@ async function destroy(kube: Kube): Promise<void> {
   });
 }
 
-/** What the manifests hold that YAML could distort. */
+/** What the manifests hold that YAML could distort. A copy also gets the host aliases that keep it from its source. */
 async function strings(kube: Kube) {
   const { items } = await kube.json(['get', 'sts,configmaps,secrets']);
   return items
     .filter(({ metadata }) => metadata.name !== 'kube-root-ca.crt')
-    .map(({ metadata, data, spec }) => [metadata.name, data ?? spec.template.spec]);
+    .map(({ metadata, data, spec }) => [metadata.name, data ?? { ...spec.template.spec, hostAliases: undefined }]);
 }
 
 function expectOmissions({ notSaved }: Setup, named: unknown, output: string): void {
