@@ -2,7 +2,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ANALYZE_SQL } from '../../src/operations/changes/upgrade/postgresql/converter.ts';
 import { PROVIDERS_SQL, REINDEX_SQL } from '../../src/operations/changes/upgrade/postgresql/sort-order.ts';
@@ -98,7 +97,9 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
       ...server.options,
       env: { ...env, PATH: `${bin}:${env.PATH}` },
     });
-    const ended = Promise.all([text(backup.stderr), once(backup, 'exit')]);
+    let printed = '';
+    backup.stderr.on('data', (chunk) => (printed += chunk));
+    const ended = once(backup, 'exit');
     const finish = () => {
       backup.stdin.end();
       backup.stdout.resume();
@@ -109,6 +110,6 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
     await expect.poll(slots, PATIENT).toBe('1');
     const write = () => server.ask("select pg_logical_emit_message(true, '', ''); select pg_switch_wal()");
     await expect.poll(() => write() && slots(), { ...PATIENT, interval: 500 }).toBe('0');
-    expect((await finish())[0]).toContain('released its WAL');
+    await expect.poll(() => printed, PATIENT).toContain('released its WAL');
   });
 });
