@@ -15,6 +15,8 @@ export function identity(env = process.env, hostsFile = '/etc/hosts') {
     if (full === undefined) continue;
     domain = full.slice(name.length + 1);
     address = env.POD_IP ?? ip;
+    // The first entry is the pod's own. Host aliases follow it, and may name its namesake in another namespace.
+    break;
   }
   return { name, ordinal: Number(match[2]), set: match[1], domain, address };
 }
