@@ -42,7 +42,7 @@ export async function confirmPlan(plan: readonly string[], yes: boolean, signal?
 }
 
 /**
- * Asks the user to confirm a plan if there is a terminal, and otherwise proceeds. If nobody is asked, only `summary` is
+ * Asks the user to confirm a plan if there is a terminal, and otherwise proceeds. Without a prompt, only `summary` is
  * shown, because the progress names each step as it begins.
  */
 export async function confirmIfInteractive(

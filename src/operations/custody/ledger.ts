@@ -1,5 +1,5 @@
 // The ledger is the one record of what is known about a database's data: which kept volumes it has superseded, and which
-// losses nobody has accepted. It is a ConfigMap without an owner, so it outlives the workload, and its facts belong to
+// losses are not accepted. It is a ConfigMap without an owner, so it outlives the workload, and its facts belong to
 // volumes. Later releases must be able to read it.
 import { deepEqual, parsedObject } from '../../base/json.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';

@@ -1,5 +1,5 @@
 // A container gets its variables and its subPath files once, when it starts. If their ConfigMap has changed since, a
-// restart applies settings that nobody has tried, and that no query of the running server can reveal.
+// restart applies untested settings, which no query of the running server can reveal.
 import { parseTime } from '../../../base/time.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
