@@ -48,7 +48,7 @@ export async function runBundled(entry, args, edit = undefined) {
     sourcemap: 'inline',
   });
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
-  const result = spawnSync(process.execPath, [...FLAGS, '--enable-source-maps', outfile, ...args], {
+  const result = spawnSync(process.execPath, [...process.execArgv, ...FLAGS, '--enable-source-maps', outfile, ...args], {
     stdio: 'inherit',
   });
   rmSync(directory, { recursive: true, force: true });
