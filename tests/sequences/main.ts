@@ -19,6 +19,8 @@ const { values: options } = parseArgs({
   },
 });
 const trace = options.trace ? console.log : undefined;
+// Every 404 is an Error, and capturing their stacks is slow.
+if (!options.replay) Error.stackTraceLimit = 0;
 const STATUSES = ['completed', 'refused', 'failed', 'killed'];
 const counts = Object.fromEntries(
   COMMANDS.map((each) => [each, Object.fromEntries(STATUSES.map((status) => [status, 0]))]),

@@ -10,7 +10,6 @@ import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { memberTransport } from '../../src/operations/members/transport.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/index.ts';
 import { MemoryBackupStore } from '../../src/simulator/backup/memory-store.ts';
-import { SELDOM_SIGNS_OF_LIFE } from '../../src/simulator/world/signs-of-life.ts';
 import { World } from '../../src/simulator/world/world.ts';
 import { claimOf, firstValues, namedClaim, service, statefulSet, storageClass } from './chart.ts';
 import { Containers, useModelProfile } from './containers.ts';
@@ -50,7 +49,9 @@ export class Scene {
       seed,
       nodes: [{ name: 'n1' }, { name: 'n2' }],
       controllerManagers: 1,
-      signsOfLife: SELDOM_SIGNS_OF_LIFE,
+      // The model reads the Services' selectors itself, and endpoints would be a fifth of all writes.
+      disabledControllers: ['endpoints', 'endpointslice', 'endpointslice-mirroring'],
+      signsOfLife: { heartbeatMs: 30_000, leader: { leaseMs: 900_000, renewDeadlineMs: 600_000, retryMs: 300_000 } },
       podOverrides: database.podOverrides,
       outside,
       ...more,

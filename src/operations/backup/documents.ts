@@ -33,9 +33,13 @@ function readsAs(text: string, objects: readonly object[]): boolean {
   }
 }
 
+const yamlOf = (object: object): string => stringify(object, { compat: 'yaml-1.1', lineWidth: 0 });
+const isFaithful = (text: string, objects: readonly object[]): boolean =>
+  text.search(UNSAFE) < 0 && readsAs(text, objects);
+
 function formatDocument(object: object): string {
-  const text = stringify(object, { compat: 'yaml-1.1', lineWidth: 0 });
-  if (text.search(UNSAFE) < 0 && readsAs(text, [object])) return text;
+  const text = yamlOf(object);
+  if (isFaithful(text, [object])) return text;
   return `${JSON.stringify(object, null, 2).replace(UNSAFE, escaped)}\n`;
 }
 
@@ -45,6 +49,8 @@ function formatDocument(object: object): string {
  */
 export function formatDocuments(objects: readonly object[]): string {
   const plain: readonly object[] = JSON.parse(JSON.stringify(objects));
+  const usual = plain.map(yamlOf).join('---\n');
+  if (isFaithful(usual, plain)) return usual;
   const text = plain.map(formatDocument).join('---\n');
   if (!readsAs(text, plain)) throw new Error('the manifests cannot be written in a form that restore reads back');
   return text;

@@ -40,6 +40,7 @@ interface ControllerManagerOptions {
   /** The registry to which the controller manager's informer caches are added. */
   readonly caches: Caches;
   readonly provisionerAliases: readonly string[];
+  readonly disabledControllers: readonly string[];
   readonly leader: SignsOfLife['leader'];
   readonly outside: Outside | null;
 }
@@ -203,7 +204,8 @@ export class ControllerManager {
     // Call `observer` only after the controllers have requested their informers, because it reads some of those
     // informers.
     seen = observer(informers);
-    for (const controller of controllers) void controller.start();
+    for (const controller of controllers)
+      if (!this.#o.disabledControllers.includes(controller.name)) void controller.start();
     return seen;
   }
 

@@ -50,6 +50,8 @@ interface WorldOptions {
   readonly nodes: readonly WorldNode[];
   /** The number of controller managers that compete for leadership. Default: 2. */
   readonly controllerManagers?: number;
+  /** The names of controllers that are not started. */
+  readonly disabledControllers?: readonly string[];
   readonly gates?: FeatureGates;
   readonly podOverrides?: PodOverrides;
   /** Third-party provisioner names that the built-in provisioner also handles. */
@@ -208,6 +210,7 @@ export class World {
           events: this.#events,
           caches: this.caches,
           provisionerAliases: options.provisionerAliases ?? [],
+          disabledControllers: options.disabledControllers ?? [],
           leader,
           outside,
         }),
