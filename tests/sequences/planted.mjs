@@ -54,7 +54,7 @@ export const PLANTED = {
   'lost-finalizer': bug(
     'a swap continues although its member was restarted',
     after('"(move|resize)"', 'delete-finalizer'),
-    ['changes/volumes/swap.ts', '(await heldPod(run)) === null && !(await regain(run))', 'false'],
+    ['changes/volumes/swap.ts', 'isAbsent || (await heldPod(run)) !== null', 'true'],
   ),
   'one-statefulset': bug(
     'read replicas are left on the old data',

@@ -9,7 +9,7 @@ import {
 import { parkedBindings } from '../backup/swap/bindings.ts';
 import { withProofOf } from '../backup/swap/format-1.ts';
 import { nameOf } from '../backup/swap/objects.ts';
-import { checkWhole } from '../backup/swap/swap.ts';
+import { checkWhole } from '../backup/swap/run-swap.ts';
 import { commandFor, setName, setsIn, type VolumeSet, volumeNames } from '../backup/swap/volume-set.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { crashed } from '../base/facts/followers.ts';

@@ -2,7 +2,6 @@
 
 import { compareQuantity } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { FORMER_UIDS_ANNOTATION } from '../../base/set-identity.ts';
 import type { Exchange } from '../../custody/decide.ts';
@@ -88,11 +87,14 @@ export const displaces = ({ bindings, templates, workload }: VolumeSet, claim: s
   templates.some((template) => isClaimOf(workload as unknown as StatefulSet, template, claim));
 
 /**
- * Returns the bindings that the swap takes out of service: those recorded in `outgoing`, plus any claims that have been
- * bound since then.
- * @throws OperationError if a claim was to be switched from volume A to volume B, but is now bound to volume C
+ * Adds the claims that have been bound since the swap was recorded to its outgoing bindings. `strays` are the claims
+ * that were to be switched from one volume to another, but have a third.
  */
-export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly Binding[]): readonly Binding[] {
+export function sortNewcomers(
+  { outgoing, incoming }: Swap,
+  inService: readonly Binding[],
+): Readonly<Record<'outgoing' | 'strays', readonly Binding[]>> {
+  const strays: Binding[] = [];
   const byName = ({ bindings }: VolumeSet) => new Map(bindings.map((each) => [nameOf(each.claim), each]));
   const [leaving, entering] = [byName(outgoing), byName(incoming)];
   for (const found of inService) {
@@ -100,12 +102,9 @@ export function withNewcomers({ outgoing, incoming }: Swap, inService: readonly 
     const [old, next] = [leaving, entering].map((each) => each.get(name)?.volume?.name);
     if (found.volume === undefined || [old, next].includes(found.volume.name)) continue;
     if (old === undefined) leaving.set(name, found);
-    else if (next !== undefined)
-      throw new OperationError(
-        `claim ${name} was recreated with another volume, ${found.volume.name}. Save what you need from it, delete the claim, and try again`,
-      );
+    else if (next !== undefined) strays.push(found);
   }
-  return [...leaving.values()];
+  return { outgoing: [...leaving.values()], strays };
 }
 
 export const parkedBindings = ({ bindings, id }: VolumeSet): readonly Binding[] =>

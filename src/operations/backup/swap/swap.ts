@@ -7,31 +7,26 @@ import { rfc3339Micro } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
-import { listed, namesOf } from '../../base/text.ts';
 import { withReturning, withStates } from '../../custody/decide.ts';
-import { deleteClaim, deleteObject, type Permit } from '../../custody/effects.ts';
+import { deleteClaim, type Permit } from '../../custody/effects.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
-import { leaderRecords } from '../leader-records.ts';
-import { podsIn } from '../pods/claims.ts';
-import { until, untilGone } from '../pods/wait.ts';
-import { workloadOf } from '../source.ts';
-import { bindingOf, displaces, inheritingRetain, parkedBindings, successorOf, withNewcomers } from './bindings.ts';
+import { untilGone } from '../pods/wait.ts';
+import { parkedBindings, sortNewcomers } from './bindings.ts';
 import { withLossesOf } from './format-1.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
 import { checkSwappable } from './preflight.ts';
-import { claimsIn, rebind, restorePolicies, retain, volumeNamed, volumeOf, whyLost } from './rebind.ts';
-import { saveChangedConfiguration, saveIfRecreated } from './recreated.ts';
-import { deleteStopped, holdersOf, stopWorkload, typed } from './stop.ts';
+import { claimsIn, restorePolicies } from './rebind.ts';
+import { saveChangedConfiguration } from './recreated.ts';
+import { checkWhole, displacedBy, isCommitted, runSwap } from './run-swap.ts';
+import { typed } from './stop.ts';
 import {
-  type Binding,
   commandFor,
   createSet,
   forgetSet,
   objectsOf,
   type Swap,
   secretOf,
-  setName,
   setsIn,
   unfinishedSwap,
   updateSet,
@@ -39,15 +34,9 @@ import {
   type VolumeSet,
   volumeNames,
 } from './volume-set.ts';
-
-const UNUSED_MS = 60_000;
+import { workloadScope } from './workload-scope.ts';
 
 export const newSetId = ({ random }: Context, age: 'old' | 'new'): string => `${nameSuffix(random, 5)}-${age}`;
-
-async function displacedBy(context: Context, incoming: VolumeSet): Promise<readonly Binding[]> {
-  const claims = (await claimsIn(context, incoming.namespace)).filter((each) => displaces(incoming, nameOf(each)));
-  return Promise.all(claims.map(async (each) => bindingOf(successorOf(each), await volumeOf(context, each))));
-}
 
 async function liveCopiesOf(context: Context, namespace: string, objects: readonly KubeObject[]) {
   const live = await Promise.all(objects.map((each) => liveVersionOf(context, namespace, each)));
@@ -121,68 +110,14 @@ async function recordAgain(
   return updateSet(context, set);
 }
 
-export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
-  for (const binding of set.bindings) {
-    const reason = await whyLost(context, set, binding);
-    if (reason !== null)
-      throw new OperationError(
-        `volume set ${setName(set)} is incomplete: PersistentVolume ${binding.volume?.name}, for claim ${nameOf(binding.claim)}, ${reason}`,
-      );
-  }
-}
-
-/**
- * Brings the outgoing volume set up to date. A volume that is gone is dropped from the set, so that it does not block
- * the swap.
- */
-async function refreshed(context: Context, { outgoing, incoming }: Swap): Promise<VolumeSet> {
-  const remaining: Binding[] = [];
-  for (const each of outgoing.bindings)
-    remaining.push((await whyLost(context, outgoing, each)) === null ? each : { claim: each.claim });
-  const swap = { incoming, outgoing: { ...outgoing, bindings: remaining } };
-  return { ...outgoing, bindings: withNewcomers(swap, await displacedBy(context, incoming)) };
-}
-
 /**
  * Stops and deletes the workload, and swaps its volumes. The caller must start the workload again, and delete the
- * record of the incoming set.
+ * record of the incoming set. With `isWanted`, a workload that already has the incoming volumes keeps running.
  */
-export async function swapVolumes(context: Context, swap: Swap): Promise<VolumeSet> {
+export async function swapVolumes(context: Context, swap: Swap, { isWanted = false } = {}): Promise<VolumeSet> {
   const { incoming } = swap;
-  const { namespace, workload } = incoming;
   await checkWhole(context, incoming);
-  let outgoing = await refreshed(context, swap);
-  // Retain the volumes before stopping the workload. Otherwise the volume of a terminating claim would be deleted as
-  // soon as its pod stops.
-  await retain(context, [...outgoing.bindings, ...inheritingRetain(incoming.bindings, outgoing.bindings)]);
-  const current = await liveVersionOf(context, namespace, workload);
-  if (current !== null) await saveIfRecreated(context, swap, current);
-  const stopped = current && (await stopWorkload(context, namespace, current));
-  outgoing = await refreshed(context, { incoming, outgoing });
-  const bindings = [...incoming.bindings, ...parkedBindings(outgoing)];
-  const names = [...bindings, ...outgoing.bindings, ...parkedBindings(incoming)].map(({ claim }) => nameOf(claim));
-  const areUnused = async (): Promise<boolean> => {
-    const holders = namesOf(holdersOf(names, await podsIn(context, namespace)));
-    if (holders.length > 0) throw new Error(`delete ${listed(holders)}`);
-    return true;
-  };
-  await until(context, 'no pod uses the claims', areUnused, UNUSED_MS);
-
-  const records = await leaderRecords(context, { namespace, ...(await workloadOf(context, typed(workload))) });
-  if (records.length > 0 && current !== null && current.metadata.uid === outgoing.workloadUid)
-    outgoing = { ...outgoing, leaderRecords: records.map(({ object }) => detached(object)) };
-  if (!deepEqual(outgoing, swap.outgoing)) await updateSet(context, outgoing);
-  // Delete the workload so that it is recreated with a new UID. Archived logs are keyed by that UID, so the new data
-  // never appends to the log of the previous data.
-  if (stopped !== null) await deleteStopped(context, namespace, stopped);
-  for (const { target, object } of records) await deleteObject(context, target, object);
-  const keepStopped = async (): Promise<void> => {
-    const recreated = await liveVersionOf(context, namespace, workload);
-    if (recreated === null) return;
-    await saveIfRecreated(context, swap, recreated);
-    await deleteStopped(context, namespace, await stopWorkload(context, namespace, recreated));
-  };
-  await rebind(context, namespace, bindings, keepStopped);
+  const { outgoing } = await runSwap(context, swap, workloadScope(context, swap, isWanted));
   // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
   await deleteClaims(context, incoming, incoming.isUnused ? 'never-served' : 'retained');
   return outgoing;
@@ -256,9 +191,7 @@ async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promis
 async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
   const { namespace, workload } = swap.incoming;
   if ((await liveVersionOf(context, namespace, workload)) !== null) return true;
-  for (const { claim, volume } of (await refreshed(context, swap)).bindings)
-    if ((await volumeNamed(context, volume?.name))?.spec.claimRef?.name === nameOf(claim)) return true;
-  return false;
+  return isCommitted(context, { bindings: sortNewcomers(swap, await displacedBy(context, swap.incoming)).outgoing });
 }
 
 /**

@@ -4,25 +4,16 @@
 import { rfc3339Micro } from '../../../base/time.ts';
 import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { isStatus } from '../../../schema/status.ts';
 import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { claimIn, podsIn } from '../../backup/pods/claims.ts';
 import { bindingOf, exchangesOf, inheritingRetain, parkedBindings, successorOf } from '../../backup/swap/bindings.ts';
 import { detached, nameOf } from '../../backup/swap/objects.ts';
 import { checkSwappable } from '../../backup/swap/preflight.ts';
-import { rebind, restorePolicies, volumeOf } from '../../backup/swap/rebind.ts';
+import { restorePolicies, volumeOf } from '../../backup/swap/rebind.ts';
+import { runSwap, type Scope } from '../../backup/swap/run-swap.ts';
 import { holdersOf } from '../../backup/swap/stop.ts';
 import { newSetId } from '../../backup/swap/swap.ts';
-import {
-  type Binding,
-  createSet,
-  forgetSet,
-  type Swap,
-  setName,
-  setsIn,
-  type VolumeSet,
-  volumeNames,
-} from '../../backup/swap/volume-set.ts';
+import { type Binding, forgetSet, setName, type VolumeSet, volumeNames } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
 import { isNodeReady } from '../../base/facts/node-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
@@ -143,90 +134,51 @@ async function freeClaims(run: Run, { namespace, member, bindings }: VolumeSet):
   }
 }
 
-/** Whether each claim is bound to its volume in the set. A claim that starts empty may have any but the `former` ones. */
-async function isInService({ context }: Run, { namespace, bindings }: VolumeSet, former: VolumeSet): Promise<boolean> {
-  for (const { claim, volume } of bindings) {
-    const live = await claimIn(context, namespace, nameOf(claim));
-    if (live === null || live.metadata.deletionTimestamp) return false;
-    if (
-      volume
-        ? (await volumeOf(context, live))?.metadata.name !== volume.name
-        : volumeNames(former).includes(live.spec.volumeName)
-    )
-      return false;
-  }
-  return true;
-}
-
-/** The member's claims that have a volume of neither set, because the StatefulSet controller has recreated them. */
-async function strangersOf({ context }: Run, { outgoing, incoming }: Swap): Promise<readonly Binding[]> {
-  const known = [...volumeNames(outgoing), ...volumeNames(incoming)];
-  const found: Binding[] = [];
-  for (const { claim } of incoming.bindings.filter(({ volume }) => volume)) {
-    const live = await claimIn(context, incoming.namespace, nameOf(claim));
-    const volume = live && (await volumeOf(context, live));
-    if (live && volume && !known.includes(nameOf(volume))) found.push(bindingOf(successorOf(live), volume));
-  }
-  return found;
-}
-
-const keep = ({ context }: Run, set: VolumeSet): Promise<void> =>
-  createSet(context, set).catch((error: unknown) =>
-    isStatus(error, 'AlreadyExists') ? undefined : Promise.reject(error),
-  );
-
 /** Stopping a member that runs on the wrong volumes is the repair, so no gate may hold it. */
 const REPAIR: Gate = { judge: () => ({ kind: 'allowed' }), answers: ANY_REFUSAL };
 
-/**
- * Takes control again after the finalizer that kept the member stopped was removed. The member may since have run on
- * its old volumes, which makes their copies outdated, or on empty ones. Returns false if nothing is left to swap.
- */
-async function regain(run: Run): Promise<boolean> {
-  const { context, options, journal } = run;
-  const { outgoing, incoming, isReversed } = journal.state.swap!;
-  const { namespace, member = '' } = outgoing;
-  const claims = await Promise.all(outgoing.bindings.map(({ claim }) => claimIn(context, namespace, nameOf(claim))));
-  if (!isReversed && claims.some((claim) => volumeNames(outgoing).includes(claim?.spec.volumeName))) {
-    const isUntouched = await isInService(run, outgoing, incoming);
-    await updateLedger(context, options, (ledger) => withReturning(ledger, volumeNames(outgoing)));
-    if (isUntouched) {
-      await restorePolicies(context, namespace, [...outgoing.bindings, ...parkedBindings(incoming)]);
-      await forgetSet(context, outgoing);
-      await journal.save({ swap: undefined });
-      return false;
-    }
-    await journal.save({ swap: { outgoing: incoming, incoming: outgoing, isReversed: true } });
-  }
-  const swap = journal.state.swap!;
-  const hasPod = (await podNamed(run, member)) !== null;
-  if (hasPod && !(await isInService(run, swap.incoming, swap.outgoing))) await evictMember(run, member, REPAIR, true);
-  return true;
+/** If another client has removed the finalizer, the member may since have run on its old volumes, or on empty ones. */
+function memberScope(run: Run): Scope {
+  const { outgoing, isReversed } = run.journal.state.swap!;
+  const { member = '' } = outgoing;
+  let isAbsent = false;
+  return {
+    isCopy: !isReversed,
+    pods: async () => (isAbsent || (await heldPod(run)) !== null ? 'stopped' : 'wanted'),
+    async stop() {
+      isAbsent = (await podNamed(run, member)) === null;
+      if (!isAbsent) await evictMember(run, member, REPAIR, true);
+    },
+    freeClaims: () => freeClaims(run, outgoing),
+  };
 }
 
 /**
- * Completes the swap that the journal records. If the member may have run on its old volumes since the swap was
- * recorded, leaves it on those, and returns false.
+ * Runs the swap that the journal records. If the member may have run on its old volumes since the swap was recorded,
+ * leaves it on those, and returns false.
  */
 export async function settleSwap(run: Run): Promise<boolean> {
-  const { context, journal } = run;
-  if (journal.state.swap === undefined) return false;
-  if ((await heldPod(run)) === null && !(await regain(run))) return false;
+  const { context, options, journal } = run;
   const { swap, keptVolumes = [] } = journal.state;
-  const { outgoing, incoming, isReversed } = swap;
-  const reason = `${outgoing.member} started on them during an unfinished swap`;
-  const id = outgoing.id.replace(/-\w+$/, '-stray');
-  const recorded = (await setsIn(context, outgoing.namespace)).find((each) => each.id === id);
-  const strangers = recorded ?? { ...outgoing, id, reason, bindings: await strangersOf(run, swap) };
-  const sets = [outgoing, strangers].filter((each) => volumeNames(each).length > 0);
-  for (const set of sets) await keep(run, set);
-  if (sets.includes(strangers))
-    context.warn(`${reason.replace('them', 'empty volumes')}. Any writes to those are kept as ${setName(strangers)}`);
-  // Move the old volumes off the member's claims first, so that no pod can start on them any more.
-  const bindings = [...sets.flatMap(parkedBindings), ...incoming.bindings];
-  await rebind(context, outgoing.namespace, bindings, () => freeClaims(run, outgoing));
-  await forgetSet(context, incoming);
-  const names = [...keptVolumes.filter((each) => each !== setName(incoming)), ...sets.map(setName)];
-  await journal.save({ swap: undefined, keptVolumes: names });
-  return !isReversed;
+  if (swap === undefined) return false;
+  const { incoming, isReversed } = swap;
+  const { step, outgoing, strays } = await runSwap(context, swap, memberScope(run));
+  if (step === 'rebind') {
+    await forgetSet(context, incoming);
+    const kept = [outgoing, ...strays].filter((each) => volumeNames(each).length > 0).map(setName);
+    await journal.save({
+      swap: undefined,
+      keptVolumes: [...keptVolumes.filter((each) => each !== setName(incoming)), ...kept],
+    });
+    return !isReversed;
+  }
+  await updateLedger(context, options, (ledger) => withReturning(ledger, volumeNames(outgoing)));
+  if (step === 'reverse') {
+    await journal.save({ swap: { outgoing: incoming, incoming: outgoing, isReversed: true } });
+    return settleSwap(run);
+  }
+  await restorePolicies(context, options.namespace, [...outgoing.bindings, ...parkedBindings(incoming)]);
+  await forgetSet(context, outgoing);
+  await journal.save({ swap: undefined });
+  return false;
 }

@@ -6,9 +6,9 @@ import type { KubeObject } from '../../../../schema/object.ts';
 import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
 import { untilGone } from '../../../backup/pods/wait.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
-import { bindingOf, exchangesOf, parkedBindings } from '../../../backup/swap/bindings.ts';
+import { bindingOf, exchangesOf } from '../../../backup/swap/bindings.ts';
 import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../../backup/swap/objects.ts';
-import { rebind, volumeNamed } from '../../../backup/swap/rebind.ts';
+import { isCommitted } from '../../../backup/swap/run-swap.ts';
 import { stopWorkload, typed } from '../../../backup/swap/stop.ts';
 import { imagesOf, newSetId, recordOutgoing, releaseSet, swapVolumes, useSet } from '../../../backup/swap/swap.ts';
 import {
@@ -24,7 +24,7 @@ import {
 } from '../../../backup/swap/volume-set.ts';
 import { Movers } from '../../../backup/volumes/mover.ts';
 import { VOLUMES } from '../../../backup/volumes/mover-pod.ts';
-import { type Context, OperationError } from '../../../base/context.ts';
+import { OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { beforeCopying, withStates } from '../../../custody/decide.ts';
 import { updateLedger } from '../../../custody/ledger.ts';
@@ -125,28 +125,11 @@ export async function cutOver(
   });
 }
 
-/** How many of the new volumes have been reserved for the members' claims, and so may have served. */
-async function progressOf(context: Context, { bindings }: VolumeSet): Promise<'none' | 'some' | 'all'> {
-  const states = await Promise.all(
-    bindings
-      .filter(({ volume }) => volume)
-      .map(async ({ claim, volume }) => {
-        const { spec, status } = (await volumeNamed(context, volume?.name)) ?? ({} as KubeObject);
-        return spec?.claimRef?.name !== nameOf(claim)
-          ? 'none'
-          : spec.claimRef.uid && status.phase === 'Bound'
-            ? 'all'
-            : 'some';
-      }),
-  );
-  return states.every((each) => each === states[0]) ? (states[0] ?? 'none') : 'some';
-}
-
 /**
  * Finishes a swap that has passed its commit point, at which the new volumes got the members' claims. Returns false if
  * the old version has taken writes since it was copied, and the new version has not been started.
  */
-async function goForward(run: Run, swap: Swap, state: CutOverState, isBound: boolean): Promise<boolean> {
+async function goForward(run: Run, swap: Swap, state: CutOverState): Promise<boolean> {
   const { context, journal } = run;
   const { incoming, outgoing } = swap;
   const { namespace, workload } = incoming;
@@ -157,13 +140,7 @@ async function goForward(run: Run, swap: Swap, state: CutOverState, isBound: boo
     live.metadata.uid !== outgoing.workloadUid &&
     !deepEqual(imagesOf(live), imagesOf(outgoing.workload));
   if (!isStarted && state.copied === undefined) return false;
-  const kept = isBound && (isStarted || live === null) ? outgoing : await swapVolumes(context, swap);
-  await rebind(
-    context,
-    namespace,
-    [...incoming.bindings.filter(({ volume }) => volume), ...parkedBindings(kept)],
-    async () => {},
-  );
+  const kept = await swapVolumes(context, swap, { isWanted: isStarted || live === null });
   if (await areUntouched(run, kept, state))
     await updateLedger(context, run.options, (ledger) =>
       beforeCopying(ledger, exchangesOf({ incoming, outgoing: kept }), undefined),
@@ -209,9 +186,8 @@ export async function settleCutOver(run: Run): Promise<boolean> {
   if (incoming !== undefined && !isForward) {
     for (const pod of created.filter(({ target }) => target.resource === 'pods'))
       if (await deleteIfMarked(context, pod, token)) await untilGone(context, pod.target, pod.name);
-    const progress = await progressOf(context, incoming);
-    if (outgoing !== undefined && incoming.isUnused && progress !== 'none')
-      isForward = await goForward(run, { incoming, outgoing }, state, progress === 'all');
+    if (outgoing !== undefined && incoming.isUnused && (await isCommitted(context, incoming)))
+      isForward = await goForward(run, { incoming, outgoing }, state);
     if (!isForward) await undo(run, incoming, outgoing);
   }
   if (incoming !== undefined && isForward) {
