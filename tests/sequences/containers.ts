@@ -7,7 +7,7 @@ import { askEach } from '../../src/operations/databases/driver.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
 import { readRequest } from '../../src/simulator/backup/containers.ts';
-import { copyOf, versionOf } from './database.ts';
+import { versionOf } from './database.ts';
 
 const EXEC_MS = 50;
 const DATA = '/data';
@@ -120,8 +120,9 @@ export class Containers {
       case 'remove':
         return '';
       case 'copy':
-        return void this.#overwrite(at(to), copyOf(at(path).data), 'a copy', process);
+        return void this.#overwrite(at(to), database.copyFiles(at(path)), 'a copy', process);
       case 'send':
+        return `${JSON.stringify(database.copyFiles(at(path)))}\n`;
       case 'save':
         return text();
       case 'saved':

@@ -201,6 +201,8 @@ export class Database {
       if (startsEmpty || exitCode !== 0 || volume.isEphemeral) this.oracle.excuse();
       return;
     }
+    // A follower gets its writes back from a running leader, even if the user has deleted that leader's claim.
+    if (server.isLinked && role === 'follower' && this.leader) return this.oracle.excuse({ isQuiet: true });
     // The followers' copies do not count if they will be overwritten when the leader returns.
     this.ignoresFollowers = this.isInMemory && role === 'leader' && this.leaderName === name;
     this.oracle.destroyed(`the memory or emptyDir of ${name}`, { isAccepted: this.acceptsLoss });
@@ -255,9 +257,19 @@ export class Database {
     const followers = [...this.servers.values()].filter(({ role }) => role === 'follower');
     const isIgnored = (volume) =>
       volume.isDoomed || (this.ignoresFollowers && followers.some((each) => each.volume === volume));
-    for (const volume of this.volumes.values()) if (volume.data && !isIgnored(volume)) yield volume.data.rows;
+    for (const volume of this.volumes.values())
+      if (volume.data && !volume.data.isTorn && !isIgnored(volume)) yield volume.data.rows;
     for (const { data, volume } of this.servers.values()) if (data && !isIgnored(volume)) yield data.rows;
   }
+
+  /** A copy of files that a server is writing to is not usable. */
+  copyFiles(volume) {
+    const isTorn = [...this.servers.values()].some((each) => each.volume === volume);
+    return volume.data && { ...copyOf(volume.data), ...(isTorn && { isTorn }) };
+  }
+
+  isStopping = (server) =>
+    server !== undefined && Boolean(this.podOf(server.name, server.uid).metadata.deletionTimestamp);
 
   /** Why clients are not served, or null. */
   whyDown = () => (this.serving === undefined ? 'clients reach no leader' : null);
@@ -265,9 +277,11 @@ export class Database {
   /** Why the database is not serving with all of its members, or null. */
   whyNotWhole(isExcused = () => false) {
     this.sync();
-    const wanted = ['db', 'db-read'].flatMap((set) =>
-      Array.from({ length: this.object('apps/statefulsets', set)?.spec.replicas ?? 0 }, (_, at) => `${set}-${at}`),
+    const wanted = Array.from(
+      { length: this.object('apps/statefulsets', 'db')?.spec.replicas ?? 0 },
+      (_, at) => `db-${at}`,
     );
+    if (this.setup.hasReaders) wanted.push('db-read-0');
     const isIn = (server) => server?.role === 'leader' || server?.isLinked;
     const apart = wanted.find((name) => !isIn(this.servers.get(name)) && !isExcused(name));
     return this.whyDown() ?? (apart === undefined ? null : `${apart} does not follow the leader`);

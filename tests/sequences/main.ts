@@ -49,7 +49,11 @@ function chosen() {
 }
 
 for (const sequence of chosen()) {
-  const { outcomes, violation } = await runSequence(sequence, options.replay && trace);
+  const lines = [];
+  const { outcomes, violation } = await runSequence(
+    sequence,
+    options.replay ? trace : trace && ((line) => lines.push(line)),
+  );
   count(outcomes);
   if (violation === null) {
     passed++;
@@ -59,7 +63,8 @@ for (const sequence of chosen()) {
   console.log(`${sequence.title ?? `seed ${sequence.seed}`}: ${violation.message}`);
   const shortest = options.replay || options['no-shrink'] ? sequence : await shrink(sequence, violation.rule);
   console.log(`  --replay '${JSON.stringify(shortest, (_, value) => (value === false ? undefined : value))}'`);
-  if (trace && !options.replay) await runSequence(shortest, trace);
+  if (shortest === sequence) trace?.(lines.join('\n'));
+  else if (trace) await runSequence(shortest, trace);
   if (!options['keep-going']) break;
 }
 

@@ -96,7 +96,7 @@ export const PLANTED = {
     "a stalled run deletes its successor's journal",
     /pause/,
     ['backup/journal.ts', 'this.#isHeld && isStale()', 'false'],
-    ['backup/journal.ts', 'if (found?.holder !== this.#holder) return;', 'if (found === null) return;'],
+    ['backup/journal.ts', '?.holder !== this.#holder) return;', ' === null) return;'],
   ),
   'recreated-set': bug('a recreated StatefulSet counts as proved', after(KEEPS, 'reinstall', 'release'), [
     'custody/decide.ts',

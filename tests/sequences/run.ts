@@ -5,9 +5,11 @@ import { Scene } from './scene.ts';
 
 const SETTLE_MS = 45_000;
 const PAUSE_MS = 60_000;
-const RECOVERY_RUNS = 6;
+const RECOVERY_RUNS = 8;
 const CAUSES = { restore: 'restore', overwrite: 'restore', use: 'use' };
 const REPORTS_LOSS = /came back empty|has lost writes|came back with \d+ key/;
+/** A database that started empty during a swap may lose its place to the real one, if the user is told where it is. */
+const NAMES_STRAYS = /Any writes to those are kept as|are kept as \S+, because a pod may have written/;
 /** The actions after which a member may rightly start without some writes. */
 const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
 const LOSES_MEMORY = ['volatile-data', 'dropped-files', 'side-effects'];
@@ -65,7 +67,9 @@ class Sequence {
     const { scene, oracle, database } = this;
     const { command, fault } = step;
     scene.trace?.(`${command} (${step.pick}) ${JSON.stringify(options)}`);
-    const [wasDown, wasPartial] = [database.whyDown(), database.whyNotWhole()];
+    const stopping = (servers) => (servers.some(database.isStopping) ? 'a member is stopping' : null);
+    const wasDown = database.whyDown() ?? stopping([database.leader]);
+    const wasPartial = database.whyNotWhole() ?? stopping([...database.servers.values()]);
     const beside = [];
     database.isDisturbed ||= fault !== undefined || wasDown !== null;
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
@@ -77,10 +81,10 @@ class Sequence {
     database.acceptsLoss = options.accept?.some((id) => LOSES_MEMORY.includes(id)) || options.discard;
     const expectCause = () => command in CAUSES && oracle.expect(CAUSES[command]);
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
-    scene.isCommandUnfinished = true;
     const { status, result } = await process.run(call(options));
     scene.trace?.(`=> ${status}`);
     if (status !== 'refused') expectCause();
+    if (NAMES_STRAYS.test(process.output.join())) oracle.expect('accident');
     if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded) {
       // A change must leave the database as whole as it found it. Other data must serve, with all its members.
       const mustServe = command in CAUSES || wasDown === null;
@@ -113,8 +117,9 @@ class Sequence {
       oracle.lossEnded();
     else if (REPORTS_LOSS.test(process.output.join())) oracle.lossReported();
     await Promise.all(beside);
-    if (status === 'killed' || status === 'failed') this.unfinished.push({ step: { ...step, fault: undefined }, call });
-    scene.isCommandUnfinished = this.unfinished.length > 0;
+    const isToldToRerun = /To finish it|Run this command again/.test(process.output.join());
+    if (status === 'killed' || status === 'failed' || isToldToRerun)
+      this.unfinished.push({ step: { ...step, fault: undefined }, call });
     this.output.push(...process.output);
     return { status, process };
   }
@@ -161,23 +166,35 @@ class Sequence {
   async recover() {
     const { scene, database, oracle } = this;
     scene.trace?.('faults stop');
-    const isLocked = () =>
-      ['change', 'restore'].some((kind) => database.object('core/configmaps', `perdure-${kind}-db`));
+    const whyUnfinished = () => {
+      const lock = [...scene.locks.keys()].find((name) => database.object('core/configmaps', name));
+      const areReadersStopped =
+        scene.setup.hasReaders && !database.object('apps/statefulsets', 'db-read')?.spec.replicas;
+      return lock ? `${lock} blocks later commands` : areReadersStopped ? 'the read replicas are stopped' : null;
+    };
     const isBack = () => database.whyDown() === null;
-    const tried = new Set();
+    const tried = [];
     const again = this.unfinished.toReversed();
     for (let runs = 0; runs < RECOVERY_RUNS && !oracle.violation; runs++) {
       await scene.heal();
-      if ((await scene.until(isBack, SETTLE_MS)) && (runs > 0 || !isLocked())) break;
-      const advice = adviceIn(this.output, scene).filter(({ at }) => !tried.has(at));
-      const next = runs === 0 || advice.length === 0 ? (again.shift() ?? advice[0]) : advice[0];
+      const isServing = await scene.until(isBack, SETTLE_MS);
+      if (isServing && whyUnfinished() === null) break;
+      // A user who has followed one kind of advice twice tries something else.
+      const isWorthTrying = ({ at, step }) =>
+        !tried.some((each) => each.at === at) &&
+        tried.filter((each) => each.at && each.step.command === step.command).length < 2;
+      const advice = adviceIn(this.output, scene).find(isWorthTrying);
+      const next =
+        (runs === 0 || isServing ? (again.shift() ?? advice) : (advice ?? again.shift())) ?? this.unfinished.at(-1);
       if (next === undefined) break;
-      tried.add(next.at);
+      tried.push(next);
       await this.command({ ...next.step, insists: next.step.command !== 'release' }, next.call);
       await this.settle();
     }
     if (!isBack()) await scene.heal();
-    if (!(await scene.until(isBack, 6 * SETTLE_MS))) oracle.fail('dead-end', database.whyDown());
+    await scene.until(isBack, 6 * SETTLE_MS);
+    const why = database.whyDown() ?? whyUnfinished();
+    if (why !== null) oracle.fail('dead-end', why);
     else oracle.serves(database.serving.data.rows);
   }
 }

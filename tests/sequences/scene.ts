@@ -78,6 +78,10 @@ export class Scene {
   #written(key) {
     const [, name] = /^core\/persistentvolumes\/+(.*)/.exec(key) ?? [];
     const { history } = this.world;
+    const volume = this.database.volumes.get(name);
+    // A command may rescue the volume of a deleted claim, by binding it to another.
+    if (volume?.isDoomed && ![undefined, volume.deletedClaim].includes(history.now(key)?.spec.claimRef?.uid))
+      volume.isDoomed = false;
     if (name === undefined || history.now(key) !== null || !this.database.volumes.delete(name)) return;
     const process = this.deletedClaims.get(history.versions(key).at(-2).object.spec.claimRef?.uid);
     this.trace?.(`  volume ${name} is deleted by ${process?.step.command ?? 'another client'}`);
@@ -132,7 +136,8 @@ export class Scene {
   /** Applies the chart as Helm does. The Services change only if the StatefulSet is accepted. */
   async #release(values) {
     const live = this.database.object('apps/statefulsets', 'db');
-    const isStoppedByPerdure = this.isCommandUnfinished && !live?.spec.replicas;
+    const isUpgrading = this.database.object('core/configmaps', 'perdure-change-db')?.data.state.includes('"cutOver"');
+    const isStoppedByPerdure = isUpgrading && !live?.spec.replicas;
     this.isUserDeleting ||= live?.spec.replicas > values.replicas;
     if (this.setup.namesClaim) await attempt(this.apply(namedClaim(values)));
     if ((await attempt(this.apply(statefulSet('db', values, this.setup)))) === null) return;
@@ -164,6 +169,7 @@ export class Scene {
     );
     if (volume === undefined) return;
     volume.isDoomed = true;
+    volume.deletedClaim = this.database.object('core/persistentvolumeclaims', name).metadata.uid;
     this.oracle.excuse();
     await attempt(this.world.client.delete(here(CLAIMS), name));
   }
@@ -253,7 +259,7 @@ export class Scene {
       const claims = spec.volumes?.flatMap((each) => each.persistentVolumeClaim?.claimName ?? []) ?? [];
       const isDoomed = (name) => database.object('core/persistentvolumeclaims', name)?.metadata.deletionTimestamp;
       if (
-        spec.nodeName === undefined &&
+        (spec.nodeName === undefined || !database.servers.has(metadata.name)) &&
         claims.some((name) => isDoomed(name) || !database.object('core/persistentvolumeclaims', name))
       )
         await attempt(client.delete(here(PODS), metadata.name));

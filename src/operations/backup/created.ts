@@ -9,6 +9,7 @@ import { RESTORE_ANNOTATION } from './claims.ts';
 import type { Created, JournalState } from './journal.ts';
 import { nullIfMissing } from './manifests.ts';
 import { deleteVolumeWith } from './pods/claims.ts';
+import { setsIn, VOLUME_SET_LABEL } from './swap/volume-set.ts';
 
 /** An operation with a journal: a ConfigMap that outlives the process and lists the objects created so far. */
 export interface Recorded {
@@ -40,6 +41,12 @@ export async function create(run: Recorded, target: Target, object: Named): Prom
   await run.context.client.create(target, marked(run, adapted ?? object));
 }
 
+/** Whether a claim has become part of a kept volume set. Only `volumes release` may then delete it. */
+async function isKept(context: Context, { metadata }: KubeObject): Promise<boolean> {
+  const id = metadata.labels?.[VOLUME_SET_LABEL];
+  return id !== undefined && (await setsIn(context, metadata.namespace)).some((set) => set.id === id && !set.isUnused);
+}
+
 /**
  * Deletes an object if its annotation shows that the operation with this `token` created it. Returns whether it was
  * deleted. Deleting a claim also deletes its volume; `onRetained` is called if the volume may be left behind.
@@ -56,6 +63,7 @@ export async function deleteIfMarked(
     isStatus(error, 'Forbidden') ? null : nullIfMissing(error),
   );
   if (object === null || !isMarked(object, token)) return false;
+  if (target.resource === 'persistentvolumeclaims' && (await isKept(context, object))) return false;
   if (target.resource === 'persistentvolumeclaims' && !(await deleteVolumeWith(context, object))) onRetained?.(object);
   await (target.resource === 'persistentvolumeclaims'
     ? deleteClaim(context, object, 'never-served')

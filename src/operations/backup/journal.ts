@@ -250,9 +250,9 @@ export class Journal<State extends JournalState> {
 
   /** Deletes the journal, unless another run has taken it over. A late heartbeat can cause one conflict. */
   async #delete(retries = 1): Promise<void> {
-    const found = await findJournal(this.#context, this.#key);
-    if (found?.holder !== this.#holder) return;
-    await deleteUnchanged(this.#context, this.#target, found.object).catch((error: unknown) =>
+    const found = await this.#context.client.get<KubeObject>(this.#target, this.#name).catch(nullIfMissing);
+    if (found === null || (found.data as { holder?: string } | undefined)?.holder !== this.#holder) return;
+    await deleteUnchanged(this.#context, this.#target, found).catch((error: unknown) =>
       retries > 0 && isStatus(error, 'Conflict') ? this.#delete(retries - 1) : Promise.reject(error),
     );
   }
@@ -263,6 +263,12 @@ export class Journal<State extends JournalState> {
     if (!this.#isHeld) return;
     const ending = keep ? this.#patch([{ op: 'replace', path: '/data', value: this.#data('') }]) : this.#delete();
     this.#isHeld = false;
-    await ending.catch(() => {});
+    await ending.catch(({ message }: Error) => {
+      // A journal that is kept expires by itself.
+      if (!keep)
+        this.#context.warn(
+          `the lock ${this.#name} could not be removed (${message}). Run this command again to remove it`,
+        );
+    });
   }
 }

@@ -1,5 +1,5 @@
 // When an operation such as a restore replaces a workload's volumes, it keeps the old ones under other claims. This
-// file lists those kept volumes, puts them back into service, and deletes them.
+// file lists, locks and deletes those kept volumes.
 
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
@@ -9,27 +9,29 @@ import { deleteObject, type Permit } from '../custody/effects.ts';
 import { readLedger, updateLedger } from '../custody/ledger.ts';
 import { type Acceptance, accepting, accepts, flagFor } from '../custody/risks.ts';
 import { uidsOf } from './claims.ts';
-import { observe, placeOf, recordReplaced } from './custodian.ts';
+import { observe, placeOf } from './custodian.ts';
 import { abandonedJournal } from './journal.ts';
 import { unlessForbidden } from './manifests.ts';
-import { warnOfNewerSecrets } from './passwords.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
-import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
 import { parkedBindings } from './swap/bindings.ts';
-import { confirmServing } from './swap/confirm.ts';
 import { withProofOf } from './swap/format-1.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
 import { missingPermission } from './swap/preflight.ts';
 import { claimsIn, whyLost } from './swap/rebind.ts';
-import { examineReplicas } from './swap/replica-data.ts';
-import { checkReplicaSets } from './swap/replica-sets.ts';
-import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { holdersOf, typed } from './swap/stop.ts';
-import { releaseSet, useSet } from './swap/swap.ts';
-import { whyStopMayLoseData } from './swap/volatile-data.ts';
-import { commandFor, setName, setsIn, unfinishedSwap, type VolumeSet, volumeNames } from './swap/volume-set.ts';
+import { releaseSet } from './swap/swap.ts';
+import {
+  commandFor,
+  setName,
+  setsIn,
+  unfinishedSwap,
+  type VolumeSet,
+  volumeNames,
+  volumesCommand,
+  workloadNamedIn,
+} from './swap/volume-set.ts';
 import { referenceTo } from './workload.ts';
 
 export interface KeptVolumes {
@@ -63,7 +65,7 @@ export interface ReleaseVolumesOptions extends VolumesOptions {
   readonly force?: boolean | undefined;
 }
 
-const isSwapping = (set: VolumeSet, all: readonly VolumeSet[]): boolean =>
+export const isSwapping = (set: VolumeSet, all: readonly VolumeSet[]): boolean =>
   Object.values({
     ...unfinishedSwap(
       all.filter(({ namespace }) => namespace === set.namespace),
@@ -98,21 +100,12 @@ export async function listKeptVolumes(
   return Promise.all(described);
 }
 
-async function find(context: Context, { namespace, name }: VolumesOptions) {
-  const sets = await setsIn(context, namespace);
-  const set = sets.find((each) => setName(each) === name);
-  if (set !== undefined) return { set, sets };
-  throw new OperationError(
-    `namespace ${namespace} keeps no volumes named ${name}${sets.length === 0 ? '' : `, but ${listed(sets.map(setName), 8)}`}`,
-  );
-}
-
 /**
  * Frees the kept claims by deleting the mover pods that still mount them. Such pods are left behind if a restore is
  * killed while it takes its safety copy, the backup of the volumes that it replaced.
  * @throws OperationError if any other pod mounts the claims
  */
-async function unmount(context: Context, set: VolumeSet): Promise<void> {
+export async function unmount(context: Context, set: VolumeSet): Promise<void> {
   const { namespace } = set;
   const claims = parkedBindings(set).map(({ claim }) => nameOf(claim));
   for (const { metadata } of holdersOf(claims, await podsIn(context, namespace))) {
@@ -123,95 +116,44 @@ async function unmount(context: Context, set: VolumeSet): Promise<void> {
   }
 }
 
-async function locked<T>(
-  context: Context,
+export interface Locked {
+  readonly context: Context;
+  /** Undefined if an interrupted run of the same command has already deleted the record. */
+  readonly set: VolumeSet | undefined;
+  readonly sets: readonly VolumeSet[];
+  readonly abandoned: RestoreState | undefined;
+  takeOver(): Promise<void>;
+}
+
+export const lockFor = (verb: 'use' | 'release', { namespace, name }: VolumesOptions) => ({
+  namespace,
+  workload: workloadNamedIn(name),
+  command: volumesCommand(verb, name, namespace),
+});
+
+export async function locked<T>(
+  given: Context,
+  verb: 'use' | 'release',
   options: VolumesOptions,
-  work: (context: Context, found: Awaited<ReturnType<typeof find>>, abandoned: RestoreState | undefined) => Promise<T>,
+  work: (locked: Locked) => Promise<T>,
 ): Promise<T> {
-  const { namespace } = options;
-  const workload = nameOf((await find(context, options)).set.workload);
-  const missing = await missingPermission(context, namespace);
-  if (missing !== undefined) throw new OperationError(`${missing}. Nothing was changed`);
-  const journal = await abandonedJournal<RestoreState>(context, { operation: 'restore', namespace, workload });
-  return withSwapLock(context, namespace, workload, journal, async (within) =>
-    work(within, await find(within, options), journal?.state),
-  );
-}
-
-/** @throws OperationError if a running replica has data that its restart would discard */
-async function checkReplicas(context: Context, { namespace, workload }: VolumeSet): Promise<void> {
-  const current = await liveVersionOf(context, namespace, workload);
-  const why = current && (await examineReplicas(context, { set: typed(current), profile: undefined }));
-  if (why)
+  const { namespace, name } = options;
+  const lock = lockFor(verb, options);
+  const journal = await abandonedJournal<RestoreState>(given, { ...lock, operation: 'restore' });
+  const find = async (context: Context) => {
+    const sets = await setsIn(context, namespace);
+    const set = sets.find((each) => setName(each) === name);
+    if (set !== undefined || journal?.state.command === lock.command) return { set, sets };
     throw new OperationError(
-      `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
+      `namespace ${namespace} keeps no volumes named ${name}${sets.length === 0 ? '' : `, but ${listed(sets.map(setName), 8)}`}`,
     );
-}
-
-export interface UsedVolumes {
-  readonly workload: string;
-  readonly kept?: string;
-  readonly warnings: readonly string[];
-}
-
-/**
- * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
- * volumes. This function waits until the database serves from them.
- * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
- */
-export function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
-  const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
-  const outer = accepting(contextOf(given), { ...options, accept });
-  return locked(outer, options, async (context, { set, sets }) => {
-    const workload = referenceTo(typed(set.workload));
-    if (set.isUnused)
-      throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
-    const danger = await whyReplicaMayLead(context, set);
-    if (danger !== undefined) {
-      // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
-      if (!isSwapping(set, sets)) throw new OperationError(`nothing was changed: ${danger}`);
-      context.warn(danger);
-    }
-    const volatile = accept.includes('volatile-data') ? undefined : await whyStopMayLoseData(context, set);
-    if (volatile !== undefined) {
-      const loss = `${volatile}, so stopping ${workload} may lose writes`;
-      if (!isSwapping(set, sets))
-        throw new OperationError(
-          `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass ${flagFor('volatile-data')} (or --discard)`,
-        );
-      context.warn(loss);
-    }
-    if (!accepts(options, 'replica-data') && !isSwapping(set, sets)) await checkReplicas(context, set);
-    const current = isSwapping(set, sets) ? null : await liveVersionOf(context, set.namespace, set.workload);
-    if (current !== null) await checkReplicaSets(context, typed(current));
-    await unmount(context, set);
-    context.report({ kind: 'step', step: 'swap', description: `check ${options.name}, and swap it in` });
-    const kept = await useSet(context, set, `replaced by ${options.name}`);
-    if (set.workloadUid === undefined)
-      context.warn(`${workload} did not exist with these volumes, so it is not started`);
-    else await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);
-    if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
-    return { set, kept };
-  }).then(({ set, kept }) => confirmUse(outer, set, kept));
-}
-
-/** Waits until the workload serves from the volumes that have returned. `kept` has those that they replaced. */
-async function confirmUse(context: Context, set: VolumeSet, kept: VolumeSet | undefined): Promise<UsedVolumes> {
-  const { namespace, workload: manifest } = set;
-  const workload = referenceTo(typed(manifest));
-  const result = { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
-  if (set.workloadUid === undefined || manifest.spec.replicas === 0) return result;
-  return withSwapLock(context, namespace, nameOf(manifest), null, async (locked) => {
-    locked.report({ kind: 'step', step: 'check', description: 'check that the whole database serves' });
-    const shortfall = await confirmServing(locked, typed(manifest));
-    if (shortfall !== undefined && !shortfall.isStarting)
-      throw new OperationError(
-        `${workload} has the volumes ${setName(set)} again, but ${shortfall.why}. See: perdure why ${workload} -n ${namespace}${kept ? `\nTo return to the other volumes: ${commandFor('use', kept)}` : ''}`,
-      );
-    if (shortfall !== undefined) locked.warn(`${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
-    await recordReplaced(locked, set, false);
-    return result;
-  });
+  };
+  await find(given);
+  const missing = await missingPermission(given, namespace);
+  if (missing !== undefined) throw new OperationError(`${missing}. Nothing was changed`);
+  return withSwapLock(given, lock, journal, async (context, takeOver) =>
+    work({ context, takeOver, abandoned: journal?.state, ...(await find(context)) }),
+  );
 }
 
 /**
@@ -265,7 +207,8 @@ export function releaseVolumes(
   options: ReleaseVolumesOptions,
   given: OperationContext,
 ): Promise<{ readonly deleted: readonly string[]; readonly warnings: readonly string[] }> {
-  return locked(accepting(contextOf(given), options), options, async (context, { set, sets }, abandoned) => {
+  return locked(accepting(contextOf(given), options), 'release', options, async ({ context, set, sets, abandoned }) => {
+    if (set === undefined) return { deleted: [], warnings: context.warnings };
     const unfinished = unfinishedSwap(sets, nameOf(set.workload));
     if (unfinished !== undefined)
       throw new OperationError(

@@ -1,5 +1,9 @@
-import { deleteIfMarked } from '../backup/created.ts';
+import { uidsOf } from '../backup/claims.ts';
+import { deleteIfMarked, isMarked } from '../backup/created.ts';
+import type { Created } from '../backup/journal.ts';
 import { untilGone } from '../backup/pods/wait.ts';
+import { nameOf } from '../backup/swap/objects.ts';
+import { claimsIn } from '../backup/swap/rebind.ts';
 import type { Run } from './change.ts';
 import { release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
@@ -7,6 +11,15 @@ import { settleSet } from './set/replace.ts';
 import { settleCutOver } from './upgrade/postgresql/cut-over.ts';
 import { settleManagers } from './upgrade/rolling.ts';
 import { settleSwap } from './volumes/swap.ts';
+
+/** Whether this is a copy of a claim that has since been deleted, and so may be all that is left of its data. */
+async function hasOutlivedSource({ context, options, journal }: Run, { target, name }: Created): Promise<boolean> {
+  if (target.resource !== 'persistentvolumeclaims') return false;
+  const claims = (await claimsIn(context, options.namespace)).filter(({ metadata }) => !metadata.deletionTimestamp);
+  const copy = claims.find((each) => nameOf(each) === name && isMarked(each, journal.state.token));
+  const source = copy?.spec.volumeName && uidsOf(copy).at(-2);
+  return Boolean(source) && !claims.some((each) => each !== copy && uidsOf(each).includes(source));
+}
 
 /**
  * Finishes or undoes every step that the change's journal shows as begun, so that all members can run again. This
@@ -21,7 +34,11 @@ export async function settle(run: Run): Promise<void> {
   await release(run);
   // Delete in reverse order of creation, so that pods are deleted before the claims that they mount.
   for (const each of journal.state.created.toReversed())
-    if (await deleteIfMarked(context, each, journal.state.token))
+    if (await hasOutlivedSource(run, each))
+      context.warn(
+        `claim ${each.name} is kept, because the claim that it was copied from has been deleted. The copy may be incomplete. Delete it if you do not need it`,
+      );
+    else if (await deleteIfMarked(context, each, journal.state.token))
       await untilGone(context, each.target, each.name).catch((error: Error) => context.warn(error.message));
   await endDisruption(run);
 }

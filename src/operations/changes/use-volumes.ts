@@ -1,16 +1,13 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
 import { observe } from '../backup/custodian.ts';
-import {
-  isReplacementGone,
-  type UsedVolumes,
-  type UseVolumesOptions,
-  useWorkloadVolumes,
-} from '../backup/kept-volumes.ts';
+import { findJournal } from '../backup/journal.ts';
+import { isReplacementGone, lockFor, type UseVolumesOptions } from '../backup/kept-volumes.ts';
 import { parkedBindings } from '../backup/swap/bindings.ts';
 import { withProofOf } from '../backup/swap/format-1.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/run-swap.ts';
-import { commandFor, setName, setsIn, type VolumeSet, volumeNames } from '../backup/swap/volume-set.ts';
+import { setName, setsIn, type VolumeSet, volumeNames } from '../backup/swap/volume-set.ts';
+import { type UsedVolumes, useWorkloadVolumes } from '../backup/use-kept-volumes.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { crashed } from '../base/facts/followers.ts';
 import type { Member } from '../base/facts/set-facts.ts';
@@ -20,7 +17,7 @@ import { readLedger } from '../custody/ledger.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
-import { inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
+import { type ChangeState, inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';
 import type { View } from './gate/view.ts';
@@ -71,11 +68,12 @@ async function isSuperseded({ context, options }: Run, kept: VolumeSet): Promise
 
 const parkedNames = (kept: VolumeSet): readonly string[] => parkedBindings(kept).map(({ claim }) => nameOf(claim));
 
-async function plan(run: Run, view: View, kept: VolumeSet, discard: boolean): Promise<Work> {
+async function plan(run: Run, view: View, name: string, discard: boolean): Promise<Work> {
   const { snapshot, set } = view;
   // `runChange` finishes any interrupted swap before it calls this function. If `kept` no longer exists, that swap has
   // already put its volumes back in use.
-  if (!(await setsIn(run.context, kept.namespace)).some(({ id }) => id === kept.id)) return NO_WORK;
+  const kept = (await setsIn(run.context, run.options.namespace)).find((each) => setName(each) === name);
+  if (kept === undefined) return NO_WORK;
   const member = memberOf(snapshot.facts, kept.member!);
   const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
   // The only member has no follower that its older data could overwrite, and its present volumes are kept.
@@ -116,19 +114,25 @@ export async function useVolumes(options: UseVolumesOptions, context: OperationC
   const { namespace, accept } = options;
   const discard = accepts(options, 'later-writes');
   const kept = (await setsIn(contextOf(context), namespace)).find((each) => setName(each) === options.name);
-  if (kept?.member === undefined) return useWorkloadVolumes(options, context);
+  const { workload, command } = lockFor('use', options);
+  // An interrupted run may have deleted the record already.
+  const earlier = kept
+    ? null
+    : await findJournal<ChangeState>(contextOf(context), { operation: 'change', namespace, workload });
+  if (kept?.member === undefined && earlier?.state.command !== command) return useWorkloadVolumes(options, context);
+  const member = kept?.member ?? earlier?.state.disruption?.member;
   const {
     keptVolumes: [displaced],
     warnings,
   } = await runChange(
     context,
-    { namespace, name: nameOf(kept.workload), accept },
+    { namespace, name: workload, accept },
     {
       operation: 'use',
       isRepair: true,
-      command: commandFor('use', kept),
-      plan: (run, view) => plan(run, view, kept, discard),
+      command,
+      plan: (run, view) => plan(run, view, options.name, discard),
     },
   );
-  return { workload: `pod/${kept.member}`, ...(displaced && { kept: displaced }), warnings };
+  return { workload: member ? `pod/${member}` : `sts/${workload}`, ...(displaced && { kept: displaced }), warnings };
 }

@@ -112,12 +112,15 @@ function whyBroken(successor: Successor | undefined, now: Observation, isWatched
   return isWatched ? undefined : 'has not been seen healthy on its new volumes';
 }
 
+const disagreementIn = (data: SetDataFacts) =>
+  whySplit(data) ?? data.members.flatMap((each) => whyDiverged(each, data) ?? [])[0];
+
 /** Signs that the members disagree about the data. They keep a volume from being deleted, but break no proof. */
 function whyDivided(data: SetDataFacts | undefined): string | undefined {
   if (data === undefined) return undefined;
   const silent = data.members.find((each) => !responds(each));
   if (silent !== undefined) return unchecked(`${silent.name}: ${silent.silent ?? 'no state was reported'}`);
-  const sign = whySplit(data) ?? data.members.flatMap((each) => whyDiverged(each, data) ?? [])[0];
+  const sign = disagreementIn(data);
   return sign && `may have lost data (${sign.message})`;
 }
 
@@ -232,7 +235,8 @@ function isUnconfirmed({ successor, volumes: states }: Ledger, { volumes }: Obse
 export function beforeReplacing(ledger: Ledger, now: Observation, outgoing: readonly string[]): Ledger {
   if (isUnconfirmed(ledger, now)) return ledger;
   const checked = whyBroken(ledger.successor, now) === undefined ? ledger : withoutProofs(ledger, now);
-  const mayHoldLostData = typeof now.history === 'string' || recordsLoss(now.history);
+  const data = typeof now.reading === 'string' ? undefined : now.reading.data;
+  const mayHoldLostData = typeof now.history === 'string' || recordsLoss(now.history) || (data && disagreementIn(data));
   const given = outgoing.filter((name) => checked.volumes[name] !== 'unique');
   return { ...withStates(checked, given, mayHoldLostData ? 'unique' : 'superseded'), successor: successorIn(now) };
 }

@@ -46,7 +46,7 @@ export async function abandonedSwap(
   const { back } = decision;
   const kept = sets.find(({ id }) => id === state?.swap?.kept);
   const undo = (): Promise<void> =>
-    withSwapLock(context, namespace, nameOf(set), journal, async (locked) => {
+    withSwapLock(context, { namespace, workload: nameOf(set) }, journal, async (locked) => {
       if (back !== undefined) await swapBack(locked, back);
       else if (kept !== undefined)
         context.warn(`the volumes from before an earlier, unfinished restore are kept as ${setName(kept)}`);

@@ -9,6 +9,7 @@ import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
+import { returnReplicaSets } from '../swap/replica-sets.ts';
 import { MoverUnavailable } from '../volumes/mover.ts';
 import { isDeployment, resourceOf } from '../workload.ts';
 import { explainKill } from './killed.ts';
@@ -120,6 +121,12 @@ export class Execution {
     // If an in-place restore fails, delete only its pods. Keep the Services and configuration for the next attempt.
     const created = journal.state.created.filter(({ target: where }) => !target.inPlace || where.resource === 'pods');
     await rollBack(context, target, { ...journal.state, created });
+    if (target.inPlace && journal.isHeld && this.safetyCopy === undefined)
+      await returnReplicaSets(context, target.namespace, target.set.metadata.name ?? '').catch(({ message }: Error) =>
+        context.warn(
+          `any replicas in another StatefulSet may still be stopped (${message}). See: perdure volumes kept -n ${target.namespace}`,
+        ),
+      );
     // If the replaced data was backed up (the safety copy), keep the journal, so that the next run can find that
     // backup.
     await journal.release(this.safetyCopy !== undefined);

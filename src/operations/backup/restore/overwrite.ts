@@ -9,6 +9,7 @@ import { leaderRecords } from '../leader-records.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
 import { nameOf } from '../swap/objects.ts';
+import { stopReplicaSets } from '../swap/replica-sets.ts';
 import { saveMembers } from '../swap/save-members.ts';
 import { deleteStopped, unblockScaleDown } from '../swap/stop.ts';
 import { VOLUMES } from '../volumes/mover-pod.ts';
@@ -85,6 +86,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   else if (journal.state.replaced === undefined) await recordReplacing(context, placeOf(target), []);
   const { replaced, safetyCopy: earlier } = journal.state;
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
+  if (current !== null) await stopReplicaSets(context, current);
   const stoppedAt = context.clock.monotonic();
   const followStop = current && (await saveMembers(context, current));
   const scaled =

@@ -16,6 +16,7 @@ import { nullIfMissing } from '../manifests.ts';
 import { warnOfRejectedPasswords } from '../passwords.ts';
 import { claimIn } from '../pods/claims.ts';
 import { until, untilPod } from '../pods/wait.ts';
+import { startReplicaSets } from '../swap/replica-sets.ts';
 import { typed } from '../swap/stop.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
@@ -174,6 +175,7 @@ export async function startOthers(run: Run): Promise<void> {
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
   // is still 1.
   if (replicas > 1 && live.spec.replicas === 1) await client.patch(sets, name, 'merge', { spec: { replicas } });
+  if (target.inPlace && run.journal.isHeld) await startReplicaSets(context, namespace, name);
   await applyPolicy(context, target);
   await releaseFields(context, target, run.journal.state.token);
 }

@@ -19,7 +19,9 @@ export interface Recovered {
 
 /** What another process needs to finish or undo a restore. */
 export interface RestoreState extends JournalState {
-  /** Identifies the data that is being restored. */
+  /** Present if `volumes use` or `volumes release` holds the lock. */
+  readonly command?: string | undefined;
+  /** Identifies the data that is being restored. Empty if the journal is only a lock. */
   readonly id: string;
   readonly path: string;
   readonly test: boolean;

@@ -13,6 +13,7 @@ import { untilGone } from '../pods/wait.ts';
 import { bindingOf } from '../swap/bindings.ts';
 import { nameOf } from '../swap/objects.ts';
 import { volumeOf } from '../swap/rebind.ts';
+import { returnReplicaSets, stopReplicaSets } from '../swap/replica-sets.ts';
 import { recordOutgoing, releaseSet, swapVolumes, useSet } from '../swap/swap.ts';
 import {
   commandFor,
@@ -26,6 +27,7 @@ import {
   unfinishedSwap,
   type VolumeSet,
 } from '../swap/volume-set.ts';
+import { currentOf } from './in-place.ts';
 import { changedObjects, prepare } from './place.ts';
 import type { Run } from './run.ts';
 import { saveVolatileData } from './safety-copy.ts';
@@ -98,6 +100,8 @@ export async function swapIn(run: Run): Promise<void> {
     kind: 'waiting',
     reason: `if this is interrupted, run it again, or undo it: ${commandFor('use', swap.outgoing)}`,
   });
+  const current = await currentOf(context, target);
+  if (current !== null) await stopReplicaSets(context, current);
   await swapVolumes(context, swap);
   await prepare(run);
   await forgetSet(context, swap.incoming);
@@ -115,6 +119,7 @@ export async function swapBack(context: Context, set: VolumeSet): Promise<void> 
     set,
     'in service during a restore that was undone',
   );
+  await returnReplicaSets(context, set.namespace, nameOf(set.workload));
   if (kept !== undefined)
     context.warn(
       `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --force`,

@@ -6,16 +6,21 @@ import { discardStaged } from './swap-in.ts';
 
 /**
  * Runs `work` while holding the workload's restore lock. `abandoned` is the journal of an earlier, unfinished restore.
- * If `work` succeeds, that journal is deleted, along with the volumes that the earlier restore had prepared.
+ * If `work` succeeds, that journal is deleted, along with the volumes that the earlier restore had prepared. `work`
+ * calls `takeOver` before its first change. From then on, the journal names `command` as the one to run again.
  */
 export async function withSwapLock<T>(
   given: Context,
-  namespace: string,
-  workload: string,
+  {
+    namespace,
+    workload,
+    command,
+  }: { readonly namespace: string; readonly workload: string; readonly command?: string },
   abandoned: FoundJournal<RestoreState> | null,
-  work: (context: Context) => Promise<T>,
+  work: (context: Context, takeOver: () => Promise<void>) => Promise<T>,
 ): Promise<T> {
   const state: RestoreState = abandoned?.state ?? {
+    command,
     token: '',
     id: '',
     path: '',
@@ -28,11 +33,11 @@ export async function withSwapLock<T>(
   const context = journal.fence(given);
   await journal.lock(abandoned ?? undefined);
   try {
-    const result = await work(context);
+    const result = await work(context, async () => (state.command === command ? undefined : journal.save({ command })));
     if (state.swap !== undefined) await discardStaged(context, namespace, workload, state);
     await journal.release(false);
     return result;
   } finally {
-    await journal.release(abandoned !== null);
+    await journal.release(state.id !== '');
   }
 }

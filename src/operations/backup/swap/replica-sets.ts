@@ -1,6 +1,7 @@
 // A chart's read replicas are a StatefulSet of their own. When the primary gets other data, they cannot follow it, and
-// would keep serving the data that it had. So they get empty volumes, as the primary's own replicas do.
-import { rfc3339Micro } from '../../../base/time.ts';
+// would keep serving the data that it had. So they stop with the primary, and start again on empty volumes, as its own
+// replicas do.
+import { parseTime, rfc3339Micro } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
@@ -10,6 +11,7 @@ import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { isDisconnected } from '../../members/health.ts';
 import { whyDiverged } from '../../members/lineage.ts';
+import { isClaimOf } from '../claims.ts';
 import { recordReplaced } from '../custodian.ts';
 import { queryWhole, relatedSets } from '../database.ts';
 import { until } from '../pods/wait.ts';
@@ -19,10 +21,19 @@ import { isDeployment, referenceTo } from '../workload.ts';
 import { bindingOf, successorOf } from './bindings.ts';
 import { detached, nameOf } from './objects.ts';
 import { whyNoNewVolumes } from './preflight.ts';
-import { claimsIn } from './rebind.ts';
-import { claimsOfWorkload } from './stop.ts';
-import { newSetId, useSet } from './swap.ts';
-import { commandFor, createSet, forgetSet, setName, setsIn, unfinishedSwap, type VolumeSet } from './volume-set.ts';
+import { claimsIn, retain } from './rebind.ts';
+import { claimsOfWorkload, stopWorkload } from './stop.ts';
+import { newSetId, recordOutgoing, useSet } from './swap.ts';
+import {
+  commandFor,
+  createSet,
+  forgetSet,
+  type Swap,
+  setName,
+  setsIn,
+  unfinishedSwap,
+  type VolumeSet,
+} from './volume-set.ts';
 
 /** How long a replica gets to reconnect by itself. PostgreSQL tries every five seconds. */
 const RECONNECT_MS = 20_000;
@@ -83,12 +94,10 @@ export async function checkReplicaSets(context: Context, set: StatefulSet): Prom
       );
   }
   if (refilled.length > 0)
-    context.warn(
-      `the replicas in ${listed(refilled)} get empty volumes if they cannot follow, and copy the primary again`,
-    );
+    context.warn(`the replicas in ${listed(refilled)} stop too, get empty volumes, and copy the primary again`);
 }
 
-async function emptySetFor(context: Context, set: StatefulSet): Promise<VolumeSet> {
+async function emptySetFor(context: Context, set: StatefulSet, primary: StatefulSet): Promise<VolumeSet> {
   const { namespace = '', uid } = set.metadata;
   const claims = claimsOfWorkload(set, await claimsIn(context, namespace));
   const templates = templateNames(set);
@@ -97,6 +106,7 @@ async function emptySetFor(context: Context, set: StatefulSet): Promise<VolumeSe
     id: newSetId(context, 'new'),
     createdAt: rfc3339Micro(context.clock.now()),
     reason: EMPTY,
+    primary: nameOf(primary),
     workload: detached(set as unknown as KubeObject),
     workloadUid: uid,
     isUnused: true,
@@ -107,33 +117,80 @@ async function emptySetFor(context: Context, set: StatefulSet): Promise<VolumeSe
     objects: [],
   };
   for (const leftover of await setsIn(context, namespace))
-    if (leftover.reason === EMPTY && leftover.isUnused && nameOf(leftover.workload) === nameOf(set))
+    if (leftover.primary !== undefined && leftover.isUnused && nameOf(leftover.workload) === nameOf(set))
       await forgetSet(context, leftover);
   await createSet(context, incoming);
   return incoming;
 }
 
-/** Gives empty volumes to the replica sets that do not follow `set`, and returns the replica sets that should now. */
+/** The unfinished swaps of the replicas of a workload. */
+async function stoppedReplicas(context: Context, namespace: string, name: string): Promise<readonly Swap[]> {
+  const records = await setsIn(context, namespace);
+  return records
+    .filter(({ primary }) => primary === name)
+    .flatMap((incoming) =>
+      records.filter(({ replacedBy }) => replacedBy === incoming.id).map((outgoing) => ({ outgoing, incoming })),
+    );
+}
+
+/**
+ * Stops the replica sets of a primary that is about to get other data. That begins a swap for each, which either
+ * `startReplicaSets` finishes or `returnReplicaSets` undoes.
+ */
+export async function stopReplicaSets(context: Context, primary: StatefulSet): Promise<void> {
+  const { namespace = '' } = primary.metadata;
+  const found = await replicaSetsOf(context, primary);
+  if (found === undefined || resyncs(found.data)) return;
+  for (const set of found.sets) {
+    if ((await whyNotRefilled(context, set, found.data)) !== undefined) continue;
+    const outgoing =
+      unfinishedSwap(await setsIn(context, namespace), nameOf(set))?.outgoing ??
+      (await recordOutgoing(context, await emptySetFor(context, set, primary), {
+        id: newSetId(context, 'old'),
+        reason: REASON,
+        objects: [],
+      }));
+    context.report({
+      kind: 'waiting',
+      reason: `stopping ${referenceTo(set)} until its primary has the other data`,
+    });
+    await retain(context, outgoing.bindings);
+    await stopWorkload(context, namespace, set as unknown as KubeObject);
+  }
+}
+
+async function swapIn(context: Context, incoming: VolumeSet): Promise<void> {
+  context.report({ kind: 'waiting', reason: `giving empty volumes to sts/${nameOf(incoming.workload)}` });
+  const kept = await useSet(context, incoming, REASON);
+  if (kept)
+    context.warn(`the replicas' volumes are kept as ${setName(kept)}. To delete them: ${commandFor('release', kept)}`);
+}
+
+/** Starts the stopped replica sets of a workload on empty volumes. */
+export async function startReplicaSets(context: Context, namespace: string, name: string): Promise<void> {
+  for (const { incoming } of await stoppedReplicas(context, namespace, name)) await swapIn(context, incoming);
+}
+
+/** Starts the stopped replica sets of a workload on the volumes that they had. */
+export async function returnReplicaSets(context: Context, namespace: string, name: string): Promise<void> {
+  for (const { outgoing } of await stoppedReplicas(context, namespace, name)) await useSet(context, outgoing, EMPTY);
+}
+
+/** Whether a set has only claims that are younger than the primary's StatefulSet, and so none of the former data. */
+async function isRefilled(context: Context, set: StatefulSet, primary: StatefulSet): Promise<boolean> {
+  const claims = claimsOfWorkload(set, await claimsIn(context, set.metadata.namespace ?? ''));
+  const since = parseTime(primary.metadata.creationTimestamp);
+  const own = claims.filter((claim) => templateNames(set).some((template) => isClaimOf(set, template, nameOf(claim))));
+  return own.length > 0 && own.every(({ metadata }) => parseTime(metadata.creationTimestamp) >= since);
+}
+
+/**
+ * Gives empty volumes to the replica sets that were not stopped with `set`, as when it did not exist, and that do not
+ * follow it. Returns all replica sets that should follow it now.
+ */
 export async function refillReplicaSets(context: Context, set: StatefulSet): Promise<readonly StatefulSet[]> {
-  const { namespace = '' } = set.metadata;
   const isCutOff = (each: StatefulSet, data: SetDataFacts): boolean =>
     membersOf(each, data).some((member) => isDisconnected(member) || whyDiverged(member, data) !== null);
-  const swapIn = async (incoming: VolumeSet): Promise<void> => {
-    context.report({ kind: 'waiting', reason: `giving empty volumes to sts/${nameOf(incoming.workload)}` });
-    const kept = await useSet(context, incoming, REASON);
-    if (kept)
-      context.warn(
-        `the replicas' volumes are kept as ${setName(kept)}. To delete them: ${commandFor('release', kept)}`,
-      );
-  };
-  // An interrupted run may have left a replica set stopped or deleted, so that it no longer answers.
-  const records = await setsIn(context, namespace);
-  const resumed = records.flatMap(({ reason, workload }) =>
-    reason === REASON ? (unfinishedSwap(records, nameOf(workload))?.incoming ?? []) : [],
-  );
-  const unfinished = [...new Set(resumed)].filter(({ isUnused }) => isUnused);
-  for (const incoming of unfinished) await swapIn(incoming);
-
   let found = await replicaSetsOf(context, set);
   const began = context.clock.monotonic();
   await until(context, 'the replicas have reconnected', async () => {
@@ -142,18 +199,19 @@ export async function refillReplicaSets(context: Context, set: StatefulSet): Pro
     found = await replicaSetsOf(context, set);
     return false;
   });
+  const following: StatefulSet[] = [];
   for (const each of found?.silent ?? [])
-    if (!unfinished.some(({ workload }) => nameOf(workload) === nameOf(each)))
+    if (await isRefilled(context, each, set)) following.push(each);
+    else
       context.warn(
         `${referenceTo(each)} does not answer. If it has replicas of ${referenceTo(set)}, they may come back with the former data: run perdure rebuild on each`,
       );
-  const following = unfinished.map(({ workload }) => workload as unknown as StatefulSet);
   for (const each of found?.sets ?? []) {
     const why = resyncs(found!.data) ? undefined : await whyNotRefilled(context, each, found!.data);
     if (why !== undefined) context.warn(leftBehind(each, why));
-    else following.push(each);
-    if (why === undefined && !resyncs(found!.data) && isCutOff(each, found!.data))
-      await swapIn(await emptySetFor(context, each));
+    else if (!resyncs(found!.data) && isCutOff(each, found!.data))
+      await swapIn(context, await emptySetFor(context, each, set));
+    if (why === undefined || !context.accepted?.includes('stale-replicas')) following.push(each);
   }
   return following;
 }

@@ -194,13 +194,25 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
   return isCommitted(context, { bindings: sortNewcomers(swap, await displacedBy(context, swap.incoming)).outgoing });
 }
 
+interface Use {
+  /** Whether to start the workload. By default, it starts if it existed when the volumes left service. */
+  readonly starts?: boolean;
+  /** Called once the swap has passed its checks, and is recorded. */
+  readonly beforeStop?: () => Promise<void>;
+}
+
 /**
  * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
  * hold the workload's lock.
  * @param reason is recorded with the outgoing volume set
  * @returns the outgoing volume set, or undefined if that set was deleted because no workload had used it
  */
-export async function useSet(context: Context, incoming: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
+export async function useSet(
+  context: Context,
+  incoming: VolumeSet,
+  reason: string,
+  { starts = incoming.workloadUid !== undefined, beforeStop }: Use = {},
+): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
   const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
@@ -232,8 +244,9 @@ export async function useSet(context: Context, incoming: VolumeSet, reason: stri
     // before the swap rebinds the volumes, because a later run could then no longer tell that they were in service.
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
+    await beforeStop?.();
     outgoing = await swapVolumes(context, { outgoing, incoming });
-    const started = incoming.workloadUid === undefined ? [] : [workload];
+    const started = starts ? [workload] : [];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
       await putObject(context, namespace, each).catch(
         failedTo(

@@ -39,6 +39,8 @@ export interface VolumeSet {
    * swap.
    */
   readonly member?: string;
+  /** If these are empty volumes for a StatefulSet of replicas, the name of its primary's StatefulSet. */
+  readonly primary?: string;
   /** True if `member` got empty volumes in place of these volumes. */
   readonly isRebuilt?: boolean;
   /** True if `member` has since been healthy on other volumes. */
@@ -81,8 +83,13 @@ export const recordName = (set: Named): string => `perdure-volumes-${setName(set
 /** The name of a claim while its set is not in service. */
 export const parkedName = (claim: string, id: string): string => `${claim}-${id}`;
 
+/** The inverse of `setName`, for a set whose record may be gone. */
+export const workloadNamedIn = (name: string): string => name.replace(/-\w+-(old|new|\d+-stray)$/, '');
+
+export const volumesCommand = (verb: 'use' | 'release', name: string, namespace: string): string =>
+  `perdure volumes ${verb} ${name} -n ${namespace}`;
 export const commandFor = (verb: 'use' | 'release', set: VolumeSet): string =>
-  `perdure volumes ${verb} ${setName(set)} -n ${set.namespace}`;
+  volumesCommand(verb, setName(set), set.namespace);
 
 /** The names of a volume set's PersistentVolumes. */
 export const volumeNames = ({ bindings }: Pick<VolumeSet, 'bindings'>): readonly string[] =>
