@@ -1,48 +1,200 @@
-// A member may hold acknowledged writes only in memory, and count on saving them at SIGTERM. The kubelet cuts that save
-// off at the end of the grace period. So Perdure saves such a member first, and checks how it stopped.
+// The kubelet kills a server that outlasts its grace period: because it saves slowly, waits for its clients, or never
+// gets the stop signal from its entrypoint. That loses what the server holds only in memory. So Perdure saves a member
+// or asks it what a crash would lose, signals the server itself if it lingers, and checks how it ended.
 import { type Context, OperationError } from '../base/context.ts';
-import { containersOf } from '../base/facts/pod-facts.ts';
+import { containersOf, graceSeconds, isTerminating } from '../base/facts/pod-facts.ts';
 import type { MemberFacts } from '../base/member-facts.ts';
 import type { Pod } from '../base/observed.ts';
+import { listed, shortened } from '../base/text.ts';
 import type { DataProfile } from '../databases/profile.ts';
+import { shell } from '../databases/shell/script.ts';
+import { memberTransport } from '../members/transport.ts';
+import { type Sighting, trackPod } from './pod-tracker.ts';
 import { flagFor } from './risks.ts';
 
-/** How long a save may take. */
-export const SAVE_TIMEOUT_MS = 60 * 60_000;
+const SAVE_MS = 60 * 60_000;
+/** How long the question of what is at stake, with its checkpoint, may take. */
+const ASK_MS = 10 * 60_000;
+const PATIENCE_MS = 3000;
 /** Time for the request to reach the kubelet, on top of the grace period. */
 const MARGIN_SECONDS = 15;
+const SIGKILLED = 137;
+
+/** A server removes its PID file as the last step of a clean shutdown. */
+const SHUT_DOWN = `read -r pid <"$3" || exit 1
+case $pid in '' | 0 | *[!0-9]*) exit 1 ;; esac
+kill -s "$2" "$pid" || exit 1
+while [ -e "$3" ]; do sleep 0.2 2>/dev/null || sleep 1; done
+echo stopped`;
+
+interface Ending {
+  /** Undefined if the container's end was not seen. */
+  readonly exitCode: number | undefined;
+  /** `confirmed`: the server was seen to finish its shutdown. `overdue`: it still ran when the grace period ended. */
+  readonly signal: 'unsent' | 'sent' | 'confirmed' | 'overdue';
+  /** The server was saved, and refused writes from then until it ended. */
+  readonly isSealed: boolean;
+}
+
+/** An entrypoint that ends because we stopped its server may have any exit code, except that of a kill. */
+export function judgeEnding({ exitCode, signal, isSealed }: Ending): 'clean' | 'crashed' | 'unknown' {
+  if (isSealed || signal === 'confirmed' || exitCode === 0) return 'clean';
+  if (exitCode === undefined) return signal === 'overdue' ? 'crashed' : 'unknown';
+  return signal === 'unsent' || exitCode === SIGKILLED ? 'crashed' : 'clean';
+}
 
 /** Whether the member has to be saved before it stops. A member without persistence has nowhere to save to. */
 export const needsSaving = (profile: DataProfile | undefined, report: MemberFacts | undefined): boolean =>
   profile?.saveBeforeStop !== undefined && report?.role != null && !report.appends && report.persistent !== false;
 
-/** How long a saved member must refuse writes, if `pods` stop one after another. */
-export const sealSecondsFor = (pods: readonly Pod[]): number =>
-  pods.reduce((sum, { spec }) => sum + (spec.terminationGracePeriodSeconds ?? 30), MARGIN_SECONDS);
-
-export const saveCommand = ({ saveBeforeStop = [] }: DataProfile, seconds: number): readonly string[] =>
-  saveBeforeStop.map((word) => (word === '{seconds}' ? `${seconds}` : word));
-
-/** The time until which a member has no unsaved writes, from what its save printed at `now`. */
-export function sealedUntil(printed: string, seconds: number, now: number): number {
-  const outcome = printed.trim();
-  if (outcome !== 'sealed' && outcome !== 'saved') throw new Error('the save was not confirmed');
-  return outcome === 'sealed' ? now + seconds * 1000 : now;
-}
-
-/** Handles a save that failed. @throws OperationError unless the user has accepted the loss */
-export function unlessLossAccepted(context: Context, member: string, { message }: Error): void {
-  const loss = `${member} could not save its data (${message}), so a stop may lose its latest writes`;
+function unlessAccepted(context: Context, loss: string, advice: string): void {
   if (!context.accepted?.includes('volatile-data'))
-    throw new OperationError(`${loss}. To stop it anyway, pass ${flagFor('volatile-data')}`);
+    throw new OperationError(`${loss}. ${advice}, pass ${flagFor('volatile-data')}`);
   context.warn(loss);
 }
 
-/** Why a saved member, seen to have stopped at `now`, may have lost writes. Null if it has not. */
-export function whyStopLostWrites(pod: Pod, container: string | undefined, until: number, now: number): string | null {
-  const { exitCode } =
-    containersOf(pod).find(({ status }) => status?.name === container)?.status?.state?.terminated ?? {};
-  if (exitCode === 0 || now < until) return null;
-  const how = exitCode === undefined ? 'did not report how it stopped' : `stopped with exit code ${exitCode}`;
-  return `${pod.metadata.name} ${how}, so it may have lost the writes since it was saved, just before it stopped`;
+/** Handles `MemberStop.loss` for data that is still needed. @throws OperationError unless the user has accepted it */
+export const failOnLoss = (context: Context, loss: string): void =>
+  unlessAccepted(
+    context,
+    loss,
+    'Check its data. To let it stop cleanly, start the server with exec, and raise terminationGracePeriodSeconds. To go on after such a stop',
+  );
+
+export interface StoppingMember {
+  readonly pod: Pod;
+  readonly container: string;
+  readonly profile: DataProfile;
+  readonly report: MemberFacts;
+  /** The pods that stop one after another, including this one. */
+  readonly among: readonly Pod[];
+  /** Runs one of the profile's commands in the member. */
+  exec(command: readonly string[], timeoutMs: number): Promise<string>;
+}
+
+/**
+ * Saves what a member holds only in memory. Returns the time until which it has no unsaved writes, or undefined if it
+ * was not saved. @throws OperationError if the save fails, and the user has not accepted that
+ */
+export async function saveMember(context: Context, member: StoppingMember): Promise<number | undefined> {
+  const { profile, report, among } = member;
+  if (!needsSaving(profile, report)) return undefined;
+  const seconds = among.reduce((sum, { spec }) => sum + (spec.terminationGracePeriodSeconds ?? 30), MARGIN_SECONDS);
+  const command = profile.saveBeforeStop!.map((word) => (word === '{seconds}' ? `${seconds}` : word));
+  context.report({ kind: 'waiting', reason: `saving the data of ${report.name}` });
+  try {
+    const outcome = (await member.exec(command, SAVE_MS)).trim();
+    if (outcome !== 'sealed' && outcome !== 'saved') throw new Error('the save was not confirmed');
+    return context.clock.now() + (outcome === 'sealed' ? seconds * 1000 : 0);
+  } catch (error) {
+    context.signal.throwIfAborted();
+    const loss = `${report.name} could not save its data (${(error as Error).message}), so a stop may lose its latest writes`;
+    return void unlessAccepted(context, loss, 'To stop it anyway');
+  }
+}
+
+interface Preparation {
+  /** What a crash would lose. */
+  readonly atStake: readonly string[];
+  readonly shutDown?: readonly string[] | undefined;
+  readonly sealedUntil?: number | undefined;
+}
+
+async function askWhatIsAtStake({ signal }: Context, member: StoppingMember): Promise<Preparation> {
+  const { shutdown } = member.profile;
+  if (shutdown === undefined) return { atStake: [] };
+  try {
+    const [pidFile, ...atStake] = (await member.exec(shutdown.ask, ASK_MS)).split('\n').filter(Boolean);
+    if (!pidFile?.startsWith('/')) throw new Error('it named no PID file');
+    return { atStake, shutDown: shell([SHUT_DOWN], 'shut-down', shutdown.signal, pidFile) };
+  } catch (error) {
+    signal.throwIfAborted();
+    return { atStake: [`writes, for all that is known (${shortened((error as Error).message)})`] };
+  }
+}
+
+/**
+ * Call it for a leader, just before its stop is requested. Returns undefined if the stop need not be followed.
+ * @throws OperationError as `saveMember` does
+ */
+export async function prepareStop(context: Context, member: StoppingMember): Promise<MemberStop | undefined> {
+  const { atStake: unlogged, shutDown } = await askWhatIsAtStake(context, member);
+  const sealedUntil = await saveMember(context, member);
+  const atStake = sealedUntil === undefined ? unlogged : [...unlogged, 'the writes since it was saved'];
+  if (atStake.length === 0 && shutDown === undefined) return undefined;
+  const look = await trackPod(context, member.pod, atStake.length > 0);
+  return new MemberStop(context, member, { atStake, shutDown, sealedUntil }, look);
+}
+
+/** Follows the stop of one leader. */
+export class MemberStop {
+  readonly #context: Context;
+  readonly #member: StoppingMember;
+  readonly #prepared: Preparation;
+  readonly #look: () => Promise<Sighting>;
+  #signal: Ending['signal'] = 'unsent';
+  #since: number | undefined;
+  #ending: Ending | undefined;
+
+  constructor(context: Context, member: StoppingMember, prepared: Preparation, look: () => Promise<Sighting>) {
+    this.#context = context;
+    this.#member = member;
+    this.#prepared = prepared;
+    this.#look = look;
+  }
+
+  get mayLoseWrites(): boolean {
+    return this.#prepared.atStake.length > 0;
+  }
+
+  /** Why the stop may have lost acknowledged writes. Null if it has not, or `follow` has not yet returned true. */
+  get loss(): string | null {
+    if (this.#ending === undefined || !this.mayLoseWrites) return null;
+    const { name } = this.#member.report;
+    const { exitCode } = this.#ending;
+    const how = {
+      clean: null,
+      crashed: `${name} was not shut down cleanly${exitCode === undefined ? '' : ` (exit code ${exitCode})`}`,
+      unknown: `it is not known how ${name} stopped (its node did not report that, or pods could not be watched)`,
+    }[judgeEnding(this.#ending)];
+    return how && `${how}, so it may have lost ${listed(this.#prepared.atStake)}`;
+  }
+
+  /** Call it repeatedly. Returns true once the member's container has ended. */
+  async follow(): Promise<boolean> {
+    if (this.#ending !== undefined) return true;
+    const { pod, isGone } = await this.#look();
+    if (!isGone && !isTerminating(pod)) return false;
+    const { running, terminated } =
+      containersOf(pod).find(({ status }) => status?.name === this.#member.container)?.status?.state ?? {};
+    if (!isGone && running !== undefined) {
+      await this.#signalIfLingering(pod);
+      return false;
+    }
+    this.#ending = {
+      // The kubelet makes up an exit code for a container that it cannot find.
+      exitCode: terminated?.reason === 'ContainerStatusUnknown' ? undefined : terminated?.exitCode,
+      signal: this.#signal,
+      isSealed: this.#context.clock.now() < (this.#prepared.sealedUntil ?? 0),
+    };
+    return true;
+  }
+
+  async #signalIfLingering(pod: Pod): Promise<void> {
+    const { client, clock, signal } = this.#context;
+    const { container } = this.#member;
+    const { shutDown } = this.#prepared;
+    if (shutDown === undefined || this.#signal !== 'unsent') return;
+    this.#since ??= clock.monotonic();
+    const graceMs = 1000 * graceSeconds(pod);
+    const hasHook = pod.spec.containers.some(({ name, lifecycle }) => name === container && lifecycle?.preStop);
+    if (clock.monotonic() - this.#since < (hasHook ? graceMs / 2 : Math.min(PATIENCE_MS, graceMs / 5))) return;
+    // The command also fails if the container ends with its server.
+    const printed = await memberTransport(client, clock, graceMs)
+      .exec(pod, container, shutDown)
+      .catch(() => '');
+    signal.throwIfAborted();
+    const isOverdue = clock.monotonic() - this.#since > 0.9 * graceMs;
+    this.#signal = printed.trim() === 'stopped' ? 'confirmed' : isOverdue ? 'overdue' : 'sent';
+  }
 }

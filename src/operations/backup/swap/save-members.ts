@@ -1,59 +1,41 @@
 import type { Context } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import {
-  needsSaving,
-  SAVE_TIMEOUT_MS,
-  saveCommand,
-  sealedUntil,
-  sealSecondsFor,
-  unlessLossAccepted,
-} from '../../custody/clean-stop.ts';
-import { Shutdown } from '../../custody/shutdown.ts';
+import { prepareStop, type StoppingMember, saveMember } from '../../custody/clean-stop.ts';
 import { containerFor } from '../../members/index.ts';
 import { clusterAccess } from '../cluster-access.ts';
 import { workloadOf } from '../source.ts';
 
-type FollowStop = (pods: readonly Pod[]) => Promise<void>;
+type FollowStop = (pods?: readonly Pod[]) => Promise<void>;
 
 /**
  * Saves what the members of a workload hold only in memory, before all of them stop. Any of them may lead when the
  * volumes are next used, so followers are saved too. They go last, once their leader has stopped taking writes.
- * Returns a function to call with the pods while they stop, which helps a lingering leader to shut down.
+ *
+ * Returns a function to call while the pods stop, and once after they are gone. It helps a lingering leader to shut
+ * down, and calls `onLoss` for each leader that may have lost writes.
  * @throws OperationError if a member cannot be saved, and the user has not accepted that
  */
-export async function saveMembers(context: Context, set: StatefulSet): Promise<FollowStop> {
+export async function saveMembers(context: Context, set: StatefulSet, onLoss = context.warn): Promise<FollowStop> {
   const { profile } = await workloadOf(context, set);
   if (!(profile?.saveBeforeStop ?? profile?.shutdown) || set.spec.replicas === 0) return async () => {};
   const access = clusterAccess(context, set, profile);
   const [{ members: reports }, session] = [await access.facts(), await access.session()];
-  const seconds = sealSecondsFor(session.members.map(({ pod }) => pod));
-  const save = async (name: string): Promise<void> => {
-    context.report({ kind: 'waiting', reason: `saving the data of ${name}` });
-    const peer = session.members.find((each) => each.name === name);
-    try {
-      if (peer === undefined) return;
-      const printed = await session.exec(peer, saveCommand(profile, seconds), { timeoutMs: SAVE_TIMEOUT_MS });
-      sealedUntil(printed, seconds, context.clock.now());
-    } catch (error) {
-      context.signal.throwIfAborted();
-      unlessLossAccepted(context, name, error as Error);
-    }
-  };
-  const unsaved = reports.filter((report) => needsSaving(profile, report));
-  await Promise.all(unsaved.filter(({ role }) => role === 'leader').map(({ name }) => save(name)));
-  await Promise.all(unsaved.filter(({ role }) => role !== 'leader').map(({ name }) => save(name)));
-  const shutdowns: Shutdown[] = [];
-  for (const peer of session.members) {
-    if (!profile.shutdown || !reports.some(({ name, role }) => name === peer.name && role === 'leader')) continue;
-    const shutdown = new Shutdown(context, peer.pod, containerFor(set, profile, peer.pod.spec.containers)?.name ?? '');
-    const exec = (command: readonly string[], timeoutMs: number) => session.exec(peer, command, { timeoutMs });
-    shutdowns.push(await shutdown.prepare(profile.shutdown, exec));
-  }
-  return async (pods) => {
-    for (const shutdown of shutdowns) {
-      await shutdown.follow(pods);
-      const loss = shutdown.whyLost();
-      if (loss !== null) context.warn(loss);
+  const among = session.members.map(({ pod }) => pod);
+  const members = session.members.flatMap((peer): StoppingMember[] => {
+    const report = reports.find(({ name }) => name === peer.name);
+    const container = containerFor(set, profile, peer.pod.spec.containers)?.name ?? '';
+    const exec: StoppingMember['exec'] = (command, timeoutMs) => session.exec(peer, command, { timeoutMs });
+    return report ? [{ pod: peer.pod, container, profile, report, among, exec }] : [];
+  });
+  const leaders = members.filter(({ report }) => report.role === 'leader');
+  const prepared = await Promise.all(leaders.map((each) => prepareStop(context, each)));
+  await Promise.all(members.filter((each) => !leaders.includes(each)).map((each) => saveMember(context, each)));
+  const stops = new Set(prepared.filter((stop) => stop !== undefined));
+  return async () => {
+    for (const stop of stops) {
+      if (!(await stop.follow())) continue;
+      stops.delete(stop);
+      if (stop.loss !== null) onLoss(stop.loss);
     }
   };
 }

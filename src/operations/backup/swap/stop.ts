@@ -7,6 +7,7 @@ import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { failOnLoss } from '../../custody/clean-stop.ts';
 import { deleteObject, deleteUnchanged, scaleToZero } from '../../custody/effects.ts';
 import { podsIn } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
@@ -67,12 +68,21 @@ export async function unblockScaleDown(context: Context, pods: readonly Pod[]): 
   for (const pod of broken) await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod);
 }
 
-/** Saves a workload's members, scales it to zero, and waits for its pods to end. Returns the scaled workload. */
-export async function stopWorkload(context: Context, namespace: string, workload: KubeObject): Promise<KubeObject> {
+/**
+ * Saves a workload's members, scales it to zero, and waits for its pods to end. Returns the scaled workload.
+ * A leader that may have lost writes as it stopped is a warning, or with `needsData` an OperationError.
+ */
+export async function stopWorkload(
+  context: Context,
+  namespace: string,
+  workload: KubeObject,
+  { needsData = false } = {},
+): Promise<KubeObject> {
   const set = typed(workload);
   await disownClaims(context, namespace, workload);
   const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
-  const followStop = await saveMembers(context, set);
+  const losses: string[] = [];
+  const followStop = await saveMembers(context, set, needsData ? (loss) => losses.push(loss) : context.warn);
   const stopped = await scaleToZero(context, addressOf(workload, namespace), workload, policy || {}).catch(
     failedTo(context, `${referenceTo(set)} could not be stopped`),
   );
@@ -80,8 +90,8 @@ export async function stopWorkload(context: Context, namespace: string, workload
   const hasStopped = async (): Promise<boolean> => {
     isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
     const pods = podsOf(set, await podsIn(context, namespace));
+    await followStop();
     if (isScaledUp || pods.length === 0) return true;
-    await followStop(pods);
     await unblockScaleDown(context, pods);
     const { metadata, spec } = pods.find(isTerminating) ?? pods.at(-1)!;
     const advice = `see: perdure why pod/${metadata.name} -n ${namespace}`;
@@ -93,6 +103,7 @@ export async function stopWorkload(context: Context, namespace: string, workload
   };
   const withinMs = STOP_MS + graceMsOf(set) * (workload.status?.replicas || 1);
   await until(context, `${referenceTo(set)} has stopped`, hasStopped, withinMs);
+  for (const loss of losses) failOnLoss(context, loss);
   if (isScaledUp) throw scaledUp(set);
   return stopped;
 }

@@ -9,18 +9,9 @@ import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import type { Reason } from '../../base/reason.ts';
-import {
-  needsSaving,
-  SAVE_TIMEOUT_MS,
-  saveCommand,
-  sealedUntil,
-  sealSecondsFor,
-  unlessLossAccepted,
-  whyStopLostWrites,
-} from '../../custody/clean-stop.ts';
+import { failOnLoss, type MemberStop, needsSaving, prepareStop } from '../../custody/clean-stop.ts';
 import { evictPod } from '../../custody/effects.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
-import { Shutdown } from '../../custody/shutdown.ts';
 import { containerFor } from '../../members/index.ts';
 import { refusalReason } from '../../policy/refusal.ts';
 import { allMembers } from '../../policy/sets.ts';
@@ -28,15 +19,13 @@ import { reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
-import { hold, podNamed, release, untilStopped } from './hold.ts';
+import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
 import { whyStuck } from './stuck.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
-const CLEAN_STOP_ADVICE =
-  'Check its data. To let it stop cleanly, start the server with exec, and raise terminationGracePeriodSeconds';
 const MAX_SWITCHOVERS = 3;
 const PLANNING_TRIES = 3;
 const RETRY_MS = 1000;
@@ -188,34 +177,20 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
     });
 }
 
-/**
- * Saves what a leader holds only in memory. Returns the time until which it has no unsaved writes, or undefined if the
- * user has accepted that it cannot be saved. @throws OperationError
- */
-async function save(run: Run, view: View, name: string): Promise<number | undefined> {
-  const { context } = run;
-  const seconds = sealSecondsFor([memberIn(view, name).pod!]);
-  context.report({ kind: 'waiting', reason: `saving the data of ${name}` });
-  try {
-    const printed = await databaseOf(run).exec(
-      view,
-      name,
-      saveCommand(view.snapshot.profile!, seconds),
-      SAVE_TIMEOUT_MS,
-    );
-    return sealedUntil(printed, seconds, context.clock.now());
-  } catch (error) {
-    context.signal.throwIfAborted();
-    return void unlessLossAccepted(context, name, error as Error);
-  }
-}
-
-async function prepareShutdown(run: Run, view: View, pod: Pod, container = ''): Promise<Shutdown | undefined> {
-  const { shutdown } = view.snapshot.profile ?? {};
-  if (shutdown === undefined) return undefined;
-  return new Shutdown(run.context, pod, container).prepare(shutdown, (command, timeoutMs) =>
-    databaseOf(run).exec(view, pod.metadata.name ?? '', command, timeoutMs),
-  );
+/** Only a leader is prepared, because a follower gets its data from the leader again. */
+async function prepareLeader(run: Run, view: View, name: string): Promise<MemberStop | undefined> {
+  const { profile, facts } = view.snapshot;
+  const report = reportOf(name, view.snapshot);
+  if (profile === undefined || report?.role !== 'leader') return undefined;
+  const pod = memberIn(view, name).pod!;
+  return prepareStop(run.context, {
+    pod,
+    container: containerFor(facts.set, profile, pod.spec.containers)?.name ?? '',
+    profile,
+    report,
+    among: [pod],
+    exec: (command, timeoutMs) => databaseOf(run).exec(view, name, command, timeoutMs),
+  });
 }
 
 /**
@@ -227,8 +202,7 @@ async function prepareShutdown(run: Run, view: View, pod: Pod, container = ''): 
 export async function evictMember(run: Run, name: string, gate: Gate, holds: boolean): Promise<number> {
   const { judge = usualJudge(run) } = gate;
   const answers = answersOf(run, gate);
-  let saved: { readonly container: string | undefined; readonly until: number } | undefined;
-  let shutdown: Shutdown | undefined;
+  let stop: MemberStop | undefined;
   const isRepair = gate.judge !== undefined;
   const { journal } = run;
   let switchovers = 0;
@@ -257,7 +231,6 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     const pod = member.pod!;
     await recordDisruption(run, member, view);
     const report = reportOf(name, view.snapshot);
-    // A follower gets its data from the leader again.
     const saves = report?.role === 'leader' && needsSaving(view.snapshot.profile, report);
     const expected = verdict.kind === 'prepare' || answers.length > 0 || saves ? await evict(run, pod, true) : null;
     // `prepare` means that the profile's `beforeStop` action must run before the eviction. Normally a DataPolicy runs
@@ -271,26 +244,16 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
       await annotatePolicy(run, overrides, name);
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
-    const container = containerFor(facts.set, view.snapshot.profile, pod.spec.containers)?.name;
-    shutdown = report?.role === 'leader' ? await prepareShutdown(run, view, pod, container) : undefined;
-    if (holds || saves || shutdown?.atStake.length) await hold(run, pod);
-    const until = saves ? await save(run, view, name) : undefined;
-    saved = until === undefined ? undefined : { container, until };
+    stop = await prepareLeader(run, view, name);
+    if (holds || stop?.mayLoseWrites) await hold(run, pod);
     const refusal = await evict(run, pod, false);
     await withdrawOverride(run);
     return refusal?.message ?? null;
   });
   const evictedAt = run.context.clock.monotonic();
-  const whyRunning = async (): Promise<string | null> =>
-    (await shutdown!.follow([await podNamed(run, name)])) ? null : `${name} is shutting down`;
-  if (shutdown !== undefined) await waitUntil(run, `${name} has stopped`, whyRunning);
-  if (!holds && saved === undefined && !shutdown?.atStake.length) return evictedAt;
-  const pod = await untilStopped(run, name);
-  await shutdown?.follow([pod]);
-  const loss = saved
-    ? whyStopLostWrites(pod, saved.container, saved.until, run.context.clock.now())
-    : shutdown?.whyLost();
-  if (loss && accepts(run.options, 'volatile-data')) run.context.warn(loss);
-  else if (loss) throw new OperationError(`${loss}. ${CLEAN_STOP_ADVICE}`);
+  const whyRunning = async (): Promise<string | null> => ((await stop!.follow()) ? null : `${name} is shutting down`);
+  if (stop !== undefined) await waitUntil(run, `${name} has stopped`, whyRunning);
+  if (holds || stop?.mayLoseWrites) await untilStopped(run, name);
+  if (stop?.loss) failOnLoss(run.context, stop.loss);
   return evictedAt;
 }
