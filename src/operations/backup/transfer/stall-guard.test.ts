@@ -6,7 +6,7 @@ import { ManualClock } from '../../../client/testing/manual-clock.ts';
 import type { Member } from './member.ts';
 import { STALL_CHECK_MS, withStallGuard } from './stall-guard.ts';
 
-/** Saves into a store for ten rounds of the guard, and returns the error that cancelled the command, if any. */
+/** Saves into a store for 40 rounds of the guard, and returns the error that cancelled the command, if any. */
 async function outcome(store: 'hangs' | 'works', harm: () => Promise<string>): Promise<string | undefined> {
   const clock = new ManualClock();
   let error: string | undefined;
@@ -19,7 +19,7 @@ async function outcome(store: 'hangs' | 'works', harm: () => Promise<string>): P
   } as unknown as Member;
   const output = new Writable({ write: (_chunk, _encoding, done) => void (store === 'works' && done()) });
   void withStallGuard(clock, member, ['harm']).run(['save'], {}, { output });
-  for (let round = 0; round < 10; round++) {
+  for (let round = 0; round < 40; round++) {
     await clock.advance(STALL_CHECK_MS);
     await setImmediate();
   }
@@ -38,4 +38,17 @@ it('asks again after the question has failed', async () => {
 it('lets a backup go on that is harmless or not stalled', async () => {
   expect(await outcome('hangs', async () => '')).toBeUndefined();
   expect(await outcome('works', async () => 'clients are waiting')).toBeUndefined();
+});
+
+it.each([
+  ['keeps failing', () => Promise.reject(new Error('too many connections')), 'too many connections'],
+  ['hangs', () => new Promise<string>(() => {}), 'no response'],
+])('cancels a stalled backup if the question %s', async (_, harm, cause) => {
+  expect(await outcome('hangs', harm)).toMatch(new RegExp(`cancelled.*${cause}`));
+  expect(await outcome('works', harm)).toBeUndefined();
+});
+
+it('tolerates failures between answers', async () => {
+  let asked = 0;
+  expect(await outcome('hangs', () => (++asked % 5 ? Promise.reject() : Promise.resolve('')))).toBeUndefined();
 });

@@ -4,8 +4,13 @@ import type { Command } from '../../databases/backup-profile.ts';
 import type { Member } from './member.ts';
 
 export const STALL_CHECK_MS = 5000;
+/** How long a backup may stay stalled while it is not known whether that harms the database. */
+const UNANSWERED_MS = 60_000;
 
-/** Returns a stream that forwards to `output`, and fails if a write is stalled and `findHarm` returns a text. */
+/**
+ * Returns a stream that forwards to `output`. It fails if a write is stalled, and `findHarm` returns a text or gives no
+ * answer for `UNANSWERED_MS`.
+ */
 function guarded(clock: Clock, output: Writable, findHarm: () => Promise<string>): Writable {
   let pending: Buffer | undefined;
   const stream = new Writable({
@@ -17,12 +22,27 @@ function guarded(clock: Clock, output: Writable, findHarm: () => Promise<string>
       });
     },
   });
-  const look = async (earlier: Buffer | undefined): Promise<void> => {
-    const isStalled = (): boolean => pending !== undefined && pending === earlier;
-    // If the question fails, it is asked again in the next round.
-    const harm = isStalled() ? (await findHarm().catch(() => '')).trim() : '';
-    if (harm !== '' && isStalled())
-      stream.destroy(new Error(`the backup was cancelled, because the store is accepting no data and ${harm}`));
+  const cancel = (why: string): void =>
+    void stream.destroy(new Error(`the backup was cancelled, because the store is accepting no data and ${why}`));
+  let harmlessAt = clock.monotonic();
+  let isAsking = false;
+  let failure: Error | undefined;
+  const ask = async (stalled: Buffer): Promise<void> => {
+    [isAsking, failure] = [true, undefined];
+    try {
+      const harm = (await findHarm()).trim();
+      if (harm === '') harmlessAt = clock.monotonic();
+      else if (pending === stalled) cancel(harm);
+    } catch (error) {
+      failure = error as Error;
+    }
+    isAsking = false;
+  };
+  const look = (earlier: Buffer | undefined): void => {
+    if (pending === undefined || pending !== earlier) harmlessAt = clock.monotonic();
+    else if (clock.monotonic() - harmlessAt > UNANSWERED_MS)
+      cancel(`the database does not report whether that blocks its clients (${failure?.message ?? 'no response'})`);
+    else if (!isAsking) void ask(pending);
     if (!stream.destroyed) timer = clock.setTimer(STALL_CHECK_MS, look.bind(null, pending));
   };
   let timer = clock.setTimer(STALL_CHECK_MS, () => look(undefined));
