@@ -6,6 +6,7 @@ import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, Service } from '../base/observed.ts';
 import { isPartlyReadOnly, whyBroken, whyNotWritable, whySplit } from '../members/health.ts';
 import { whyDataLost } from '../members/history.ts';
+import { allContainers, judgePort, type Listeners, portNumber } from './listeners.ts';
 
 export interface DatabaseState {
   /** The members of all the database's StatefulSets. */
@@ -13,6 +14,17 @@ export interface DatabaseState {
   /** Undefined without a profile. Null if no member is running. */
   readonly data: SetDataFacts | null | undefined;
   readonly services: readonly Service[];
+  readonly listeners?: Listeners;
+}
+
+/** A port of a Service that a member was seen to listen on. */
+interface OpenPort {
+  readonly service: string;
+  readonly port: number;
+  /** False if only some of the Service's members listen, as with an active server and its standbys. */
+  readonly isOnAll: boolean;
+  /** The containers that may have opened it. */
+  readonly containers: readonly string[];
 }
 
 /** What works. A change records it in its journal, so later releases must be able to read it. */
@@ -22,6 +34,7 @@ export interface Standing {
   readonly acceptsWrites: boolean;
   /** The Services that have a member as an endpoint. */
   readonly services: readonly string[];
+  readonly ports?: readonly OpenPort[];
 }
 
 const isServing = (pod: Pod | null): pod is Pod => pod !== null && isReady(pod) && !isTerminating(pod);
@@ -44,8 +57,88 @@ function whyNoWrites({ data }: DatabaseState): string | undefined {
 const selectsMember = ({ spec: { selector } }: Service, labels: Pod['metadata']['labels']): boolean =>
   Object.keys(selector ?? {}).length > 0 && selects({ matchLabels: selector ?? {} }, labels);
 
-const reaches = (service: Service, { members }: DatabaseState): boolean =>
-  members.some(({ pod }) => isServing(pod) && selectsMember(service, pod.metadata.labels));
+const endpointsOf = (service: Service, { members }: DatabaseState): readonly Pod[] =>
+  members.flatMap(({ pod }) => (isServing(pod) && selectsMember(service, pod.metadata.labels) ? [pod] : []));
+
+const reaches = (service: Service, state: DatabaseState): boolean => endpointsOf(service, state).length > 0;
+
+/** Each way from a TCP port of a Service to a member. */
+const routesOf = (state: DatabaseState) =>
+  state.services.flatMap((service) =>
+    (service.spec.ports ?? [])
+      .filter(({ protocol = 'TCP' }) => protocol === 'TCP')
+      .flatMap(({ port, targetPort }) =>
+        endpointsOf(service, state).map((pod) => {
+          const target = targetPort || port;
+          const verdict = judgePort(pod, target, state.listeners?.get(pod.metadata.uid));
+          return { service: service.metadata.name ?? '', port, target, pod, verdict };
+        }),
+      ),
+  );
+
+type Route = ReturnType<typeof routesOf>[number];
+
+const isClosed = ({ verdict }: Route): boolean => verdict === 'closed';
+const isOpen = ({ verdict }: Route): boolean => verdict === 'open';
+
+const through = ({ service, port }: Route | OpenPort, routes: readonly Route[]): readonly Route[] =>
+  routes.filter((each) => each.service === service && each.port === port);
+
+const describeClosed = ({ service, pod, target }: Route): string =>
+  `clients of Service ${service} cannot connect, because ${pod.metadata.name} does not listen on port ${portNumber(pod, target) ?? target} of its pod's address`;
+
+/** The pods whose `listeners` matter. */
+export const podsBehindServices = (state: DatabaseState): readonly Pod[] => [
+  ...new Set(routesOf(state).map(({ pod }) => pod)),
+];
+
+function ownersOf({ pod, target }: Route): readonly string[] {
+  const declaring = allContainers(pod).filter(({ ports }) =>
+    ports?.some(({ containerPort }) => containerPort === portNumber(pod, target)),
+  );
+  return (declaring.length > 0 ? declaring : pod.spec.containers).map(({ name }) => name);
+}
+
+const openPortsOf = (routes: readonly Route[]): readonly OpenPort[] =>
+  routes
+    .filter((route) => route === through(route, routes).find(isOpen))
+    .map((route) => ({
+      service: route.service,
+      port: route.port,
+      isOnAll: !through(route, routes).some(isClosed),
+      containers: ownersOf(route),
+    }));
+
+/** A port does not count if the user has removed its container, such as a metrics exporter. */
+function whyPortClosed({ ports = [], members }: Standing, state: DatabaseState): string | undefined {
+  const all = routesOf(state);
+  const [closed] = ports.flatMap((port) => {
+    const routes = through(port, all).filter(({ pod }) =>
+      port.containers.every((owner) => allContainers(pod).some(({ name }) => name === owner)),
+    );
+    if (routes.every(isClosed)) return routes;
+    return routes.filter((each) => port.isOnAll && isClosed(each) && members.includes(each.pod.metadata.name ?? ''));
+  });
+  return closed && describeClosed(closed);
+}
+
+/** Warnings for the ports that were open, and that are not seen to be open on any member now. */
+export const unconfirmedPorts = ({ ports = [] }: Standing, state: DatabaseState): readonly string[] =>
+  ports.flatMap((port) => {
+    const routes = through(port, routesOf(state));
+    if (routes.length === 0 || routes.some(isOpen)) return [];
+    return routes.every(isClosed)
+      ? describeClosed(routes[0]!)
+      : `it is not known whether Service ${port.service} still reaches a server on port ${port.port}`;
+  });
+
+/** Warnings for the Services whose members listen on none of their ports. */
+export function closedServices(state: DatabaseState): readonly string[] {
+  return state.services.flatMap((service) => {
+    const routes = routesOf({ ...state, services: [service] });
+    return routes.length > 0 && routes.every(isClosed) ? describeClosed(routes[0]!) : [];
+  });
+}
 
 const namesOf = (services: readonly Service[]): readonly string[] =>
   services.map(({ metadata }) => metadata.name ?? '');
@@ -54,6 +147,7 @@ export const standingOf = (state: DatabaseState): Standing => ({
   members: state.members.filter((each) => whyUnsound(each, state) === undefined).map(({ name }) => name),
   acceptsWrites: whyNoWrites(state) === undefined,
   services: namesOf(state.services.filter((each) => reaches(each, state))),
+  ports: openPortsOf(routesOf(state)),
 });
 
 /** Why the database falls short of `expected`, or undefined. Members and Services that the user removed do not count. */
@@ -66,7 +160,8 @@ export function whyIncomplete(expected: Standing, state: DatabaseState): string 
     (state.data ? whyDataLost(state.data)?.message : undefined) ??
     members.flatMap((each) => whyUnsound(each, state) ?? [])[0] ??
     (expected.acceptsWrites ? whyNoWrites(state) : undefined) ??
-    (cutOff && `Service ${cutOff} no longer reaches a member`)
+    (cutOff && `Service ${cutOff} no longer reaches a member`) ??
+    whyPortClosed(expected, state)
   );
 }
 

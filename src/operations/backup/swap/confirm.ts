@@ -4,7 +4,14 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Service, StatefulSet } from '../../base/observed.ts';
-import { type DatabaseState, wholeStanding, whyIncomplete } from '../../custody/outcome.ts';
+import { readListeners } from '../../custody/listeners.ts';
+import {
+  closedServices,
+  type DatabaseState,
+  podsBehindServices,
+  wholeStanding,
+  whyIncomplete,
+} from '../../custody/outcome.ts';
 import { queryWhole } from '../database.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { podsIn } from '../pods/claims.ts';
@@ -17,6 +24,8 @@ import { typed } from './stop.ts';
 
 /** How long members get to start and connect. */
 const SERVING_MS = 5 * 60_000;
+/** How long a Ready member gets to open its port. Without a readiness probe, it is Ready as soon as it starts. */
+const LISTENING_MS = 10_000;
 const [FIRST_POLL_MS, POLL_MS] = [200, 3000];
 
 export async function servicesIn({ client, warn }: Context, namespace: string): Promise<readonly Service[]> {
@@ -78,6 +87,16 @@ async function shortfallOf(
   }
 }
 
+/** Only a warning, because it is not known which ports were open when this data last served. */
+async function warnOfClosedServices(context: Context, namespace: string, served: DatabaseState): Promise<void> {
+  let state = { ...served, services: await servicesIn(context, namespace) };
+  for (const end = context.clock.monotonic() + LISTENING_MS; ; await pause(context, POLL_MS)) {
+    state = { ...state, listeners: await readListeners(context, podsBehindServices(state), state.listeners) };
+    if (closedServices(state).length === 0 || context.clock.monotonic() > end) break;
+  }
+  for (const warning of closedServices(state)) context.warn(warning);
+}
+
 /**
  * Waits until the workload has a leader that accepts writes, and every member of the database follows it. Returns what
  * is still wrong when time is up. `startingMs` limits the wait for replicas that are not Ready yet.
@@ -91,7 +110,14 @@ export async function confirmServing(
   if (noLeader !== undefined) return { ...noLeader, isStarting: false };
   const live = await liveVersionOf(context, set.metadata.namespace ?? '', set as unknown as KubeObject);
   const replicaSets = await refillReplicaSets(context, live ? typed(live) : set);
-  const shortfall = await shortfallOf(context, () => stateOfSets(context, set, replicaSets), { startingMs });
+  let latest: DatabaseState | undefined;
+  const read = async (): Promise<DatabaseState> => {
+    latest = await stateOfSets(context, set, replicaSets);
+    return latest;
+  };
+  const shortfall = await shortfallOf(context, read, { startingMs });
   if (shortfall === undefined) await recordRefilled(context, replicaSets);
+  if (shortfall === undefined || shortfall.isStarting)
+    await warnOfClosedServices(context, set.metadata.namespace ?? '', latest!);
   return shortfall;
 }

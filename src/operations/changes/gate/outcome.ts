@@ -1,15 +1,27 @@
 import { servicesIn } from '../../backup/swap/confirm.ts';
-import { type DatabaseState, type Standing, standingOf, wholeStanding, whyIncomplete } from '../../custody/outcome.ts';
+import { type Listeners, readListeners } from '../../custody/listeners.ts';
+import {
+  type DatabaseState,
+  podsBehindServices,
+  type Standing,
+  standingOf,
+  unconfirmedPorts,
+  wholeStanding,
+  whyIncomplete,
+} from '../../custody/outcome.ts';
 import { allMembers } from '../../policy/sets.ts';
 import type { Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { look, type View } from './view.ts';
 
-const stateIn = async ({ context }: Run, { snapshot }: View): Promise<DatabaseState> => ({
-  members: allMembers(snapshot),
-  data: snapshot.profile && snapshot.data,
-  services: await servicesIn(context, snapshot.facts.namespace),
-});
+async function stateIn({ context }: Run, { snapshot }: View, earlier?: Listeners): Promise<DatabaseState> {
+  const state = {
+    members: allMembers(snapshot),
+    data: snapshot.profile && snapshot.data,
+    services: await servicesIn(context, snapshot.facts.namespace),
+  };
+  return { ...state, listeners: await readListeners(context, podsBehindServices(state), earlier) };
+}
 
 export const standingIn = async (run: Run, view: View): Promise<Standing> => standingOf(await stateIn(run, view));
 
@@ -20,9 +32,10 @@ export const standingIn = async (run: Run, view: View): Promise<Standing> => sta
 export async function confirmOutcome(run: Run, before: Standing): Promise<void> {
   let state: DatabaseState | undefined;
   await waitUntil(run, 'the database serves as it did before', async () => {
-    state = await stateIn(run, await look(run));
+    state = await stateIn(run, await look(run), state?.listeners);
     return whyIncomplete(before, state) ?? null;
   });
+  for (const warning of unconfirmedPorts(before, state!)) run.context.warn(warning);
   const trouble = state!.members.length > 0 && whyIncomplete(wholeStanding(state!), state!);
   if (trouble) run.context.warn(`as before this change, ${trouble}`);
 }
