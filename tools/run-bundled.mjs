@@ -48,9 +48,13 @@ export async function runBundled(entry, args, edit = undefined) {
     sourcemap: 'inline',
   });
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
-  const result = spawnSync(process.execPath, [...process.execArgv, ...FLAGS, '--enable-source-maps', outfile, ...args], {
-    stdio: 'inherit',
-  });
+  const result = spawnSync(
+    process.execPath,
+    [...process.execArgv, ...FLAGS, '--enable-source-maps', outfile, ...args],
+    {
+      stdio: 'inherit',
+    },
+  );
   rmSync(directory, { recursive: true, force: true });
   process.exit(result.status ?? 1);
 }

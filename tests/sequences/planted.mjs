@@ -11,9 +11,9 @@ export const PLANTED = {
     'false &&',
   ]),
   'unsent-signal': bug('a server that never gets SIGTERM is left to be killed', /"dropsSignal":true/, [
-    'custody/shutdown.ts',
-    'if (!pod) return true;',
-    'return true;',
+    'custody/clean-stop.ts',
+    'await this.#signalIfLingering(pod);',
+    '',
   ]),
   'undo-served': bug('recovery undoes volumes that have served', after('postgresql', 'upgrade', 'kill', 'apply-new'), [
     'changes/upgrade/postgresql/cut-over.ts',

@@ -54,6 +54,7 @@ export class Process {
   #note(verb, [{ resource }, name, third, body]) {
     const { database, deletedClaims } = this.scene;
     const stop = (pod) => database.stoppedByCommand.add(database.object('core/pods', pod)?.metadata.uid);
+    this.hasChangedSet ||= resource === 'statefulsets';
     if (resource === 'pods' && (verb === 'delete' || third === 'eviction')) stop(name);
     if (
       resource === 'statefulsets' &&
@@ -149,7 +150,12 @@ export class Process {
           this.#print({ kind: 'error', message: error.message });
           if (error instanceof TypeError || error instanceof ReferenceError)
             this.scene.oracle.fail('crash', error.stack);
-          resolve({ status: /nothing was changed/i.test(error.message) || this.writes <= 2 ? 'refused' : 'failed' });
+          resolve({
+            status:
+              (/nothing was changed/i.test(error.message) && !this.hasChangedSet) || this.writes <= 2
+                ? 'refused'
+                : 'failed',
+          });
         },
       );
     });

@@ -190,7 +190,7 @@ class RealSequence {
     if (signal === 'SIGSTOP') await this.meanwhile(running, step, args);
     const { code, output } = await running.done;
     const isRefused = code > 0 && /nothing was changed|pass --/i.test(output.split('\n').at(-1));
-    this.log.push(`${args.join(' ')} => ${code}: ${output.split('\n').slice(-3).join(' | ').slice(0, 700)}`);
+    this.log.push(`${args.join(' ')} => ${code}: ${output.replaceAll('\n', ' | ').slice(-1500)}`);
     const status = code === 0 ? 'completed' : code < 0 ? 'killed' : isRefused ? 'refused' : 'failed';
     counts[`${this.setup.engine} ${status}`] = (counts[`${this.setup.engine} ${status}`] ?? 0) + 1;
     if (command in CAUSES && !isRefused) this.oracle.expect(CAUSES[command]);
@@ -212,6 +212,7 @@ class RealSequence {
     this.seen = new Set(acknowledged);
     const rows = await retry('it is read', this.read, SERVING_MS).catch(() => null);
     this.isServing = rows !== null;
+    this.log.push(`  ${rows?.length ?? 'no'} rows of ${acknowledged.length}`);
     if (rows === null) return;
     for (const name of await this.kept())
       if (!this.copies.has(name))

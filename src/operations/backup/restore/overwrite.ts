@@ -97,7 +97,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   try {
     const isStopped = async (): Promise<boolean> => {
       const pods = await podsIn(context, namespace);
-      await followStop?.(pods);
+      await followStop?.();
       if (current !== null) await unblockScaleDown(context, podsOf(current, pods));
       return (
         podsOf(current ?? set, pods).length === 0 && claims.every((claim) => usersOf(nameOf(claim), pods).length === 0)

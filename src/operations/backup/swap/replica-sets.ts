@@ -3,7 +3,7 @@
 // replicas do.
 import { parseTime, rfc3339Micro } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -161,7 +161,12 @@ export async function stopReplicaSets(context: Context, primary: StatefulSet): P
 
 async function swapIn(context: Context, incoming: VolumeSet): Promise<void> {
   context.report({ kind: 'waiting', reason: `giving empty volumes to sts/${nameOf(incoming.workload)}` });
-  const kept = await useSet(context, incoming, REASON);
+  const kept = await useSet(context, incoming, REASON).catch(
+    failedTo(
+      context,
+      `the primary has the other data, but its replicas may be down until you run the command again. In sts/${nameOf(incoming.workload)}`,
+    ),
+  );
   if (kept)
     context.warn(`the replicas' volumes are kept as ${setName(kept)}. To delete them: ${commandFor('release', kept)}`);
 }

@@ -1,11 +1,11 @@
 import type { Context } from '../../base/context.ts';
-import type { Pod, StatefulSet } from '../../base/observed.ts';
+import type { StatefulSet } from '../../base/observed.ts';
 import { prepareStop, type StoppingMember, saveMember } from '../../custody/clean-stop.ts';
 import { containerFor } from '../../members/index.ts';
 import { clusterAccess } from '../cluster-access.ts';
 import { workloadOf } from '../source.ts';
 
-type FollowStop = (pods?: readonly Pod[]) => Promise<void>;
+type FollowStop = () => Promise<void>;
 
 /**
  * Saves what the members of a workload hold only in memory, before all of them stop. Any of them may lead when the

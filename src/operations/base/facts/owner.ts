@@ -12,7 +12,7 @@ export function setOf(pod: Pod, world: World): StatefulSet | undefined {
 }
 
 export const isOwnedBy = (object: KubeObject, owner: StatefulSet): boolean =>
-  controllerOf(object)?.uid === owner.metadata.uid;
+  owner.metadata.uid !== undefined && controllerOf(object)?.uid === owner.metadata.uid;
 
 const NAME = /^(.*)-(\d+)$/;
 

@@ -111,7 +111,7 @@ export async function cutOver(
       (pod) => isMarked(pod, journal.state.token),
     );
     context.report({ kind: 'waiting', reason: 'stopping all members' });
-    const stopped = await stopWorkload(context, namespace, set);
+    const stopped = await stopWorkload(context, namespace, set, { needsData: true });
     const digests = await copies.finish();
     await convert();
     if ((await liveVersionOf(context, namespace, set))?.metadata.generation !== stopped.metadata.generation)
