@@ -86,8 +86,11 @@ async function answer(client, name: string, command: string[], input: string[]):
     });
   }
   const [old, next] = input;
-  const outcome = (password: string) => (account.accepted.includes(password) ? 'accepted' : 'rejected');
+  const outcome = (password: string) =>
+    account.accepted.includes(password) && database.extra !== 'expired' ? 'accepted' : 'rejected';
   const is = (verb: string) => command.includes(verb) && verb !== database.ignores;
+  if (image === 'mysql' && is('inspect') && ![old, next].map(outcome).includes('accepted'))
+    throw new Error('access denied');
   if (is('add') && next.includes('weak')) throw new Error(`${next} is too short`);
   if (is('add')) account.accepted = image === 'postgres' ? [next] : [next, account.accepted[0]];
   if (is('revoke')) account.accepted.length = 1;
@@ -364,7 +367,20 @@ describe('rotate', () => {
     await install();
     await expect(run({ password: 'weak' })).rejects.toThrow('db-0: *** is too short');
     expect(await stored()).toBe(OLD);
-    await expect(run({ password: NEW })).rejects.toThrow('Delete that Secret to start over');
+    await run({ password: NEW });
+    await expectRotated();
+  });
+
+  it.each([false, true])('names an expired role, and works once it is valid (unfinished: %s)', async (isUnfinished) => {
+    await install();
+    if (isUnfinished) await run({ password: NEW }, killedInDatabase(1, rotate));
+    const { accepted } = database;
+    database.extra = 'expired';
+    await expect(run()).rejects.toThrow(/^nothing was changed.*has expired.*ALTER ROLE "postgres" VALID UNTIL/);
+    expect([database.accepted, await stored()]).toEqual([accepted, OLD]);
+    database.extra = undefined;
+    await run();
+    await expectRotated();
   });
 
   it.each([
@@ -432,6 +448,32 @@ describe.each(['postgres', 'mysql', 'redis'])('a rotation of %s', (image) => {
     await overwritten(...restarted);
     await run({ password });
     await expectOnly(password);
+  });
+
+  it.each([
+    ['is finished', 'earlier', 'earlier', undefined],
+    ['is reversed', 'earlier', 'earlier', OLD],
+    ['is cancelled', 'earlier', 'earlier', 'earlier'],
+    ['is finished', OLD, OLD, undefined],
+    ...(image === 'redis'
+      ? []
+      : [
+          ['is finished', OLD, NEW, undefined],
+          ['is cancelled', 'earlier', NEW, 'earlier'],
+        ]),
+    ...(image === 'postgres' ? [['is finished', 'earlier', NEW, undefined]] : []),
+  ])('%s after a restore left %s in the database and %s in the Secret', async (_, restored, inSecret, password) => {
+    await install({ image });
+    const failing = intercepted((call, verb, args) =>
+      args[2] === 'eviction' && isWrite(verb, args) ? Promise.reject(new Error('planted')) : call(),
+    );
+    await expect(run({ password: NEW }, rotate, failing)).rejects.toThrow('planted');
+    Object.assign(database, { accepted: [restored], upstream: restored });
+    await setSecret(inSecret);
+    for (const name of ['db-0', 'db-1']) await cluster.client.delete(here(PODS), name);
+    await cluster.advance(60_000);
+    await run({ password });
+    await expectOnly(password ?? NEW);
   });
 
   it.runIf(image === 'postgres')('replaces a password that no one knows any more', async () => {

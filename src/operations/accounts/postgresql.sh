@@ -13,6 +13,7 @@ try() {
 inspect() {
   routes "$PGHOST" "$pod_address"
   echo "select 'writable' where not pg_is_in_recovery();
+    select 'expired' from pg_roles where rolname = :'account' and rolvaliduntil < now();
     select 'obstacle a standby or subscriber replicates as this account, and keeps the password in its own settings'
     from pg_stat_replication where usename = :'account'" | sql
 }

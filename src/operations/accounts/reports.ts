@@ -11,6 +11,8 @@ export interface Report {
   readonly isWritable: boolean;
   /** True if the member's replication settings contain the password, and so must be updated too. */
   readonly follows: boolean;
+  /** True if the account is past its expiry date, so that the server rejects even the right password. */
+  readonly isExpired: boolean;
   /** How many replicas are logged in as the account. */
   readonly replicas: number;
   /** Why a rotation must not begin. */
@@ -48,6 +50,7 @@ export function parseReport(text: string): Report | null {
     accepts: outcomes.has('unknown') ? 'unknown' : outcomes.size > 1 ? 'mixed' : only,
     isWritable: lines.includes('writable'),
     follows: lines.includes('follows'),
+    isExpired: lines.includes('expired'),
     replicas: lines.filter((line) => line === 'replica').length,
     obstacles: after('obstacle '),
   };

@@ -24,6 +24,7 @@ import type { View } from './gate/view.ts';
 import { chooseAccount } from './passwords/accounts.ts';
 import { checkNoOtherDatabase, consumersOf, planClients } from './passwords/clients.ts';
 import { hostsOf } from './passwords/hosts.ts';
+import { isObsolete } from './passwords/obsolete.ts';
 import { risksOf, whyBadPassword } from './passwords/obstacles.ts';
 import { planRepair, type Repair } from './passwords/overwritten.ts';
 import { checkManifests, checkMembers, checkRepairable, refuseIf } from './passwords/preflight.ts';
@@ -40,7 +41,7 @@ import {
 } from './passwords/record.ts';
 import { gateLogin, planRestarts } from './passwords/restarts.ts';
 import { crashingIn, revive } from './passwords/revive.ts';
-import { inSet, inspect, viewsOf } from './passwords/servers.ts';
+import { answeringServers, inSet, inspect, viewsOf } from './passwords/servers.ts';
 import {
   addPassword,
   publish,
@@ -82,6 +83,9 @@ const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
 const waysOut = (run: Run, rotation: Rotation): string =>
   `To finish it: ${finishing(run, rotation)}. To reverse it, add --password-file with the value of the key old in Secret ${recordName(rotation.secret)}`;
 
+const refuseAsUnfinished = (run: Run, record: Rotation): never =>
+  refuse(`an earlier rotation is unfinished. ${waysOut(run, record)}`);
+
 /**
  * Finds the account to rotate. Returns its Secret, and `fresh`: an unsaved Rotation with a newly generated password.
  */
@@ -115,27 +119,28 @@ async function identify(run: Run, { snapshot }: View, { name, user }: RotateOpti
  * changed the database or the user's Secret.
  * @throws OperationError if this run cannot continue the rotation
  */
-async function resume(
-  run: Run,
-  record: Rotation,
-  fresh: Rotation,
-  { name, password = record.new }: RotateOptions,
-): Promise<boolean> {
+async function resume(run: Run, record: Rotation, fresh: Rotation, password = record.new): Promise<boolean> {
   const stored = `Secret ${recordName(record.secret)}`;
-  const unfinished = `an earlier rotation is unfinished. ${waysOut(run, record)}`;
-  if (record.sets[0] !== name || record.user !== fresh.user || !isSameKey(record.secret, fresh.secret))
-    refuse(unfinished);
   if (![record.old, record.new].includes(fresh.old))
     refuse(`${keyText(record.secret)} was changed during a rotation. Set it to one of the passwords in ${stored}`);
+  if (password !== record.new && password !== record.old) refuseAsUnfinished(run, record);
   const servers = fresh.old === record.old ? await inspect(run, record).catch(() => null) : null;
-  const hasBegun = record.isRecovery === true || !servers?.every(({ accepts }) => accepts === 'old');
-  if (password !== record.new && password !== record.old)
-    refuse(
-      hasBegun
-        ? unfinished
-        : `${stored} has a different new password, which no member has taken. Delete that Secret to start over`,
-    );
-  return hasBegun;
+  return record.isRecovery === true || !servers?.every(({ accepts }) => accepts === 'old');
+}
+
+/**
+ * Returns the saved rotation as it applies to the database now, or null if a new one takes its place.
+ * @throws OperationError if it is the rotation of another account
+ */
+async function reconcile(run: Run, saved: Rotation, fresh: Rotation, options: RotateOptions): Promise<Rotation | null> {
+  if (saved.sets[0] !== options.name || saved.user !== fresh.user || !isSameKey(saved.secret, fresh.secret))
+    refuseAsUnfinished(run, saved);
+  const record = { ...saved, hosts: fresh.hosts };
+  if (await isObsolete(run, record, fresh.old, options.password)) return null;
+  // After a restore, the database may be back at the old password although the Secret has the new one.
+  const servers = record.published && fresh.old === record.new ? await answeringServers(run, record) : [];
+  const isSetBack = servers.some(({ isWritable, accepts }) => isWritable && accepts === 'old');
+  return isSetBack ? { ...record, published: undefined } : record;
 }
 
 /** @throws OperationError unless every member still accepts both passwords */
@@ -172,7 +177,7 @@ async function checkOrRepair(
   rotation: Rotation,
   fresh: Rotation,
   views: readonly View[],
-  { password }: RotateOptions,
+  password: string | undefined,
 ): Promise<Repair | undefined> {
   try {
     return void (await checkMembers(run, rotation, views));
@@ -185,7 +190,7 @@ async function checkOrRepair(
 }
 
 async function plan(run: Run, view: View, options: RotateOptions, earlier: ChangeState | undefined): Promise<Work> {
-  const { namespace, password, keepOld, restartClients = false } = options;
+  const { namespace, keepOld, restartClients = false } = options;
   const exec = permissions({ ...PODS, namespace, subresource: 'exec' }, 'create');
   refuseIf(
     await deniedAmong(run.context, [...permissions(secretsOf(run), 'get', 'create', 'patch', 'delete'), ...exec]),
@@ -194,12 +199,13 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const engine = ENGINES.get(fresh.profile)!;
   if (keepOld && engine.overlap === 'none')
     refuse(`${fresh.profile} cannot keep the old password valid beside the new one`);
-  if (password !== undefined) refuseIf(whyBadPassword(password, engine));
+  if (options.password !== undefined) refuseIf(whyBadPassword(options.password, engine));
 
   const saved = await readRecord(run, fresh.secret);
-  const record = saved && { ...saved, hosts: fresh.hosts };
+  const record = saved && (await reconcile(run, saved, fresh, options));
+  const password = options.password ?? saved?.new;
   const isInPlace = record === null && (password === undefined ? earlier?.isRotated : password === fresh.old);
-  const hasBegun = record !== null && (await resume(run, record, fresh, options));
+  const hasBegun = record !== null && (await resume(run, record, fresh, password));
   const stored = `Secret ${recordName(fresh.secret)}`;
   const reverses = record !== null && password === record.old;
   if (reverses && !hasBegun)
@@ -213,9 +219,10 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   for (const each of read)
     views.push(hasBegun ? each : await inSet(run, each.snapshot.facts.name, () => rereadIfUnhealthy(run, each)));
   if (!hasBegun) await checkManifests(run, asked, secret, views);
-  const repair = record === null ? await checkOrRepair(run, asked, fresh, views, options) : undefined;
+  const repair = record === null ? await checkOrRepair(run, asked, fresh, views, password) : undefined;
   if (record !== null && !hasBegun) await checkMembers(run, asked, views);
-  if (isInPlace && repair === undefined) return NO_WORK;
+  if (isInPlace && repair === undefined)
+    return saved ? stepOf(saved, 'cancel', `delete ${stored}, whose passwords no member has`, deleteRecord) : NO_WORK;
   const rotation = repair?.rotation ?? asked;
   const consumers = await consumersOf(run, rotation);
   if (!hasBegun) await checkNoOtherDatabase(run, rotation, consumers, view.snapshot.profiles ?? []);
@@ -274,7 +281,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
           `put the database's password back in ${key}`,
           writeSecret,
         ),
-    record ? NO_WORK : step('save-passwords', `save both passwords in ${stored}`, createRecord),
+    record ? NO_WORK : step('save-passwords', `save both passwords in ${stored}`, saved ? updateRecord : createRecord),
     reverses ? step('reverse', `exchange the old and the new password in ${stored}`, updateRecord) : NO_WORK,
     {
       steps: [],

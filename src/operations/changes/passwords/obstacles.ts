@@ -73,6 +73,11 @@ export function whyPodDepends(
   return undefined;
 }
 
+export function whyExpired(reports: readonly Report[], { user }: Rotation): string | undefined {
+  if (!reports.some(({ isExpired }) => isExpired)) return undefined;
+  return `the role ${user} has expired, so PostgreSQL rejects every password for it, and would reject a new one. Run ALTER ROLE "${user.replaceAll('"', '""')}" VALID UNTIL 'infinity' (or a future date) on the primary, then run the command again`;
+}
+
 export function whyServersObject(
   reports: readonly (Report & { readonly name: string })[],
   rotation: Rotation,

@@ -4,6 +4,8 @@ import { ENGINES } from '../../accounts/engines.ts';
 import type { Report } from '../../accounts/reports.ts';
 import { holdersOf, keyText, readSources, valuesIn } from '../../accounts/sources.ts';
 import { type Run, refuse } from '../change.ts';
+import { whyExpired } from './obstacles.ts';
+import { refuseIf } from './preflight.ts';
 import type { Rotation } from './record.ts';
 import { type Inspected, inspect, ServerError, serversOf } from './servers.ts';
 
@@ -13,7 +15,7 @@ export interface Repair {
   readonly interim?: string;
 }
 
-const orNone = (error: unknown): readonly never[] => {
+export const orNone = (error: unknown): readonly never[] => {
   if (error instanceof ServerError) return [];
   throw error;
 };
@@ -58,6 +60,7 @@ export async function planRepair(run: Run, fresh: Rotation, wanted: string | und
     return { rotation: between(actual, wanted ?? generated), interim: actual };
   }
   const servers = await tryBoth(generated);
+  refuseIf(whyExpired(servers, fresh));
   if (servers.length === 0 || !servers.every(({ accepts }) => accepts === 'neither')) return undefined;
   // The scripts ran, so the administrator can log in. Only a database with one password for each account can replace
   // it without knowing it.

@@ -9,6 +9,7 @@ import type { Run } from '../change.ts';
 import { whyNotBack } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
+import { whyExpired } from './obstacles.ts';
 import { deleteRecord, encoded, passwordIn, type Rotation, readSecret, secretsOf, updateRecord } from './record.ts';
 import { type Inspected, inspect, leaderHasChanged, ServerError, serversOf, viewsOf } from './servers.ts';
 import { rewrittenUrls } from './urls.ts';
@@ -26,7 +27,7 @@ async function untilAll(
     inspect(run, rotation).then((found) => {
       servers = found;
       const other = found.find((server) => !holds(server));
-      if (other !== undefined) return `${other.name} ${ACCEPTS[other.accepts]}`;
+      if (other !== undefined) return whyExpired(found, rotation) ?? `${other.name} ${ACCEPTS[other.accepts]}`;
       return found.some(({ isWritable }) => isWritable) ? null : 'no member is the leader';
     }, asObstacle),
   );
