@@ -85,6 +85,7 @@ export function registerChanges(program: Command): void {
       .argument('<set>', SET)
       .requiredOption('--to <size>', 'the new size, such as 50Gi')
       .option('--claim <template>', 'the volumeClaimTemplate or named claim, if there are several')
+      .option('--keep-template', 'resize only the claims, so that helm rollback works on any cluster')
       .option('--move', 'grow by copying to new volumes, for a class that cannot expand them'),
   ).action(action('resize'));
   copying(

@@ -32,6 +32,8 @@ export interface ResizeOptions extends ChangeOptions, CopyOptions {
   readonly claim?: string | undefined;
   /** Copies the data to larger volumes instead of expanding the claims. Use it if the StorageClass cannot expand. */
   readonly move?: boolean | undefined;
+  /** Resizes only the claims, so that existing manifests and `helm rollback` still apply on any cluster. */
+  readonly keepTemplate?: boolean | undefined;
 }
 
 /**
@@ -43,6 +45,9 @@ function directionOf(claim: KubeObject, size: string): 'grow' | 'shrink' | null 
   const [capacity, request] = [capacityOf(claim), requestOf(claim)].map((each) => compareQuantity(each, size));
   return capacity === -1 ? 'grow' : request === 1 ? 'shrink' : null;
 }
+
+const keptTemplate = (name: string): string =>
+  `the template ${name} is not changed, so leave its size in your manifests. A new member gets that size: run the command again after a scale-up`;
 
 async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work> {
   const { context } = run;
@@ -81,7 +86,9 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
   return inSequence(
     await planGrowth(run, view, growing, size),
     await planMoves(run, view, moving, options, `a ${options.move ? 'new' : 'smaller'} volume of ${size}`),
-    await planTemplates(run, view, templates, { size }),
+    options.keepTemplate
+      ? { steps: [], risks: templates.map(keptTemplate) }
+      : await planTemplates(run, view, templates, { size }),
     growing.length + moving.length > 0 ? planManifests(selection, size) : NO_WORK,
     // An expansion needs no healthy members, because it may be the fix for a full disk.
     growing.length > 0 ? NO_WORK : await planRechecks(run, view, members, moving),
@@ -94,7 +101,7 @@ async function plan(run: Run, view: View, options: ResizeOptions): Promise<Work>
  * @throws OperationError
  */
 export function resize(options: ResizeOptions, context: OperationContext): Promise<ChangeResult> {
-  const { name, to, claim, move } = options;
-  const command = commandLine(`resize sts/${name}`, options, { to, claim, move });
+  const { name, to, claim, move, keepTemplate } = options;
+  const command = commandLine(`resize sts/${name}`, options, { to, claim, move, 'keep-template': keepTemplate });
   return runChange(context, options, { operation: 'resize', command, plan: (run, view) => plan(run, view, options) });
 }

@@ -3,7 +3,15 @@ import { compareQuantity } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { kubectl } from '../base/commands.ts';
 import type { Amendment, SetUpdate } from '../policy/amend.ts';
-import { claimTemplates, followsManifest, REQUEST_ANNOTATION, REQUESTER_ANNOTATION, sizesText } from './settings.ts';
+import {
+  claimTemplates,
+  followsManifest,
+  growsWithManifest,
+  hadSize,
+  REQUEST_ANNOTATION,
+  REQUESTER_ANNOTATION,
+  sizesText,
+} from './settings.ts';
 
 /**
  * Field managers that edit the stored StatefulSet instead of applying a manifest. While a resize is pending, the stored
@@ -38,6 +46,11 @@ export function amendSizes({ old, next, subresource, fieldManager = '' }: Omit<S
       sizeOf,
     );
     if (stored === undefined || wanted === undefined || compareQuantity(wanted, stored) === 0) return template;
+    if (!growsWithManifest(next)) {
+      if (!hadSize(next, name, wanted)) return template;
+      warnings.push(`volumeClaimTemplate ${name} stays at ${stored}, because perdure resize changed it from ${wanted}`);
+      return withSize(template, stored);
+    }
     if (compareQuantity(wanted, stored) > 0) larger.set(name, wanted);
     warnings.push(
       larger.has(name)

@@ -13,7 +13,7 @@ import { bytesText } from '../why/messages.ts';
 import { growth } from './reasons.ts';
 import {
   claimTemplates,
-  followsManifest,
+  growsWithManifest,
   LIMIT_ANNOTATION,
   REQUEST_ANNOTATION,
   type Sizes,
@@ -145,7 +145,7 @@ export function decideGrowth(facts: GrowthFacts): GrowthDecision {
       warnings.push(growth.InvalidGrowthSetting({ annotation, example: `${templates[0] ?? 'data'}=100Gi` }));
     return sizes ?? new Map();
   };
-  const requested: Sizes = followsManifest(set) ? read(REQUEST_ANNOTATION) : new Map();
+  const requested: Sizes = growsWithManifest(set) ? read(REQUEST_ANNOTATION) : new Map();
   const [limits, threshold] = [read(LIMIT_ANNOTATION), thresholdOf(set)];
   if (threshold === null)
     warnings.push(growth.InvalidGrowthSetting({ annotation: THRESHOLD_ANNOTATION, example: '80%' }));

@@ -2,6 +2,7 @@ import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { listed } from '../../base/text.ts';
+import { followsManifest, rememberingSizes } from '../../growth/settings.ts';
 import { NO_WORK, type Run, type Work } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
@@ -20,7 +21,8 @@ export async function planTemplates(
     const volumeClaimTemplates = manifest.spec.volumeClaimTemplates.map((each: KubeObject) =>
       templates.includes(nameOf(each)) ? withStorage(each, storage) : each,
     );
-    return { ...manifest, spec: { ...manifest.spec, volumeClaimTemplates } };
+    const marked = storage.size === undefined ? manifest : rememberingSizes(manifest, templates);
+    return { ...marked, spec: { ...manifest.spec, volumeClaimTemplates } };
   };
   if (deepEqual(change(set).spec, set.spec)) return NO_WORK;
   const value = storage.size ?? `class ${storage.storageClass}`;
@@ -37,7 +39,11 @@ export async function planTemplates(
   const description = `recreate sts/${nameOf(set)} with ${value} in the template ${listed(templates)}; its pods keep running`;
   return {
     steps: [{ name: 'recreate', description, run: (within) => replaceSet(within, change) }],
-    risks: [`set ${value} in your manifest or Helm values too, or their next apply is rejected`],
+    risks: [
+      storage.size !== undefined && followsManifest(change(set))
+        ? `set ${value} in your manifest or Helm values too. The former size, as in helm rollback, is accepted only by perdure up or an operator with growth.manifests=true. Elsewhere, pass --keep-template to keep rollbacks working`
+        : `set ${value} in your manifest or Helm values too, or their next apply is rejected`,
+    ],
     needs: await permissionsToReplace(run),
   };
 }
