@@ -3,7 +3,12 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { ENGINES } from '../../src/operations/accounts/engines.ts';
+import { parseReport } from '../../src/operations/accounts/reports.ts';
+import { runScripts } from '../../src/operations/accounts/script.ts';
 import { ANALYZE_SQL } from '../../src/operations/changes/upgrade/postgresql/converter.ts';
+import { whyProgressIsLost } from '../../src/operations/changes/upgrade/postgresql/logical.ts';
+import SERVER_SQL from '../../src/operations/changes/upgrade/postgresql/server.sql?raw';
 import { PROVIDERS_SQL, REINDEX_SQL } from '../../src/operations/changes/upgrade/postgresql/sort-order.ts';
 import { inEachDatabase } from '../../src/operations/databases/postgresql/backup.ts';
 import { postgresql } from './values/postgresql.ts';
@@ -59,6 +64,30 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
       server.ask(`create or replace function "Util".folded(text) returns text immutable return current_setting('a.b')`);
       expect(amcheck()).toMatch(/^unchecked\tpostgres.app.people_key_idx .*"a.b"/m);
     });
+  });
+
+  it('finds the positions that pg_upgrade loses', () => {
+    const lost = (from: string) => whyProgressIsLost(JSON.parse(server.ask(SERVER_SQL)), from);
+    expect(lost('16')).toBeUndefined();
+    server.ask("create subscription orders connection '' publication p with (connect = false, slot_name = none)");
+    onTestFinished(() => void server.ask('drop subscription orders'));
+    expect([lost('16'), lost('17')]).toEqual([expect.stringContaining('of subscription orders,'), undefined]);
+    server.ask("select pg_replication_origin_create('pgl')");
+    onTestFinished(() => void server.ask("select pg_replication_origin_drop('pgl')"));
+    expect(lost('17')).toContain('of replication origin pgl,');
+  });
+
+  it.for([
+    ['2001-01-01', true],
+    ['infinity', false],
+  ])('tells whether a role that is valid until %s has expired', async ([date, isExpired]) => {
+    server.ask(`create role app login password 'old' valid until '${date}'`);
+    onTestFinished(() => void server.ask('drop role app'));
+    const session = { exec: async (_, command, { input }) => String(server.run(command, {}, input)) };
+    const peer = { pod: { status: { podIP: '127.0.0.1' } } };
+    const request = { user: 'app', isAdmin: false, old: 'old', new: 'new' };
+    const printed = await runScripts(session, peer, ENGINES.get('postgresql'), request, ['inspect']);
+    expect(parseReport(printed)).toMatchObject({ isWritable: true, isExpired });
   });
 
   it('rebuilds every index that a new sort order has corrupted', () => {

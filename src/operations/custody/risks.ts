@@ -82,6 +82,10 @@ export const RISKS = {
     harm: 'A PostgreSQL image may sort text differently. Its indexes may give wrong results until the upgrade has rebuilt them.',
     commands: '`upgrade`',
   },
+  'replication-progress': {
+    harm: 'PostgreSQL forgets the position of replication origins, logical slots or subscriptions. Logical replication may then skip changes, or apply them twice.',
+    commands: '`upgrade`',
+  },
   'locked-accounts': {
     harm: 'MySQL accounts that use `mysql_native_password` can no longer log in.',
     commands: '`upgrade`',

@@ -17,7 +17,7 @@ import { Movers, PENDING_MS } from '../../../backup/volumes/mover.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { listed } from '../../../base/text.ts';
 import { converted } from '../../../custody/decide.ts';
-import { accepts } from '../../../custody/risks.ts';
+import { accepts, flagFor } from '../../../custody/risks.ts';
 import { CLONES_PRIMARY } from '../../../databases/postgresql/index.ts';
 import { psql } from '../../../databases/postgresql/login.ts';
 import { containerFor } from '../../../members/index.ts';
@@ -37,13 +37,10 @@ import { withImage } from '../template.ts';
 import { type Conversion, startConverter } from './converter.ts';
 import { cutOver } from './cut-over.ts';
 import { layoutOf, withLayout } from './layout.ts';
+import { type LogicalState, whyProgressIsLost } from './logical.ts';
 import SERVER_SQL from './server.sql?raw' with { type: 'text' };
 
-/** From this version on, pg_upgrade keeps logical slots and the state of subscriptions. */
-const KEEPS_LOGICAL = 17;
-
-interface Server extends Pick<Conversion, 'superuser' | 'settings'> {
-  readonly logical: readonly string[];
+interface Server extends Pick<Conversion, 'superuser' | 'settings'>, LogicalState {
   readonly standbys: number;
   readonly archives: boolean;
 }
@@ -136,10 +133,12 @@ async function inspect(
   const primary = memberOf(context, set, profile, firstMember(set));
   const from = reportOf(primary.name, snapshot)?.format ?? refuse(`${primary.name} does not report its version`);
   const server = (await primary.json(psql(SERVER_SQL))) as unknown as Server;
-  if (server.logical.length > 0 && Number(from) < KEEPS_LOGICAL)
+  const lost = whyProgressIsLost(server, from);
+  if (lost !== undefined && !accepts(options, 'replication-progress'))
     refuse(
-      `pg_upgrade from version ${from} loses the position of ${listed(server.logical)}. Let logical replication catch up, and drop it first`,
+      `${lost}. Let logical replication catch up, and drop it first. To set it up again afterwards instead, pass ${flagFor('replication-progress')}`,
     );
+  if (lost !== undefined) context.warn(lost);
   const survey = await surveyOf(primary, profile.backup!.survey!, containerFor(set, profile)!);
   const stray = survey.data.find(({ volume = '' }) =>
     members.length > 1 ? !templateNames(set).includes(volume) : !claimOf(set, primary.name, volume),

@@ -5,5 +5,7 @@ select json_build_object(
     'max_locks_per_transaction', 'max_prepared_transactions', 'track_commit_timestamp', 'cron.database_name')),
   'logical', array(select 'replication slot ' || slot_name from pg_replication_slots where slot_type = 'logical' and not temporary
     union all select 'subscription ' || subname from pg_subscription),
+  'origins', (select array_agg('replication origin ' || roname order by roname) from pg_replication_origin
+    where not exists (select from pg_subscription s where roname ~ ('^pg_' || s.oid || '(_[0-9]+)?$'))),
   'standbys', (select count(*) from pg_stat_replication),
   'archives', current_setting('archive_mode') <> 'off')
