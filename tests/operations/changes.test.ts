@@ -1,5 +1,6 @@
 // The day-two commands on the real control plane, with simulated nodes, time and data.
 
+import { hash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { outputOf } from '../../bench/scenarios/operator/databases.ts';
 import { NO_EVENTS } from '../../src/client/events.ts';
@@ -15,6 +16,7 @@ import { planStart } from '../../src/operations/changes/upgrade/postgresql/plan.
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { readLedger } from '../../src/operations/custody/ledger.ts';
+import { amendSizes } from '../../src/operations/growth/amend.ts';
 import {
   explain,
   listKeptVolumes,
@@ -30,7 +32,7 @@ import {
 } from '../../src/operations/index.ts';
 import { END_OF_OUTPUT, memberTransport } from '../../src/operations/members/transport.ts';
 import { DATA_POLICIES, DataPolicies, Guard } from '../../src/operations/policy/index.ts';
-import { SimulatedContainers } from '../../src/simulator/backup/containers.ts';
+import { readRequest, SimulatedContainers } from '../../src/simulator/backup/containers.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { crashLooping, intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
 
@@ -178,7 +180,7 @@ async function install({ claims = {}, ...settings } = {}) {
 }
 
 /** Runs a DataPolicy whose members respond through `members`. Returns `members`, with the policy's guard on evictions. */
-async function addPolicy(members) {
+async function addPolicy(members, hasStarted = ({ history }) => history?.length > 0) {
   await cluster.apply(DATA_POLICY_CRD);
   await add('perdure.dev/v1alpha1', 'DataPolicy', 'db', { spec: {} });
   const guard = await cluster.operate(async (context) => {
@@ -187,7 +189,7 @@ async function addPolicy(members) {
     await new DataPolicies({ ...common, informers: new InformerFactory(client, clock), events: NO_EVENTS }).start();
     return new Guard(common);
   });
-  await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => status?.history?.length > 0);
+  await cluster.waitFor(here(DATA_POLICIES), 'db', ({ status }) => hasStarted(status ?? {}));
   return (context) =>
     intercepted(async (call, _verb, [target, name, subresource, , options]) => {
       if (subresource === 'eviction')
@@ -343,6 +345,31 @@ describe('resize', () => {
         ({ severity }) => !['risk', 'note'].includes(severity),
       ),
     ).toEqual([]);
+  });
+
+  it('lets Helm roll back to each former size, and to no other', async () => {
+    await install();
+    const annotations = { 'meta.helm.sh/release-name': 'db' };
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { metadata: { annotations } });
+    for (const to of ['5Gi', '3Gi']) await run(resize, { to });
+    const old = await get(STATEFUL_SETS);
+    function admitted(size) {
+      const next = structuredClone(old);
+      next.spec.volumeClaimTemplates[0].spec.resources.requests.storage = size;
+      for (const { section, field, value } of amendSizes({ old, next, subresource: '' })?.changes ?? [])
+        next[section][field] = value;
+      return next;
+    }
+    for (const size of ['2048Mi', '5Gi']) expect(admitted(size)).toEqual(old);
+    for (const size of ['1Gi', '9Gi'])
+      await expect(cluster.client.update(here(STATEFUL_SETS), admitted(size))).rejects.toThrow('is invalid');
+  });
+
+  it('lets Helm roll back without a webhook if the template is kept', async () => {
+    await install();
+    await run(resize, { to: '3Gi', keepTemplate: true });
+    expect((await list(CLAIMS)).map(({ status }) => status.capacity.storage)).toEqual(['3Gi', '3Gi']);
+    await expectApplies({});
   });
 
   it('refuses what could not finish', async () => {
@@ -785,6 +812,100 @@ describe('upgrade', () => {
     ]);
   });
 
+  describe('gives the update strategy back', () => {
+    const SLOW = { annotations: { 'simulate.perdure.dev/ready-after': '40s' } };
+    const strategy = async () => (await get(STATEFUL_SETS)).spec.updateStrategy;
+    const failingAt = (member) =>
+      ahead(
+        (_verb, args) => args[2] === 'eviction' && args[1] === member,
+        () => Promise.reject(new Error('planted')),
+      );
+    async function expectRollsOut(settings) {
+      await applyAsHelm(workload({ ...settings, image: 'app:3' }));
+      await cluster.advance(180_000);
+      expect(new Set(await images())).toEqual(new Set(['app:3']));
+    }
+
+    it('with the former image, if no member has restarted', async () => {
+      await install();
+      const [{ spec }, pods] = [await get(STATEFUL_SETS), await uids(PODS)];
+      await expect(run(upgrade, NEW_IMAGE, failingAt('db-1'))).rejects.toThrow('planted');
+      await cluster.advance(30_000);
+      expect([(await get(STATEFUL_SETS)).spec, await uids(PODS)]).toEqual([spec, pods]);
+      await expectRollsOut({});
+    });
+
+    it('unless a member gets the new image just before the template is put back', async () => {
+      await install();
+      const racing = (context) =>
+        ahead(
+          (verb, args) => verb === 'patch' && args[3].spec?.template?.spec.containers[0].image === 'app:1',
+          async (client) => {
+            await client.delete(here(PODS), 'db-1', { gracePeriodSeconds: 0 });
+            await new Promise((resolve) => context.clock.setTimer(10_000, resolve));
+          },
+        )(failingAt('db-1')(context));
+      await expect(run(upgrade, NEW_IMAGE, racing)).rejects.toThrow('planted');
+      await cluster.client.delete(here(PODS), 'db-1');
+      await cluster.advance(60_000);
+      expect([await images(), await strategy()]).toEqual([['app:1', 'app:2'], { type: 'OnDelete' }]);
+    });
+
+    it('after Ctrl-C in the last restart', async () => {
+      await install();
+      const abort = new AbortController();
+      const cancelled = (context) => ({
+        ...ahead(atSecondEviction, () => abort.abort())(context),
+        signal: abort.signal,
+      });
+      await expect(run(upgrade, NEW_IMAGE, cancelled)).rejects.toThrow();
+      expect(await images()).toEqual(['app:2', 'app:2']);
+      await expectRollsOut({});
+    });
+
+    it.each(['app:1', 'app:2'])('if the only member is not Ready, and then goes to %s', async (image) => {
+      await install({ ...SLOW, replicas: 1 });
+      const before = await strategy();
+      await expect(run(upgrade, { ...NEW_IMAGE, timeoutMs: 20_000 })).rejects.toThrow('db-0 is Ready');
+      expect(await strategy()).toEqual(before);
+      await run(upgrade, { ...NEW_IMAGE, image });
+      expect([await images(), await strategy()]).toEqual([[image], before]);
+      expect((await get(STATEFUL_SETS)).metadata.annotations?.['perdure.dev/upgrade']).toBeUndefined();
+    });
+
+    it('unless its partition would start an upgraded member on the former image', async () => {
+      await install({ ...SLOW, replicas: 1, updateStrategy: { rollingUpdate: { partition: 1 } } });
+      await expect(run(upgrade, { ...NEW_IMAGE, timeoutMs: 20_000 })).rejects.toThrow('db-0 is Ready');
+      expect(await strategy()).toEqual({ type: 'OnDelete' });
+    });
+
+    it.each(['ledger-store:1', 'ledger-store:2'])('to a DataPolicy, and takes it again to go to %s', async (image) => {
+      await install({ ...LEDGER, ...SLOW });
+      await addPolicy(withDatabase, ({ phase }) => phase === 'Settled');
+      const options = { image: 'ledger-store:2', store: false };
+      await expect(run(upgrade, { ...options, timeoutMs: 20_000 })).rejects.toThrow('db-2 is Ready');
+      database.lag = { 'db-2': 90 };
+      await cluster.advance(90_000);
+      expect(await strategy()).toMatchObject({ type: 'RollingUpdate', rollingUpdate: { partition: 2 } });
+      expect(await images()).toEqual([LEDGER.image, LEDGER.image, options.image]);
+      const caughtUp = ahead(
+        (_verb, args) => args[3]?.spec?.updateStrategy,
+        () => Object.assign(database, { lag: {} }),
+      );
+      await run(upgrade, { ...options, image }, caughtUp);
+      await cluster.advance(60_000);
+      expect([await images(), (await strategy()).rollingUpdate.partition]).toEqual([Array(3).fill(image), 1_000_000]);
+    });
+
+    it('unless a DataPolicy cannot continue in its order', async () => {
+      await install({ ...LEDGER, ...SLOW });
+      database.leader = 'db-2';
+      await addPolicy(withDatabase, ({ phase }) => phase === 'Settled');
+      await expect(run(upgrade, { image: 'ledger-store:2', store: false, timeoutMs: 20_000 })).rejects.toThrow('db-1');
+      expect(await strategy()).toEqual({ type: 'OnDelete' });
+    });
+  });
+
   it('reports no success if a controller applies the old manifest', async () => {
     await install();
     const gitOps = ahead(atSecondEviction, (client) => applyAsHelm(workload(), client));
@@ -871,6 +992,31 @@ describe('after a run that failed', () => {
       const output = command.join().includes('coalesce(name, error)') ? END_OF_OUTPUT : outputOf(pod, command.join());
       streams.output.write(await edit(output, await context.client.get(here(PODS), pod), context.client));
     })(context);
+
+  it.each([
+    ['replica-data', 'db-1 is paused or delayed', { replicas: 2 }, {}],
+    [
+      'replication-progress',
+      'position of replication origin pgl,',
+      { replicas: 1 },
+      { origins: ['replication origin pgl'] },
+    ],
+  ])('a major upgrade needs --accept %s', async (risk, message, settings, server) => {
+    await install({ ...POSTGRES, ...settings });
+    const members = (context) =>
+      intercepted(async (call, verb, [{ command }, streams]) => {
+        if (verb !== 'exec' || command.at(-1) !== 'perdure') return call();
+        const [, tag] = (await readRequest(streams.input)).words;
+        const answer = JSON.stringify({ logical: [], ...server });
+        await new Promise((resolve) => streams.output.write(answer, resolve));
+        const receipt = ['exit 0', 'copied', `size 0 ${answer.length}`, `sha256 ${hash('sha256', answer)}`];
+        streams.errors.write(receipt.map((line) => `${tag} ${line}\n`).join(''));
+        await new Promise((resolve) => context.clock.setTimer(100, resolve));
+      })(asPostgres((output) => output.replace('"delayed":false', '"delayed":true'))(context));
+    const plan = (accept) => run(upgrade, { image: 'postgres:18.1', store: false, dryRun: true, accept }, members);
+    await expect(plan([])).rejects.toThrow(new RegExp(`^nothing was changed.*${message}.*--accept ${risk}`));
+    expect(await plan([risk]).then(JSON.stringify, String)).not.toContain(`--accept ${risk}`);
+  });
 
   /** Each volume of db-0 holds another database, as if it had been reinitialized. */
   const emptied = asPostgres(async (output, _pod, client) => {

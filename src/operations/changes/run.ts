@@ -50,6 +50,8 @@ export interface Change {
    * @throws OperationError
    */
   plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
+  /** Runs under the lock after a failure or Ctrl-C, once the current step is finished or undone. */
+  afterFailure?(run: Run): Promise<void>;
 }
 
 const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({
@@ -135,7 +137,7 @@ async function recover(
   return run.journal.state;
 }
 
-async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void> {
+async function carryOut(run: Run, { steps }: Work, planned: View, change: Change): Promise<void> {
   const { context, journal, options } = run;
   const { command } = journal.state;
   await journal.lock();
@@ -156,17 +158,18 @@ async function carryOut(run: Run, { steps }: Work, planned: View): Promise<void>
     await recordEvent(run, 'ChangeComplete', command);
     await journal.release(false);
   } catch (error) {
-    if (journal.isHeld) await cleanUp({ ...run, context: uncancellable(context) }, error as Error);
+    if (journal.isHeld) await cleanUp({ ...run, context: uncancellable(context) }, error as Error, change);
     throw error;
   } finally {
     await journal.release(true);
   }
 }
 
-async function cleanUp(run: Run, { message }: Error): Promise<void> {
+async function cleanUp(run: Run, { message }: Error, change: Change): Promise<void> {
   const { context, journal } = run;
   const hasDisrupted = journal.state.disruption !== undefined || run.restarts.length > 0;
   await settle(run)
+    .then(() => change.afterFailure?.(run))
     .then(() => (hasDisrupted ? keepMemory(run) : keepLoss(run)))
     .then(
       () => journal.release(false),
@@ -224,7 +227,7 @@ export async function runChange(
   run.journal.state = { ...run.journal.state, standing };
   if (work.steps.length > 0 && !dryRun) {
     await confirm(options, plan);
-    await carryOut(run, work, view);
+    await carryOut(run, work, view, change);
   } else if (isRerun) await confirmOutcome(run, standing);
   if (recalled.length > 0 && !dryRun) await dropMemory(run);
   return {

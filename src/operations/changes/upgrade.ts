@@ -1,7 +1,7 @@
 import { metadataHostsOf } from '../backup/metadata-store.ts';
 import { hasMembers, isSharded, readPartners } from '../backup/partners.ts';
 import type { OperationContext } from '../base/context.ts';
-import { type Rollout, unfinishedUpgrade } from '../base/facts/unfinished-upgrade.ts';
+import type { Rollout } from '../base/facts/unfinished-upgrade.ts';
 import { shellQuote } from '../base/text.ts';
 import { accepts } from '../custody/risks.ts';
 import { databaseOf } from '../databases/identify.ts';
@@ -23,13 +23,14 @@ import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { FINALIZERS } from './upgrade/finalize.ts';
 import { whyUnfit } from './upgrade/fitness.ts';
+import { giveUp } from './upgrade/give-up.ts';
 import { checkAccounts } from './upgrade/mysql-accounts.ts';
 import type { UpgradeOptions } from './upgrade/options.ts';
 import { planMajor, planStart } from './upgrade/postgresql/plan.ts';
 import { planOrderCheck, REINDEXING, reindex } from './upgrade/postgresql/sort-order.ts';
 import { planSafeguards } from './upgrade/rehearse.ts';
-import { planFinalizing, planRollout } from './upgrade/rolling.ts';
-import { rolloutOf, withImage } from './upgrade/template.ts';
+import { planFinalizing, planRollout, type Target } from './upgrade/rolling.ts';
+import { recordOn, rolloutOf, withImage } from './upgrade/template.ts';
 
 export type { UpgradeOptions };
 
@@ -45,6 +46,8 @@ interface Upgrade extends Work {
    * The release to which the user can roll back. Absent if the former release cannot read the data after the upgrade.
    */
   readonly back?: (Rollout['from'] & Pick<Rollout, 'rebuildsIndexes'>) | undefined;
+  /** Absent unless the members are upgraded one at a time. */
+  readonly target?: Target;
 }
 
 const FINAL = 'no backup is taken for this step, and no earlier release series can read the data afterwards';
@@ -87,8 +90,18 @@ function newRollout({ set, snapshot }: View, { image, toVersion }: UpgradeOption
     );
   const to = { image, version: image === present ? version : (toVersion ?? versionIn(image)) };
   // Another client may have set a third image during an earlier upgrade, whose OnDelete is not the user's strategy.
-  const strategy = unfinishedUpgrade(snapshot.facts.set)?.strategy ?? set.spec.updateStrategy;
+  const strategy = recordOn(snapshot.facts.set)?.strategy ?? set.spec.updateStrategy;
   return { from: { image: present, version }, to, strategy };
+}
+
+/** The unfinished upgrade that a run with this image has to finish or reverse. */
+function resumedBy(image: string, snapshot: PolicySnapshot): Rollout | undefined {
+  const present = dataImage(snapshot.facts.set, snapshot);
+  const found = rolloutOf(snapshot.facts.set, present);
+  const isMixed = snapshot.facts.members.some((each) => (givenImage(each, snapshot) ?? present) !== present);
+  if (!found?.isReleased || isMixed) return found;
+  // The user may have rolled back since, or may want to go on to a third image. Either starts a new upgrade.
+  return present === found.to.image && [found.from.image, present].includes(image) ? found : undefined;
 }
 
 /** Returns the target release series. @throws OperationError if a member cannot be upgraded to it */
@@ -146,7 +159,7 @@ async function plan(
   const { snapshot } = view;
   const { image, name } = options;
   const present = dataImage(snapshot.facts.set, snapshot);
-  const begun = rolloutOf(view.snapshot.facts.set, present);
+  const begun = resumedBy(image, snapshot);
   const rules = releaseRules(snapshot);
   run.journal.state = {
     ...run.journal.state,
@@ -177,15 +190,16 @@ async function plan(
     return inSequence(finalizing, { steps: [], risks: finalizing.steps.map(() => FINAL) });
   if (isNewSeries && !snapshot.profile?.votes) checkReplicasFirst(snapshot, series);
   const rebuildsIndexes = isPostgres && (rollout.rebuildsIndexes === true || accepts(options, 'sort-order'));
+  const target = { image, series };
   const rolling = await planRollout(
     run,
     view,
-    { image, series },
+    target,
     { ...rollout, ...(rebuildsIndexes && { rebuildsIndexes }) },
     begun !== undefined,
     inSequence(isNewSeries ? finalizing : NO_WORK, rebuildsIndexes ? REINDEXING : NO_WORK),
   );
-  if (wanted === from) return rolling;
+  if (wanted === from) return { ...rolling, target };
   const hasFormat = (snapshot.data?.members ?? []).some(({ format }) => format !== null);
   const isReversible =
     rules !== undefined &&
@@ -199,7 +213,7 @@ async function plan(
       begun.backup === undefined ? 'took none either' : `saved ${begun.backup}; check that you still have it`;
     if (options.store !== false) run.context.warn(`a resumed upgrade takes no backup. The first run ${first}`);
     const risks = [wayBackRisk(isReversible, begun.backup !== undefined && !isPartial, rules)];
-    return { ...inSequence(rolling, { steps: [], risks }), back };
+    return { ...inSequence(rolling, { steps: [], risks }), back, target };
   }
   const isPrepared = isNewSeries && FINALIZERS[snapshot.profile!.name]?.isPrerequisite;
   const work = inSequence(
@@ -215,7 +229,7 @@ async function plan(
     { steps: [], risks: [wayBackRisk(isReversible, options.store !== false && !isPartial, rules)] },
     upkeep,
   );
-  return { ...work, back };
+  return { ...work, back, target };
 }
 
 export function wayBackFrom(
@@ -270,6 +284,9 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
         (await readPartners(run.context, facts.set, profile)).some(hasMembers) ||
         (await metadataHostsOf(run.context, facts.set, profile)).length > 0;
       return planned.work;
+    },
+    async afterFailure(run) {
+      if (planned?.work.target) await giveUp(run, planned.view, planned.work.target);
     },
   });
   const { backup } = planned?.run.journal.state ?? {};

@@ -1,5 +1,4 @@
-// Upgrades one member at a time, under the `OnDelete` update strategy. After a failure the StatefulSet keeps that
-// strategy, so that its controller upgrades no further member.
+// Upgrades one member at a time, under the `OnDelete` update strategy. give-up.ts decides what a failure leaves.
 import type { KubeObject } from '../../../schema/object.ts';
 import { nullIfMissing } from '../../backup/manifests.ts';
 import { permissions } from '../../backup/permissions.ts';
@@ -7,23 +6,24 @@ import { detached, restoreManagers } from '../../backup/swap/objects.ts';
 import { typed } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
-import { type Rollout, UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
+import { UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
 import { listed } from '../../base/text.ts';
 import { compare, isFormatOf, type ReleaseRules, seriesOf } from '../../databases/upgrade-paths.ts';
 import { afterStep } from '../../policy/actions.ts';
+import { outdatedOf } from '../../policy/fence.ts';
 import { formatBarrier } from '../../policy/format-barrier.ts';
 import { dataImage, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { lossByTemplate } from '../../policy/template-loss.ts';
-import { commandLine, inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
+import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
-import { restartOrder } from '../gate/judge.ts';
+import { downtimeOf, restartOrder } from '../gate/judge.ts';
 import { confirmRestarts, restart, untilHealthy, untilSteady } from '../gate/restart.ts';
 import { databaseOf, givenImage, hasPolicy, look, memberIn, type View } from '../gate/view.ts';
 import { setsOf } from '../set/replace.ts';
 import { waitUntil } from '../wait.ts';
 import { FINALIZERS, finalize } from './finalize.ts';
 import { stillFit } from './fitness.ts';
-import { withImage } from './template.ts';
+import { type RolloutRecord, withImage } from './template.ts';
 
 export interface Target {
   readonly image: string;
@@ -43,7 +43,13 @@ export async function settleManagers({ context, options, journal }: Run): Promis
   await journal.save({ managedFields: undefined });
 }
 
-const updateSet = (run: Run, rollout: Rollout | null, specOf: (live: KubeObject) => object): Promise<void> =>
+export const ON_DELETE = { type: 'OnDelete', rollingUpdate: null };
+
+export const updateSet = (
+  run: Run,
+  rollout: RolloutRecord | null,
+  specOf: (live: KubeObject) => object,
+): Promise<void> =>
   waitUntil(run, `sts/${run.options.name} is updated`, async () => {
     const { client } = run.context;
     const live = await client.get<KubeObject>(setsOf(run), run.options.name);
@@ -56,7 +62,7 @@ const updateSet = (run: Run, rollout: Rollout | null, specOf: (live: KubeObject)
   });
 
 /** Returns a message if the member reports a version outside the target's release series. */
-function whyOtherVersion(name: string, snapshot: PolicySnapshot, { image, series }: Target): string | null {
+export function whyOtherVersion(name: string, snapshot: PolicySnapshot, { image, series }: Target): string | null {
   const { version = null } = reportOf(name, snapshot) ?? {};
   if (version === null || series === undefined || compare(version, series) === 0) return null;
   return `${name} runs version ${version} with ${image}, not ${series}`;
@@ -176,12 +182,12 @@ export async function planRollout(
   run: Run,
   view: View,
   target: Target,
-  rollout: Rollout,
+  { isReleased, ...rollout }: RolloutRecord,
   isBegun: boolean,
   finalizing: Work,
 ): Promise<Work> {
   const { snapshot } = view;
-  const { set, members, name } = snapshot.facts;
+  const { set, members } = snapshot.facts;
   const present = dataImage(set, snapshot);
   const stale = restartOrder(
     members.filter((each) => (givenImage(each, snapshot) ?? present) !== target.image),
@@ -194,17 +200,6 @@ export async function planRollout(
     const why = whyOtherVersion(member.name, snapshot, target);
     if (why !== null) refuse(why);
   }
-  const goBack = commandLine(`upgrade sts/${name}`, run.options, { image: rollout.from.image });
-  const halting = (step: Step): Step => ({
-    ...step,
-    run: (within) =>
-      step.run(within).catch((error: unknown) => {
-        within.context.warn(
-          `the upgrade is unfinished. The update strategy stays OnDelete, so helm upgrade restarts no pod, but a pod that is deleted gets ${target.image}. Run the command again, or go back if the data allows it: ${goBack}`,
-        );
-        throw error;
-      }),
-  });
   const begin: Step = {
     name: 'image',
     description: `set the image to ${target.image}, with the update strategy OnDelete`,
@@ -212,7 +207,7 @@ export async function planRollout(
       if (!isBegun) await stillFit(within, view);
       await updateSet(within, { backup: within.journal.state.backup, ...rollout }, (live) => ({
         template: withImage(typed(live), present, target.image).spec.template,
-        updateStrategy: { type: 'OnDelete', rollingUpdate: null },
+        updateStrategy: ON_DELETE,
       }));
     },
   };
@@ -242,9 +237,14 @@ export async function planRollout(
     description: 'restore the update strategy',
     run: (within) => updateSet(within, null, () => ({ updateStrategy: rollout.strategy })),
   };
-  return inSequence(await planStops(run, view, stale, { set: withImage(set, present, target.image) }), {
+  // While a DataPolicy runs the rollout, no member may stop. Each restart is checked once this run has taken over.
+  const stops =
+    isReleased && outdatedOf(snapshot.facts).length > 0
+      ? { steps: [], downtime: downtimeOf(stale, snapshot) }
+      : await planStops(run, view, stale, { set: withImage(set, present, target.image) });
+  return inSequence(stops, {
     ...finalizing,
-    steps: [begin, ...[...restarts, check, ...finalizing.steps].map(halting), end],
+    steps: [begin, ...restarts, check, ...finalizing.steps, end],
     needs: permissions(setsOf(run), 'patch'),
   });
 }
