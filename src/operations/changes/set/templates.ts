@@ -2,11 +2,11 @@ import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { listed } from '../../base/text.ts';
-import { followsManifest, rememberingSizes } from '../../growth/settings.ts';
 import { NO_WORK, type Run, type Work } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
 import { type Storage, withStorage } from '../volumes/plan-moves.ts';
+import { followsManifest, rememberingSizes } from './accepted-sizes.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './replace.ts';
 
 /** Plans setting the new class or size in the volumeClaimTemplates, so that new members match the existing claims. */
