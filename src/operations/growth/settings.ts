@@ -2,8 +2,10 @@
 // values are always validated.
 import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { growsWithManifest, SIZE_ENTRY } from '../changes/set/accepted-sizes.ts';
 
-const RESIZE_ANNOTATION = 'perdure.dev/resize';
+export { followsManifest, growsWithManifest, hadSize } from '../changes/set/accepted-sizes.ts';
+
 export const REQUEST_ANNOTATION = 'perdure.dev/resize-to';
 export const REQUESTER_ANNOTATION = 'perdure.dev/resize-by';
 export const LIMIT_ANNOTATION = 'perdure.dev/grow-limit';
@@ -17,12 +19,9 @@ export type Sizes = ReadonlyMap<string, string>;
 
 export const claimTemplates = (set: KubeObject): readonly KubeObject[] => set.spec?.volumeClaimTemplates ?? [];
 
-export const followsManifest = ({ metadata }: KubeObject): boolean =>
-  metadata.annotations?.[RESIZE_ANNOTATION] === 'true';
-
 export const wantsGrowth = (set: KubeObject): boolean =>
   set.metadata.annotations?.[LIMIT_ANNOTATION] !== undefined ||
-  (followsManifest(set) && set.metadata.annotations?.[REQUEST_ANNOTATION] !== undefined);
+  (growsWithManifest(set) && set.metadata.annotations?.[REQUEST_ANNOTATION] !== undefined);
 
 export const sizesText = (sizes: Sizes): string => [...sizes].map((entry) => entry.join('=')).join(',');
 
@@ -30,8 +29,7 @@ export const sizesText = (sizes: Sizes): string => [...sizes].map((entry) => ent
 export function sizesIn(set: KubeObject, annotation: string): Sizes | null {
   const sizes = new Map<string, string>();
   for (const entry of set.metadata.annotations?.[annotation]?.split(',') ?? []) {
-    const [, name = '', size] =
-      /^(.+)=(\d{1,19}(?:\.\d{1,9})?(?:[KMGTP]i|[mkMGTP]|e\d{1,2})?)$/.exec(entry.trim()) ?? [];
+    const [, name = '', size] = SIZE_ENTRY.exec(entry.trim()) ?? [];
     if (!size || quantityValue(size) === 0 || !claimTemplates(set).some(({ metadata }) => metadata.name === name))
       return null;
     sizes.set(name, size);
