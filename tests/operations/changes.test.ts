@@ -897,6 +897,17 @@ describe('upgrade', () => {
       expect([await images(), (await strategy()).rollingUpdate.partition]).toEqual([Array(3).fill(image), 1_000_000]);
     });
 
+    it('unless Ctrl-C has stopped it halfway under a DataPolicy', async () => {
+      await install({ ...LEDGER, ...SLOW });
+      await addPolicy(withDatabase, ({ phase }) => phase === 'Settled');
+      const abort = new AbortController();
+      const onProgress = ({ reason }) => reason === 'db-2 is starting' && abort.abort();
+      const cancelled = (context) => ({ ...context, signal: abort.signal, onProgress });
+      await expect(run(upgrade, { image: 'ledger-store:2', store: false }, cancelled)).rejects.toThrow();
+      await cluster.advance(180_000);
+      expect(await images()).toEqual([LEDGER.image, LEDGER.image, 'ledger-store:2']);
+    });
+
     it('unless a DataPolicy cannot continue in its order', async () => {
       await install({ ...LEDGER, ...SLOW });
       database.leader = 'db-2';

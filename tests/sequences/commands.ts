@@ -77,6 +77,9 @@ export function adviceIn(lines, scene) {
     ...found(/perdure restore '?memory:\/\/([\w-]+)'? --in-place/g, 'overwrite', (name) =>
       restoring(scene, name, { overwrite: true }),
     ),
+    ...found(/unfinished restore of memory:\/\/([\w-]+)\. Name the backup/g, 'restore', (name) =>
+      restoring(scene, name, {}),
+    ),
     ...found(/perdure upgrade sts\/db --image '?([\w:.]+)/g, 'upgrade', (image) =>
       changing(perdure.upgrade, { image, store: false }),
     ),

@@ -286,7 +286,8 @@ export async function upgrade(options: UpgradeOptions, context: OperationContext
       return planned.work;
     },
     async afterFailure(run) {
-      if (planned?.work.target) await giveUp(run, planned.view, planned.work.target);
+      if (planned?.work.target)
+        await giveUp(run, planned.view, planned.work.target, planned.run.context.signal.aborted);
     },
   });
   const { backup } = planned?.run.journal.state ?? {};

@@ -2,7 +2,14 @@ import { expect, it } from 'vitest';
 import { nextStep } from './swap.ts';
 
 const slot = (holds, more = {}) => ({ from: 'old', to: 'new', holds, isBound: holds !== undefined, ...more });
-const ready = { slots: [slot('old')], isRecorded: true, isRetained: true, pods: 'stopped', isCopy: false };
+const ready = {
+  slots: [slot('old')],
+  isRecorded: true,
+  isRetained: true,
+  pods: 'stopped',
+  isCopy: false,
+  isWhole: true,
+};
 const copy = { isCopy: true, pods: 'wanted' };
 
 it.for([
@@ -16,6 +23,12 @@ it.for([
     'reverses if a pod may use a claim that has lost its volume',
     { ...copy, slots: [slot('old', { isBound: false })] },
     'reverse',
+  ],
+  ['abandons a volume that was deleted before the commit', { isWhole: false }, 'abandon'],
+  [
+    'goes on without one that was deleted after it',
+    { isWhole: false, slots: [slot(undefined, { to: undefined })] },
+    'rebind',
   ],
   ['leaves a pod that runs on the copy', { ...copy, slots: [slot('new')] }, 'rebind'],
   ['stops a pod that runs on a third volume', { ...copy, slots: [slot('other')] }, 'stop'],

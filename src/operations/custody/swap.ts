@@ -26,11 +26,13 @@ export interface SwapState {
   readonly pods: 'stopped' | 'wanted' | 'unwanted';
   /** The incoming volumes are only valid for as long as nothing writes to the outgoing ones. */
   readonly isCopy: boolean;
+  /** No incoming volume has been deleted. The slot of one that has is to start empty. */
+  readonly isWhole: boolean;
 }
 
 /**
- * `rebind` is the commit point, and the last step. Before it, a swap whose copy may be outdated ends with `abandon` if
- * no claim has changed, and otherwise with `reverse`, which is a new swap in the other direction.
+ * `rebind` is the commit point, and the last step. Before it, a swap whose incoming volumes are gone or may be outdated
+ * ends with `abandon` if no claim has changed, and otherwise with `reverse`, which is a new swap in the other direction.
  */
 export type SwapStep = 'record' | 'retain' | 'stop' | 'rebind' | 'abandon' | 'reverse';
 
@@ -39,9 +41,10 @@ const has = ({ holds, isBound }: Slot, wanted: string | undefined, other: string
 
 export const hasIncoming = (slots: readonly Slot[]): boolean => slots.every((slot) => has(slot, slot.to, slot.from));
 
-export function nextStep({ slots, isRecorded, isRetained, pods, isCopy }: SwapState): SwapStep {
-  const mayBeWritten = pods !== 'stopped' && slots.some(({ holds, from }) => holds !== undefined && holds === from);
-  if (isCopy && mayBeWritten) return slots.every((slot) => has(slot, slot.from, slot.to)) ? 'abandon' : 'reverse';
+export function nextStep({ slots, isRecorded, isRetained, pods, isCopy, isWhole }: SwapState): SwapStep {
+  const hasOutgoing = slots.some(({ holds, from }) => holds !== undefined && holds === from);
+  const isUsable = isWhole && (!isCopy || pods === 'stopped');
+  if (hasOutgoing && !isUsable) return slots.every((slot) => has(slot, slot.from, slot.to)) ? 'abandon' : 'reverse';
   if (!isRecorded) return 'record';
   // The volume of a claim that a user has deleted would go as soon as its pod stops.
   if (!isRetained) return 'retain';

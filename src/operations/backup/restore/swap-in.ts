@@ -14,7 +14,7 @@ import { bindingOf } from '../swap/bindings.ts';
 import { nameOf } from '../swap/objects.ts';
 import { volumeOf } from '../swap/rebind.ts';
 import { returnReplicaSets, stopReplicaSets } from '../swap/replica-sets.ts';
-import { recordOutgoing, releaseSet, swapVolumes, useSet } from '../swap/swap.ts';
+import { recordOutgoing, releaseSet, swapVolumes, undoSwap } from '../swap/swap.ts';
 import {
   commandFor,
   createSet,
@@ -114,7 +114,7 @@ export const memoryHint = (address: string): string =>
 export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
   context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
   // The database that is stopped may be too broken to save, and its volumes are kept.
-  const kept = await useSet(
+  const kept = await undoSwap(
     { ...context, accepted: ['volatile-data'] },
     set,
     'in service during a restore that was undone',

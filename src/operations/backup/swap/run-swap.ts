@@ -72,7 +72,7 @@ export async function isCommitted(context: Context, { bindings }: Pick<VolumeSet
 }
 
 /** A volume that is gone is dropped from its set, so that it does not block the swap. */
-async function withoutLost(context: Context, set: VolumeSet): Promise<VolumeSet> {
+export async function withoutLost(context: Context, set: VolumeSet): Promise<VolumeSet> {
   const bindings: Binding[] = [];
   for (const each of set.bindings)
     bindings.push((await whyLost(context, set, each)) === null ? each : { claim: each.claim });
@@ -112,8 +112,10 @@ async function leavingSets(context: Context, swap: Swap, records: readonly Volum
   return { outgoing: { ...outgoing, bindings: sorted.outgoing }, strays };
 }
 
-async function observe(context: Context, swap: Swap, scope: Scope) {
-  const { incoming } = swap;
+async function observe(context: Context, planned: Swap, scope: Scope) {
+  const incoming = await withoutLost(context, planned.incoming);
+  const swap = { ...planned, incoming };
+  const isWhole = deepEqual(volumeNames(incoming), volumeNames(planned.incoming));
   const records = await setsIn(context, incoming.namespace);
   const [pods, slots] = [await scope.pods(), await slotsOf(context, swap)];
   const found = await displacedBy(context, incoming);
@@ -130,7 +132,14 @@ async function observe(context: Context, swap: Swap, scope: Scope) {
   const bindings = [...[outgoing, ...strays].flatMap(parkedBindings), ...entering];
   const volumes = await Promise.all(volumeNames({ bindings }).map((name) => volumeNamed(context, name)));
   const isRetained = volumes.every((each) => each?.spec.persistentVolumeReclaimPolicy === 'Retain');
-  const state: SwapState = { slots, pods, isRetained, isRecorded: unrecorded.length === 0, isCopy: scope.isCopy };
+  const state: SwapState = {
+    slots,
+    pods,
+    isWhole,
+    isRetained,
+    isRecorded: unrecorded.length === 0,
+    isCopy: scope.isCopy,
+  };
   return { state, outgoing, strays, unrecorded, bindings };
 }
 
@@ -145,7 +154,6 @@ export async function runSwap(context: Context, swap: Swap, scope: Scope): Promi
         for (const { set, record } of unrecorded) await (record ? updateSet : createSet)(context, set);
         break;
       case 'retain':
-        await checkWhole(context, incoming);
         await retain(context, bindings);
         break;
       case 'stop':

@@ -18,7 +18,7 @@ import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers 
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, restorePolicies } from './rebind.ts';
 import { saveChangedConfiguration } from './recreated.ts';
-import { checkWhole, displacedBy, isCommitted, runSwap } from './run-swap.ts';
+import { checkWhole, displacedBy, isCommitted, runSwap, withoutLost } from './run-swap.ts';
 import { typed } from './stop.ts';
 import {
   commandFor,
@@ -27,6 +27,7 @@ import {
   objectsOf,
   type Swap,
   secretOf,
+  setName,
   setsIn,
   unfinishedSwap,
   updateSet,
@@ -117,7 +118,8 @@ async function recordAgain(
 export async function swapVolumes(context: Context, swap: Swap, { isWanted = false } = {}): Promise<VolumeSet> {
   const { incoming } = swap;
   await checkWhole(context, incoming);
-  const { outgoing } = await runSwap(context, swap, workloadScope(context, swap, isWanted));
+  const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, isWanted));
+  if (step !== 'rebind') throw new OperationError(`a volume of ${setName(incoming)} was deleted during the swap`);
   // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
   await deleteClaims(context, incoming, incoming.isUnused ? 'never-served' : 'retained');
   return outgoing;
@@ -260,4 +262,18 @@ export async function useSet(
   if (!outgoing.isUnused) return outgoing;
   await releaseSet(context, outgoing, 'never-served');
   return undefined;
+}
+
+/**
+ * Undoes a swap, as `useSet` does. If the user has deleted one of the old volumes meanwhile, its claim starts empty, and
+ * the new volumes are kept, because they may have the last copy of its data.
+ */
+export async function undoSwap(context: Context, old: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
+  const staged = (await setsIn(context, old.namespace)).find(({ id }) => id === old.replacedBy);
+  const remaining = staged === undefined ? old : await withoutLost(context, old);
+  if (staged !== undefined && volumeNames(remaining).length < volumeNames(old).length) {
+    context.warn(`a volume of ${nameOf(old.workload)} was deleted during the swap, so its claim starts empty`);
+    await updateSet(context, { ...staged, isUnused: false });
+  }
+  return useSet(context, remaining, reason);
 }

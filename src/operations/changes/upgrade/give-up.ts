@@ -108,7 +108,13 @@ async function mayContinue(run: Run, target: Target): Promise<boolean> {
 
 type Ending = 'undone' | 'upgraded' | 'gated' | 'held';
 
-async function end(run: Run, planned: View, target: Target, found: RolloutRecord): Promise<Ending> {
+async function end(
+  run: Run,
+  planned: View,
+  target: Target,
+  found: RolloutRecord,
+  isCancelled: boolean,
+): Promise<Ending> {
   let [view, rollout] = [await atRest(run), found];
   if (!view.snapshot.facts.onDelete || templateImage(view) !== target.image) return 'held';
   const former = templateImage(planned);
@@ -121,6 +127,8 @@ async function end(run: Run, planned: View, target: Target, found: RolloutRecord
       rollout = { ...rollout, rebuildsIndexes: false };
   }
   const isWhole = isUpToDate(view);
+  // A user who presses Ctrl-C wants no further member to be upgraded, even by a DataPolicy.
+  if (isCancelled && !isWhole) return 'held';
   if (!mayRestoreStrategy(view, rollout) || !(isWhole || (await mayContinue(run, target)))) return 'held';
   const isUndone = isWhole && templateImage(view) === rollout.from.image;
   const record = isUndone ? null : { ...rollout, isReleased: true };
@@ -133,7 +141,7 @@ async function end(run: Run, planned: View, target: Target, found: RolloutRecord
 }
 
 /** Restores the update strategy if that is safe, and tells the user in what state the upgrade is left. */
-export async function giveUp(given: Run, planned: View, target: Target): Promise<void> {
+export async function giveUp(given: Run, planned: View, target: Target, isCancelled: boolean): Promise<void> {
   const run = { ...given, options: { ...given.options, timeoutMs: PATIENCE_MS } };
   const view = await look(run, { query: false }).catch(falseIfRefused);
   const rollout = view && rolloutOf(view.snapshot.facts.set, templateImage(view));
@@ -152,5 +160,5 @@ export async function giveUp(given: Run, planned: View, target: Target): Promise
       `The update strategy stays OnDelete, so helm upgrade restarts no pod, but a pod that is deleted gets ${target.image}`,
     ),
   };
-  run.context.warn(messages[await end(run, planned, target, rollout)]);
+  run.context.warn(messages[await end(run, planned, target, rollout, isCancelled)]);
 }

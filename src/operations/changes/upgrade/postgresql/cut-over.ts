@@ -8,9 +8,10 @@ import { untilGone } from '../../../backup/pods/wait.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
 import { bindingOf, exchangesOf } from '../../../backup/swap/bindings.ts';
 import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../../backup/swap/objects.ts';
+import { retain } from '../../../backup/swap/rebind.ts';
 import { isCommitted } from '../../../backup/swap/run-swap.ts';
 import { stopWorkload, typed } from '../../../backup/swap/stop.ts';
-import { imagesOf, newSetId, recordOutgoing, releaseSet, swapVolumes, useSet } from '../../../backup/swap/swap.ts';
+import { imagesOf, newSetId, recordOutgoing, releaseSet, swapVolumes, undoSwap } from '../../../backup/swap/swap.ts';
 import {
   commandFor,
   createSet,
@@ -110,6 +111,7 @@ export async function cutOver(
       { id: newSetId(context, 'old'), reason, objects: [] },
       (pod) => isMarked(pod, journal.state.token),
     );
+    await retain(context, outgoing.bindings);
     context.report({ kind: 'waiting', reason: 'stopping all members' });
     const stopped = await stopWorkload(context, namespace, set, { needsData: true });
     const digests = await copies.finish();
@@ -164,7 +166,7 @@ async function undo(
   // Clear the record of the copy first, so that a later run does not go forward from a half-finished undo.
   await journal.save({ cutOver: { id: incoming.id } });
   let kept: VolumeSet | undefined;
-  if (outgoing !== undefined) kept = await useSet(context, outgoing, incoming.reason);
+  if (outgoing !== undefined) kept = await undoSwap(context, outgoing, incoming.reason);
   else if (incoming.isUnused) await releaseSet(context, incoming, 'never-served');
   else kept = incoming;
   const hint = kept
