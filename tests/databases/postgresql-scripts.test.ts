@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished }
 import { ENGINES } from '../../src/operations/accounts/engines.ts';
 import { parseReport } from '../../src/operations/accounts/reports.ts';
 import { runScripts } from '../../src/operations/accounts/script.ts';
-import { ANALYZE_SQL } from '../../src/operations/changes/upgrade/postgresql/converter.ts';
+import { ANALYZE_SQL, SKIPPED_SQL } from '../../src/operations/changes/upgrade/postgresql/converter.ts';
 import { whyProgressIsLost } from '../../src/operations/changes/upgrade/postgresql/logical.ts';
 import SERVER_SQL from '../../src/operations/changes/upgrade/postgresql/server.sql?raw';
 import { PROVIDERS_SQL, REINDEX_SQL } from '../../src/operations/changes/upgrade/postgresql/sort-order.ts';
@@ -64,6 +64,16 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
       server.ask(`create or replace function "Util".folded(text) returns text immutable return current_setting('a.b')`);
       expect(amcheck()).toMatch(/^unchecked\tpostgres.app.people_key_idx .*"a.b"/m);
     });
+  });
+
+  it('finds the tables that pg_upgrade would empty', async () => {
+    const seeded = await Server.create({ ...postgresql, programs: () => [PROGRAM] });
+    onTestFinished(() => seeded.remove());
+    seeded.run(['sh', '-c', postgresql.shell.initialize]);
+    seeded.run(['postgres', '--single', '-D', seeded.data, 'postgres'], {}, 'create table early (s text)\n');
+    await seeded.start();
+    seeded.ask('create table late (s text)');
+    expect(String(seeded.run(inEachDatabase(SKIPPED_SQL)))).toBe('postgres.public.early\n');
   });
 
   it('finds the positions that pg_upgrade loses', () => {

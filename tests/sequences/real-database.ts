@@ -19,8 +19,9 @@ export const ENGINES = {
            printf '%s\\n' "$POSTGRES_PASSWORD" >/dev/shm/password
            initdb -N --locale=C -U postgres --pwfile=/dev/shm/password
            printf '%s\\n' 'host replication all all trust' 'host all writer all trust' 'host all all all md5' >>"$PGDATA/pg_hba.conf"
-           echo 'create role writer superuser login' | postgres --single postgres
-           echo 'create table numbers (n int)' | postgres --single postgres
+           pg_ctl start -w -o "-h '' -c fsync=off"
+           psql -U postgres -c 'create role writer superuser login' -c 'create table numbers (n int)'
+           pg_ctl stop -w
          fi
          chmod 700 "$PGDATA"; exec postgres -h 0.0.0.0 -c shared_buffers=8MB`,
       ],

@@ -37,7 +37,14 @@ const REQUESTS = { cpu: '10m', memory: '64Mi' };
 export const ANALYZE_SQL: string = SCHEMAS_SQL + analyzeSql;
 const TABLES_SQL = `select current_database(), nspname, relname, pg_relation_size(c.oid)
   from pg_class c join pg_namespace n on n.oid = relnamespace
-  where c.oid >= 16384 and relkind in ('r', 'm') and relpersistence <> 't' and nspname <> 'information_schema' order by 2, 3`;
+  where relkind in ('r', 'm') and relpersistence <> 't' and nspname not in ('pg_catalog', 'information_schema') order by 2, 3`;
+/**
+ * pg_upgrade takes a relation with an OID below 16384 for part of the system, and recreates it empty without an error.
+ * Relations get such OIDs if they are created in single-user mode just after initdb.
+ */
+export const SKIPPED_SQL = `select format('%I.%I.%I', current_database(), nspname, relname)
+  from pg_class c join pg_namespace n on n.oid = relnamespace
+  where c.oid < 16384 and relkind in ('r', 'm', 'i') and nspname !~ '^pg_' and nspname <> 'information_schema' order by 1;`;
 
 export interface Conversion {
   readonly profile: DataProfile;

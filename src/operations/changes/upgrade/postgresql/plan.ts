@@ -18,6 +18,7 @@ import type { StatefulSet } from '../../../base/observed.ts';
 import { listed } from '../../../base/text.ts';
 import { converted } from '../../../custody/decide.ts';
 import { accepts, flagFor } from '../../../custody/risks.ts';
+import { inEachDatabase } from '../../../databases/postgresql/backup.ts';
 import { CLONES_PRIMARY } from '../../../databases/postgresql/index.ts';
 import { psql } from '../../../databases/postgresql/login.ts';
 import { containerFor } from '../../../members/index.ts';
@@ -34,7 +35,7 @@ import type { UpgradeOptions } from '../options.ts';
 import { planSafeguards } from '../rehearse.ts';
 import { confirmUpgraded, type Target } from '../rolling.ts';
 import { withImage } from '../template.ts';
-import { type Conversion, startConverter } from './converter.ts';
+import { type Conversion, SKIPPED_SQL, startConverter } from './converter.ts';
 import { cutOver } from './cut-over.ts';
 import { layoutOf, withLayout } from './layout.ts';
 import { type LogicalState, whyProgressIsLost } from './logical.ts';
@@ -144,6 +145,11 @@ async function inspect(
     members.length > 1 ? !templateNames(set).includes(volume) : !claimOf(set, primary.name, volume),
   );
   if (stray !== undefined) refuse(`${stray.path} is not on a claim of ${primary.name} alone`);
+  const skipped = (await primary.text(inEachDatabase(SKIPPED_SQL))).split('\n').filter(Boolean);
+  if (skipped.length > 0)
+    refuse(
+      `pg_upgrade would empty ${listed(skipped)}, because it skips relations that were created in single-user mode with an OID below 16384. Recreate them first, for example with pg_dump --clean --table`,
+    );
   const isFromChart = /helm\.sh\/|"Helm"/.test(JSON.stringify([set.metadata.labels, set.metadata.annotations]));
   return {
     ...server,

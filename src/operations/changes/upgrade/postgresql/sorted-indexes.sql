@@ -11,7 +11,8 @@ select array(
 ) as providers \gset
 select array(
   select indexrelid from pg_index join pg_class on pg_class.oid = indexrelid
-  where :'providers' <> '{}' and relkind = 'i' and relpersistence <> 't' and indisvalid and indexrelid >= 16384 and (
+  where :'providers' <> '{}' and relkind = 'i' and relpersistence <> 't' and indisvalid
+    and relnamespace not in ('pg_catalog'::regnamespace, 'pg_toast'::regnamespace) and (
     indexprs is not null or indpred is not null
     or exists (select from pg_collation where oid = any (indcollation::oid[]) and collname not in ('C', 'POSIX'))
     or exists (select from pg_opclass o join pg_type t on t.oid = opcintype where o.oid = any (indclass::oid[]) and (
