@@ -98,6 +98,8 @@ export class Process {
     const [outcome] = await Promise.allSettled([world.client[verb](...args)]);
     if (writes) {
       if (outcome.status === 'fulfilled') this.#noteLock(verb, args);
+      else if (resource === 'pods')
+        database.stoppedByCommand.delete(database.object('core/pods', object)?.metadata.uid);
       this.scene.trace?.(
         `    ${verb} ${resource}/${object?.metadata?.name ?? object} ${outcome.reason?.message ?? ''}`,
       );

@@ -207,9 +207,9 @@ export async function runSequence({ seed, setup, steps }, trace = undefined) {
     await sequence.act({ action: 'back-up' });
     for (const step of steps) if (!scene.oracle.violation) await sequence.step(step);
     if (!scene.oracle.violation) await sequence.recover();
+    return { outcomes: sequence.outcomes, violation: scene.oracle.violation };
   };
-  await scene.world.clock.settle(play()).finally(() => scene.stop());
-  return { outcomes: sequence.outcomes, violation: scene.oracle.violation };
+  return scene.world.clock.settle(play()).finally(() => scene.stop());
 }
 
 /** Drops steps, faults and parts of the set-up, for as long as the same rule is violated. */

@@ -58,6 +58,11 @@ export class Scene {
     });
     Object.assign(scene, { world, database, oracle, containers: new Containers(database, oracle) });
     database.attach(world, oracle);
+    if (trace)
+      world.journal.on(
+        ({ kind, container, exitCode = '' }) =>
+          /^db(-read)?-\d$/.test(container?.pod) && trace(`    ${container.pod} ${kind} ${exitCode}`),
+      );
     world.journal.on((entry) => entry.kind === 'write' && scene.#written(entry.event.key));
     return scene;
   }
@@ -79,9 +84,8 @@ export class Scene {
     const [, name] = /^core\/persistentvolumes\/+(.*)/.exec(key) ?? [];
     const { history } = this.world;
     const volume = this.database.volumes.get(name);
-    // A command may rescue the volume of a deleted claim, by binding it to another.
-    if (volume?.isDoomed && ![undefined, volume.deletedClaim].includes(history.now(key)?.spec.claimRef?.uid))
-      volume.isDoomed = false;
+    // A command may rescue the volume of a deleted claim.
+    if (volume && history.now(key)?.spec.persistentVolumeReclaimPolicy === 'Retain') volume.isDoomed = false;
     if (name === undefined || history.now(key) !== null || !this.database.volumes.delete(name)) return;
     const process = this.deletedClaims.get(history.versions(key).at(-2).object.spec.claimRef?.uid);
     this.trace?.(`  volume ${name} is deleted by ${process?.step.command ?? 'another client'}`);
@@ -169,7 +173,6 @@ export class Scene {
     );
     if (volume === undefined) return;
     volume.isDoomed = true;
-    volume.deletedClaim = this.database.object('core/persistentvolumeclaims', name).metadata.uid;
     this.oracle.excuse();
     await attempt(this.world.client.delete(here(CLAIMS), name));
   }

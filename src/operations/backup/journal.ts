@@ -176,6 +176,7 @@ export class Journal<State extends JournalState> {
    */
   async acquire(abandoned?: FoundJournal<State>): Promise<void> {
     if (this.#isHeld) return;
+    this.lost.signal.throwIfAborted();
     const { client, warn } = this.#context;
     const data = this.#data(this.#holder);
     this.#renewedAt = this.#context.clock.now();

@@ -3,7 +3,9 @@
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { volumesInService } from '../backup/custodian.ts';
+import { relatedSets } from '../backup/database.ts';
 import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
+import { nameOf } from '../backup/swap/objects.ts';
 import { ACCEPT_DATA, DATA_POLICIES, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { lastingUid } from '../base/set-identity.ts';
@@ -29,8 +31,12 @@ async function holdingsOf({ context, options: { namespace, name } }: Scope) {
   return { uid: lastingUid(workload) ?? '', volumes };
 }
 
-/** The history in the ledger. @throws OperationError if the ledger is damaged, unless the user accepts any loss in it */
-export async function recall(scope: Scope): Promise<History> {
+const inSet = ({ context, options }: Scope, name: string): Scope => ({ context, options: { ...options, name } });
+
+/** A leader's history is kept with its own StatefulSet, even if a change to its replicas has recorded it. */
+const homeOf = ({ member }: KnownData): string => member.replace(/-\d+$/, '');
+
+async function historyOf(scope: Scope): Promise<History> {
   const { context, options } = scope;
   // A user who may not read ConfigMaps is refused later, with the missing permission.
   const ledger = await readLedger(context, options).catch(unlessForbidden);
@@ -42,9 +48,23 @@ export async function recall(scope: Scope): Promise<History> {
   return ledger && holdings ? historyIn(ledger, holdings.volumes, holdings.uid) : [];
 }
 
-async function store(scope: Scope, history: History): Promise<void> {
-  const { volumes = [] } = (await holdingsOf(scope)) ?? {};
-  await updateLedger(scope.context, scope.options, (ledger) => withHistoryOf(ledger, volumes, history));
+/** The history in the ledger. @throws OperationError if the ledger is damaged, unless the user accepts any loss in it */
+export async function recall(scope: Scope): Promise<History> {
+  const own = await historyOf(scope);
+  const related = await relatedSets(scope.context, scope.options.namespace, scope.options.name);
+  const others = await Promise.all(related.map((set) => historyOf(inSet(scope, nameOf(set)))));
+  return others.reduce(merged, own);
+}
+
+/** Replaces the stored history of the leaders that this run has seen. */
+async function store(run: Run, history: History): Promise<void> {
+  const seen = run.journal.state.memory?.history ?? [];
+  for (const name of new Set([run.options.name, ...[...seen, ...history].map(homeOf)])) {
+    const scope = inSet(run, name);
+    const { volumes = [] } = (await holdingsOf(scope)) ?? {};
+    const own = history.filter((each) => homeOf(each) === name);
+    await updateLedger(run.context, scope.options, (ledger) => withHistoryOf(ledger, volumes, own));
+  }
 }
 
 /** Saves the history of an unfinished change. Call it before the journal is deleted. */
@@ -68,9 +88,11 @@ export async function keepLoss(run: Run): Promise<void> {
 export async function acceptLoss(run: Run): Promise<void> {
   const { context, options, journal } = run;
   const { namespace, name } = options;
+  // Reading the members drops the history of a related StatefulSet that turns out to be another database.
+  await look(run);
+  if (!options.dryRun) await store(run, []);
   journal.state = { ...journal.state, memory: { ...journal.state.memory, history: [] } };
   if (options.dryRun) return;
-  await store(run, []);
   const read = () => readPolicyOf(context.client, namespace, name).catch(unlessForbidden);
   const policy = await read();
   if (policy === null || !recordsLoss(policy.status?.history)) return;

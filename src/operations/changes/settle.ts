@@ -4,21 +4,30 @@ import type { Created } from '../backup/journal.ts';
 import { untilGone } from '../backup/pods/wait.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { claimsIn } from '../backup/swap/rebind.ts';
+import { OperationError } from '../base/context.ts';
+import { recordsLoss } from '../custody/losses.ts';
 import type { Run } from './change.ts';
 import { release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
+import { look } from './gate/view.ts';
 import { settleSet } from './set/replace.ts';
 import { settleCutOver } from './upgrade/postgresql/cut-over.ts';
 import { settleManagers } from './upgrade/rolling.ts';
 import { settleSwap } from './volumes/swap.ts';
 
-/** Whether this is a copy of a claim that has since been deleted, and so may be all that is left of its data. */
-async function hasOutlivedSource({ context, options, journal }: Run, { target, name }: Created): Promise<boolean> {
-  if (target.resource !== 'persistentvolumeclaims') return false;
+/** If this is a copy of a claim, the reason why it may be all that is left of some data. */
+async function whyLastCopy(run: Run, { target, name }: Created): Promise<string | undefined> {
+  const { context, options, journal } = run;
+  if (target.resource !== 'persistentvolumeclaims') return undefined;
   const claims = (await claimsIn(context, options.namespace)).filter(({ metadata }) => !metadata.deletionTimestamp);
   const copy = claims.find((each) => nameOf(each) === name && isMarked(each, journal.state.token));
   const source = copy?.spec.volumeName && uidsOf(copy).at(-2);
-  return Boolean(source) && !claims.some((each) => each !== copy && uidsOf(each).includes(source));
+  if (!source) return undefined;
+  if (!claims.some((each) => each !== copy && uidsOf(each).includes(source)))
+    return 'the claim that it was copied from has been deleted';
+  // Without a StatefulSet there is nothing to read, and the last history stands.
+  await look(run).catch((error: unknown) => error instanceof OperationError || Promise.reject(error));
+  return recordsLoss(journal.state.memory?.history) ? 'the database has lost data' : undefined;
 }
 
 /**
@@ -33,12 +42,12 @@ export async function settle(run: Run): Promise<void> {
   await settleSwap(run);
   await release(run);
   // Delete in reverse order of creation, so that pods are deleted before the claims that they mount.
-  for (const each of journal.state.created.toReversed())
-    if (await hasOutlivedSource(run, each))
-      context.warn(
-        `claim ${each.name} is kept, because the claim that it was copied from has been deleted. The copy may be incomplete. Delete it if you do not need it`,
-      );
+  for (const each of journal.state.created.toReversed()) {
+    const why = await whyLastCopy(run, each);
+    if (why !== undefined)
+      context.warn(`claim ${each.name} is kept, because ${why}. It may be incomplete. Delete it if you do not need it`);
     else if (await deleteIfMarked(context, each, journal.state.token))
       await untilGone(context, each.target, each.name).catch((error: Error) => context.warn(error.message));
+  }
   await endDisruption(run);
 }

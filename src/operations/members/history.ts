@@ -85,6 +85,11 @@ function recordAfter(
       if (lastRun === run) return { ...known, lost };
     }
     if (loss !== null) return { ...known, lost: { ...loss, leader: key, run } };
+    // A stream that continues the one with the loss has not recovered anything, however many keys it has by now.
+    if (identity.parent && known.lost?.leader.endsWith(` ${shortened(identity.parent.id)}`)) {
+      const { run: _, ...lost } = known.lost;
+      return { ...known, lost: { ...lost, leader: key } };
+    }
   }
   const { id, position, items } = identity;
   return {
