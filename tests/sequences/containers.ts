@@ -7,7 +7,7 @@ import { askEach } from '../../src/operations/databases/driver.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
 import { readRequest } from '../../src/simulator/backup/containers.ts';
-import { versionOf } from './database.ts';
+import { copyOf, versionOf } from './database.ts';
 
 const EXEC_MS = 50;
 const DATA = '/data';
@@ -109,6 +109,8 @@ export class Containers {
       return void this.#overwrite(at(verb), null, 'a wipe', process);
     if (script.includes('-print -quit') && args.length === 1) return at(verb).data ? './data\n' : '';
     const text = () => `${JSON.stringify(at(path).data)}\n`;
+    // A copy that was made while the server ran is not usable until it has been compared with the stopped source.
+    if (['copy', 'receive', 'digest'].includes(verb)) at(verb === 'copy' ? to : path).isUnverified = verb !== 'digest';
     switch (verb) {
       case 'used':
       case 'scan':
@@ -120,9 +122,8 @@ export class Containers {
       case 'remove':
         return '';
       case 'copy':
-        return void this.#overwrite(at(to), database.copyFiles(at(path)), 'a copy', process);
+        return void this.#overwrite(at(to), copyOf(at(path).data), 'a copy', process);
       case 'send':
-        return `${JSON.stringify(database.copyFiles(at(path)))}\n`;
       case 'save':
         return text();
       case 'saved':

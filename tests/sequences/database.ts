@@ -258,14 +258,8 @@ export class Database {
     const isIgnored = (volume) =>
       volume.isDoomed || (this.ignoresFollowers && followers.some((each) => each.volume === volume));
     for (const volume of this.volumes.values())
-      if (volume.data && !volume.data.isTorn && !isIgnored(volume)) yield volume.data.rows;
+      if (volume.data && !volume.isUnverified && !isIgnored(volume)) yield volume.data.rows;
     for (const { data, volume } of this.servers.values()) if (data && !isIgnored(volume)) yield data.rows;
-  }
-
-  /** A copy of files that a server is writing to is not usable. */
-  copyFiles(volume) {
-    const isTorn = [...this.servers.values()].some((each) => each.volume === volume);
-    return volume.data && { ...copyOf(volume.data), ...(isTorn && { isTorn }) };
   }
 
   isStopping = (server) =>

@@ -176,7 +176,7 @@ class Sequence {
     const tried = [];
     const again = this.unfinished.toReversed();
     for (let runs = 0; runs < RECOVERY_RUNS && !oracle.violation; runs++) {
-      await scene.heal();
+      await scene.heal(/claim \S+ is being deleted/.test(this.output.at(-1)));
       const isServing = await scene.until(isBack, SETTLE_MS);
       if (isServing && whyUnfinished() === null) break;
       // A user who has followed one kind of advice twice tries something else.

@@ -252,7 +252,7 @@ export class Scene {
   }
 
   /** Lets the user correct their own mistakes, which no command of Perdure is expected to repair. */
-  async heal() {
+  async heal(isBlocked = false) {
     const { database, setup } = this;
     const { client } = this.world;
     const live = database.object('apps/statefulsets', 'db');
@@ -262,10 +262,12 @@ export class Scene {
       const claims = spec.volumes?.flatMap((each) => each.persistentVolumeClaim?.claimName ?? []) ?? [];
       const isDoomed = (name) => database.object('core/persistentvolumeclaims', name)?.metadata.deletionTimestamp;
       if (
-        (spec.nodeName === undefined || !database.servers.has(metadata.name)) &&
+        (spec.nodeName === undefined || !database.servers.has(metadata.name) || isBlocked) &&
         claims.some((name) => isDoomed(name) || !database.object('core/persistentvolumeclaims', name))
-      )
+      ) {
+        this.isUserDeleting = true;
         await attempt(client.delete(here(PODS), metadata.name));
+      }
     }
     if (live === null) return;
     if (setup.namesClaim && !database.object('core/persistentvolumeclaims', 'shared'))
