@@ -1,5 +1,6 @@
 // `npm run test:sequences -- --first N --seeds M`. tests/sequences/README.md describes the options.
 
+import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { COMMANDS, generate } from './generate.ts';
 import { PLANTED } from './planted.mjs';
@@ -55,6 +56,8 @@ for (const sequence of chosen()) {
     options.replay ? trace : trace && ((line) => lines.push(line)),
   );
   count(outcomes);
+  // Virtual time never yields to the event loop, and weak references keep their targets until it does.
+  await setImmediate();
   if (violation === null) {
     passed++;
     continue;
