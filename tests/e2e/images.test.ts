@@ -254,8 +254,9 @@ describe.skipIf(skipped !== null).each(USERS)('images, as %s', (_user, enter) =>
     });
     registry.breakAfter = 2000;
     registry.onBlob = async () => {
-      if (registry.asked.length % 5 === 0) asked();
-      if (registry.breakAfter === 2000 && registry.asked.filter((one) => one.includes('killed')).length > 6) await held;
+      if (registry.asked.filter((one) => one.includes('killed')).length <= 6) return;
+      asked();
+      await held;
     };
     await kube.apply(pod('killed', `${registry.host}/killed:1`));
     await begun;

@@ -1,6 +1,7 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parseDocuments } from '../../src/operations/backup/documents.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { readLedger } from '../../src/operations/custody/ledger.ts';
@@ -842,6 +843,28 @@ it('warns beforehand about changed Secrets, and about the backup of another work
   await applyAsHelm(...configuration('saved'), workload());
   await ready();
   expect(await warnings()).toContain(`a backup of ${source}/db, but it replaces the data of default/db`);
+});
+
+it.for([
+  ['the history of table s.h', false],
+  ['volume data (volumeClaimTemplate)', false],
+  ['volume event (emptyDir)', true],
+  ['Secret db', true],
+])('after restoring a backup without %s, the old volumes can be released: %s', async ([name, isReleased]) => {
+  await install();
+  const [path, bytes] = [...cluster.store.files].find(([each]) => each.endsWith('/backup.yaml'));
+  const [description] = parseDocuments(String(bytes));
+  description.status.inventory.notSaved = [{ name, reason: 'omitted' }];
+  cluster.store.files.set(path, Buffer.from(JSON.stringify(description)));
+  const release = run(releaseVolumes, { name: (await run(restore, inPlace())).keptVolumes });
+  await (isReleased ? expect(release).resolves.toBeDefined() : expect(release).rejects.toThrow('only-copy'));
+});
+
+it('reports each check once after it was resumed', async () => {
+  await install();
+  await expect(run(restore, inPlace(), failingAt('check-members'))).rejects.toThrow('planted');
+  const checks = (await run(restore, inPlace())).checks.map(({ name }) => name);
+  expect(checks).toEqual([...new Set(checks)]);
 });
 
 it('warns beforehand that it reverts the pod template', async () => {

@@ -225,6 +225,7 @@ export class Database {
       const { data, volume } = server;
       const continues = isReachable && data?.id === leader.data.id && isPrefix(data.rows, leader.data.rows);
       server.isLinked = isReachable && (continues || data === null || this.isInMemory);
+      this.hasStaleReader ||= isReachable && !server.isLinked && server.name === 'db-read-0';
       if (!server.isLinked) continue;
       if (continues) {
         const { rows, ...rest } = leader.data;

@@ -60,6 +60,7 @@ export const PLANTED = {
     'read replicas are left on the old data',
     after('postgresql', '"hasReaders":true', 'restore'),
     ['backup/swap/confirm.ts', 'await refillReplicaSets(context, live ? typed(live) : set)', '[]'],
+    ['backup/swap/replica-sets.ts', 'for (const set of found.sets) {', 'for (const set of []) {'],
   ),
   'no-profile': bug('a workload without a profile counts as proved', after('"files"', KEEPS, LOSS, 'release'), [
     'custody/decide.ts',

@@ -81,6 +81,7 @@ class Sequence {
     database.acceptsLoss = options.accept?.some((id) => LOSES_MEMORY.includes(id)) || options.discard;
     const expectCause = () => command in CAUSES && oracle.expect(CAUSES[command]);
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
+    database.hasStaleReader = false;
     const { status, result } = await process.run(call(options));
     scene.trace?.(`=> ${status}`);
     if (status !== 'refused') expectCause();
@@ -100,6 +101,14 @@ class Sequence {
     // Undisturbed, a command either foresees harm and refuses, or does none.
     const isUndisturbed = fault === undefined && !process.acceptsRisks && !this.isCrowded && !scene.isUserDeleting;
     if (
+      isUndisturbed &&
+      wasPartial === null &&
+      this.unfinished.length === 0 &&
+      CAUSES[command] === 'restore' &&
+      database.hasStaleReader
+    )
+      oracle.fail('stale-read', `during ${command}, the read replica served data that the primary no longer had`);
+    if (
       status === 'failed' &&
       isUndisturbed &&
       wasPartial === null &&
@@ -115,7 +124,8 @@ class Sequence {
       (status === 'completed' || CAUSES[command] === 'restore' || process.hasSwapped)
     )
       oracle.lossEnded();
-    else if (REPORTS_LOSS.test(process.output.join())) oracle.lossReported();
+    // A release only doubts the data. That must not block changes, because the user may have reinstalled on purpose.
+    else if (command !== 'release' && REPORTS_LOSS.test(process.output.join())) oracle.lossReported();
     await Promise.all(beside);
     const isToldToRerun = /To finish it|Run this command again/.test(process.output.join());
     if (status === 'killed' || status === 'failed' || isToldToRerun)

@@ -188,7 +188,9 @@ async function permitFor(
   const verdict = mayDestroy(volumeNames(set), withProofOf(set, ledger, now), now);
   if (verdict.kind === 'unproved') await updateLedger(context, placeOf(set), (latest) => withRewindNoted(latest, now));
   if (verdict.kind === 'unique')
-    throw new OperationError(`${options.name} may have data that ${workload} lacks. To delete it anyway, ${override}`);
+    throw new OperationError(
+      `${options.name} may have data that ${workload} lacks. Either its replacement was never proved to have all of it, or the database has since lost data or changed its identity. To delete it anyway, ${override}`,
+    );
   const current = await liveVersionOf(context, set.namespace, set.workload);
   const doubt =
     (abandoned?.reached ?? abandoned?.replaced) !== undefined

@@ -7,6 +7,7 @@ import { relatedSets } from '../backup/database.ts';
 import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { ACCEPT_DATA, DATA_POLICIES, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
+import { setNameOf } from '../base/facts/owner.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { ledgerName, readLedger, updateLedger } from '../custody/ledger.ts';
@@ -34,7 +35,7 @@ async function holdingsOf({ context, options: { namespace, name } }: Scope) {
 const inSet = ({ context, options }: Scope, name: string): Scope => ({ context, options: { ...options, name } });
 
 /** A leader's history is kept with its own StatefulSet, even if a change to its replicas has recorded it. */
-const homeOf = ({ member }: KnownData): string => member.replace(/-\d+$/, '');
+const homeOf = ({ member }: KnownData): string => setNameOf(member);
 
 async function historyOf(scope: Scope): Promise<History> {
   const { context, options } = scope;

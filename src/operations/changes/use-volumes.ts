@@ -17,9 +17,10 @@ import { readLedger } from '../custody/ledger.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
-import { type ChangeState, inSequence, memberOf, NO_WORK, type Run, refuse, type Step, type Work } from './change.ts';
+import { type ChangeState, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';
+import { steadyCheck } from './gate/restart.ts';
 import type { View } from './gate/view.ts';
 import { expectOlderData } from './memory.ts';
 import { runChange } from './run.ts';
@@ -68,12 +69,12 @@ async function isSuperseded({ context, options }: Run, kept: VolumeSet): Promise
 
 const parkedNames = (kept: VolumeSet): readonly string[] => parkedBindings(kept).map(({ claim }) => nameOf(claim));
 
-async function plan(run: Run, view: View, name: string, discard: boolean): Promise<Work> {
+async function plan(run: Run, view: View, name: string, discard: boolean): Promise<Work | undefined> {
   const { snapshot, set } = view;
   // `runChange` finishes any interrupted swap before it calls this function. If `kept` no longer exists, that swap has
   // already put its volumes back in use.
   const kept = (await setsIn(run.context, run.options.namespace)).find((each) => setName(each) === name);
-  if (kept === undefined) return NO_WORK;
+  if (kept === undefined) return undefined;
   const member = memberOf(snapshot.facts, kept.member!);
   const hasLostData = snapshot.data?.history?.some(({ lost }) => lost?.params.member === member.name);
   // The only member has no follower that its older data could overwrite, and its present volumes are kept.
@@ -131,7 +132,10 @@ export async function useVolumes(options: UseVolumesOptions, context: OperationC
       operation: 'use',
       isRepair: true,
       command,
-      plan: (run, view) => plan(run, view, options.name, discard),
+      plan: async (run, view) =>
+        (await plan(run, view, options.name, discard)) ?? {
+          steps: view.snapshot.facts.members.filter(({ name }) => name === member && !kept?.isRebuilt).map(steadyCheck),
+        },
     },
   );
   return { workload: member ? `pod/${member}` : `sts/${workload}`, ...(displaced && { kept: displaced }), warnings };

@@ -1,6 +1,5 @@
 // Profiles query a database over its local socket, which says nothing about whether clients can connect. The kernel's
 // socket tables do, for any server.
-import { isIPv6 } from 'node:net';
 import { type Context, unlessCancelled } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { shell } from '../databases/shell/script.ts';
@@ -24,6 +23,7 @@ const MAPPED_IPV4 = /^0{16}FFFF0000/;
 /** A mesh's proxy takes the pod's traffic, and may pass it to a server that listens only on loopback. */
 const MESH_PROXY = /^(istio-proxy|linkerd-proxy|kuma-sidecar|consul-dataplane|envoy)/;
 
+const isIPv6 = (ip: string): boolean => ip.includes(':');
 const canonical = (ip: string): string => (isIPv6(ip) ? new URL(`http://[${ip}]`).hostname.slice(1, -1) : ip);
 
 /** The kernel prints an address as little-endian words of 32 bits. */
@@ -48,7 +48,7 @@ export const portNumber = (pod: Pod, target: number | string): number | undefine
         .flatMap(({ ports = [] }) => ports)
         .find(({ name }) => name === target)?.containerPort;
 
-export type PortState = 'open' | 'closed' | 'unknown';
+type PortState = 'open' | 'closed' | 'unknown';
 
 /** Whether a connection to the pod's address finds a listener. */
 export function judgePort(pod: Pod, target: number | string, listeners: readonly Listener[] | undefined): PortState {

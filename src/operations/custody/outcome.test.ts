@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { judgePort, parseListeners } from './listeners.ts';
-import { standingOf, whyIncomplete } from './outcome.ts';
+import { standingOf, wholeStanding, whyIncomplete } from './outcome.ts';
 
 const DB = { name: 'db', ports: [{ name: 'sql', containerPort: 5432 }] };
 const podOf = (name: string, containers = [DB], podIP = '10.1.2.3') => ({
@@ -48,4 +48,25 @@ it.each([
 
 it('reads a journal that records no ports', () => {
   expect(whyIncomplete({ members: ['db-0'], acceptsWrites: true, services: ['db'] }, stateOf([9]))).toBeUndefined();
+});
+
+function ledBy(name: string, ...databases: string[]) {
+  const refusal =
+    databases.length === 0 ? null : { reason: 'PostgresReadOnly', params: { databases }, message: 'read-only' };
+  const leader = { name, role: 'leader', writes: { known: true, value: { refusal } } };
+  return { members: [], services: [], data: { members: [leader] } };
+}
+
+it.each([
+  ['an archive stays read-only', ledBy('db-0', 'archive'), ledBy('db-0', 'archive'), true],
+  ['everything else becomes read-only too', ledBy('db-0', 'archive'), ledBy('db-0', 'postgres', 'archive'), false],
+  ['one database becomes read-only', ledBy('db-0'), ledBy('db-0', 'shop'), false],
+  ['another member leads', ledBy('db-0'), ledBy('db-1'), true],
+  ['another database leads', ledBy('db-0'), ledBy('old-0'), false],
+])('judges a change after which %s', (_, before, after, isComplete) => {
+  expect(whyIncomplete(standingOf(before), after) === undefined).toBe(isComplete);
+});
+
+it('accepts a restored database with a read-only archive', () => {
+  expect(whyIncomplete(wholeStanding(ledBy('db-0')), ledBy('db-0', 'archive'))).toBeUndefined();
 });

@@ -1,8 +1,10 @@
 // The one check that decides whether an operation is complete. It compares the database, as its clients see it, with
 // how the operation found it.
+
+import { setNameOf } from '../base/facts/owner.ts';
 import { isReady, isTerminating } from '../base/facts/pod-facts.ts';
 import { selects } from '../base/facts/selects.ts';
-import type { SetDataFacts } from '../base/member-facts.ts';
+import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, Service } from '../base/observed.ts';
 import { isPartlyReadOnly, whyBroken, whyNotWritable, whySplit } from '../members/health.ts';
 import { whyDataLost } from '../members/history.ts';
@@ -32,6 +34,10 @@ export interface Standing {
   /** The members that are Ready, and lead or replicate. */
   readonly members: readonly string[];
   readonly acceptsWrites: boolean;
+  /** The leader's databases that are read-only. */
+  readonly readOnly?: readonly string[];
+  /** The StatefulSets of the database. */
+  readonly sets?: readonly string[];
   /** The Services that have a member as an endpoint. */
   readonly services: readonly string[];
   readonly ports?: readonly OpenPort[];
@@ -46,11 +52,34 @@ function whyUnsound({ name, pod }: DatabaseState['members'][number], { data }: D
   return data && report ? whyBroken(report, data)?.message : `${name} does not answer as a member of this database`;
 }
 
+function readOnlyIn({ writes }: MemberFacts): readonly string[] {
+  const databases = writes?.known ? writes.value.refusal?.params.databases : undefined;
+  return Array.isArray(databases) ? databases : [];
+}
+
+/** An application may keep its data in PostgreSQL's default database, beside a read-only archive. */
+const takesSomeWrites = (member: MemberFacts): boolean =>
+  isPartlyReadOnly(member) || (readOnlyIn(member).length > 0 && !readOnlyIn(member).includes('postgres'));
+
+const leadersIn = ({ data }: DatabaseState): readonly MemberFacts[] =>
+  data?.members.filter(({ role }) => role === 'leader') ?? [];
+
+/** Why the leader is not the one that clients had: it has more read-only databases, or belongs to another database. */
+function whyOtherLeader({ readOnly, sets, acceptsWrites }: Standing, state: DatabaseState): string | undefined {
+  const leaders = leadersIn(state);
+  if (!acceptsWrites || leaders.length !== 1) return undefined;
+  const leader = leaders[0]!;
+  if (readOnly && readOnlyIn(leader).some((name) => !readOnly.includes(name))) return whyNotWritable(leader)?.message;
+  if (sets && !sets.includes(setNameOf(leader.name)))
+    return `its members now replicate from ${leader.name}, which was not part of this database`;
+  return undefined;
+}
+
 function whyNoWrites({ data }: DatabaseState): string | undefined {
   if (data === undefined) return undefined;
   const writers = data?.members.filter(({ role }) => (data.verdicts ? role !== 'follower' : role === 'leader')) ?? [];
   if (data === null || (writers.length === 0 && !data.verdicts)) return 'there is no leader';
-  const refusals = writers.flatMap((each) => (isPartlyReadOnly(each) ? [] : (whyNotWritable(each) ?? [])));
+  const refusals = writers.flatMap((each) => (takesSomeWrites(each) ? [] : (whyNotWritable(each) ?? [])));
   return (whySplit(data) ?? refusals[0])?.message;
 }
 
@@ -146,6 +175,8 @@ const namesOf = (services: readonly Service[]): readonly string[] =>
 export const standingOf = (state: DatabaseState): Standing => ({
   members: state.members.filter((each) => whyUnsound(each, state) === undefined).map(({ name }) => name),
   acceptsWrites: whyNoWrites(state) === undefined,
+  readOnly: leadersIn(state).flatMap(readOnlyIn),
+  sets: [...new Set([...state.members, ...leadersIn(state)].map(({ name }) => setNameOf(name)))],
   services: namesOf(state.services.filter((each) => reaches(each, state))),
   ports: openPortsOf(routesOf(state)),
 });
@@ -160,6 +191,7 @@ export function whyIncomplete(expected: Standing, state: DatabaseState): string 
     (state.data ? whyDataLost(state.data)?.message : undefined) ??
     members.flatMap((each) => whyUnsound(each, state) ?? [])[0] ??
     (expected.acceptsWrites ? whyNoWrites(state) : undefined) ??
+    whyOtherLeader(expected, state) ??
     (cutOff && `Service ${cutOff} no longer reaches a member`) ??
     whyPortClosed(expected, state)
   );

@@ -34,7 +34,7 @@ export interface SwapState {
  * `rebind` is the commit point, and the last step. Before it, a swap whose incoming volumes are gone or may be outdated
  * ends with `abandon` if no claim has changed, and otherwise with `reverse`, which is a new swap in the other direction.
  */
-export type SwapStep = 'record' | 'retain' | 'stop' | 'rebind' | 'abandon' | 'reverse';
+type SwapStep = 'record' | 'retain' | 'stop' | 'rebind' | 'abandon' | 'reverse';
 
 const has = ({ holds, isBound }: Slot, wanted: string | undefined, other: string | undefined): boolean =>
   wanted === undefined ? holds === undefined || holds !== other : holds === wanted && isBound;

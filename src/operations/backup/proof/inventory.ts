@@ -122,3 +122,16 @@ export function inventoryOf(source: Source): Inventory {
     ...(markers.length > 0 && { markers }),
   };
 }
+
+/** The words by which stored inventories name a database's own objects. */
+const CONTENTS = /(^|(?<!foreign) )(table|view|sequence|routine|event) | transactions$/;
+
+/** The names of the omissions that are data on the database's volumes, as opposed to configuration or other volumes. */
+export function omittedData(inventory: Inventory | undefined): readonly string[] {
+  const { notSaved = [], locations = [] } = inventory ?? {};
+  const isData = (name: string): boolean =>
+    name.startsWith('volume ')
+      ? locations.some(({ volume }) => name.startsWith(`volume ${volume} (`))
+      : CONTENTS.test(name);
+  return notSaved.map(({ name }) => name).filter(isData);
+}

@@ -1,21 +1,18 @@
 import { OperationError } from '../../base/context.ts';
 import { listed, shortened } from '../../base/text.ts';
-import { withStates } from '../../custody/decide.ts';
-import { updateLedger } from '../../custody/ledger.ts';
 import { isClusterBackup } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
-import { placeOf } from '../custodian.ts';
 import type { Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
-import { setsIn, volumeNames } from '../swap/volume-set.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import { restoreAccess } from './driver.ts';
 import { loaderOf, locationsOf } from './load.ts';
+import { protectReplaced } from './record.ts';
 import type { DatabaseRun, Query } from './run.ts';
 import { restoredMember } from './start.ts';
 
@@ -95,7 +92,7 @@ async function runVerifiers(
 export async function checkFiles(run: DatabaseRun): Promise<void> {
   const expected = await runVerifiers(run, 'files', loaderOf(run));
   throwIfFailed(run);
-  await run.journal.save({ expected, checks: run.found.checks });
+  await run.journal.save({ expected, checks: [...run.found.checks] });
 }
 
 /**
@@ -198,13 +195,12 @@ async function checkContents(run: DatabaseRun, member: Member): Promise<void> {
 }
 
 /** Warns of the checks that left data unexamined, and protects the replaced volumes, which may be the better copy. */
-async function noteDoubts({ context, target, journal, found, swaps }: DatabaseRun): Promise<void> {
+async function noteDoubts(run: DatabaseRun): Promise<void> {
+  const { context, target, found } = run;
   const doubts = found.checks.filter(({ incomplete }) => incomplete);
   if (target.test || doubts.length === 0) return;
   for (const { detail } of doubts) context.warn(`the restored contents are not verified: ${detail}`);
-  for (const kept of swaps ? await setsIn(context, target.namespace) : [])
-    if (kept.id === journal.state.swap?.kept)
-      await updateLedger(context, placeOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
+  await protectReplaced(run);
 }
 
 export async function checkServer(run: DatabaseRun): Promise<void> {

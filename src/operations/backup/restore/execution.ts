@@ -14,6 +14,7 @@ import { MoverUnavailable } from '../volumes/mover.ts';
 import { isDeployment, resourceOf } from '../workload.ts';
 import { explainKill } from './killed.ts';
 import { journalKey, type Plan } from './plan.ts';
+import { protectOmitted } from './record.ts';
 import { type RestoreResult, resultOf } from './result.ts';
 import { rollBack, watchAbandonedTests } from './roll-back.ts';
 import type { Run } from './run.ts';
@@ -97,7 +98,8 @@ export class Execution {
         await explainKill(context, this.#run.target.set.metadata, error);
         throw error;
       });
-      if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: found.checks });
+      if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: [...found.checks] });
+      if (this.#steps.length === 0) await protectOmitted(this.#run);
     }
   }
 

@@ -1,6 +1,11 @@
+import { listed } from '../../base/text.ts';
+import { withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { withHistoryOf } from '../../custody/losses.ts';
+import { flagFor } from '../../custody/risks.ts';
 import { placeOf as ledgerOf, recordReplaced, returnLosses, volumesInService } from '../custodian.ts';
+import { omittedData } from '../proof/inventory.ts';
+import { setsIn, volumeNames } from '../swap/volume-set.ts';
 import { placeOf } from './in-place.ts';
 import type { Run } from './run.ts';
 
@@ -19,4 +24,22 @@ export async function recordRestored({ context, target, stored, journal, undoes 
   if (losses.length > 0)
     await updateLedger(context, ledgerOf(subject), (ledger) => withHistoryOf(ledger, volumes, losses));
   await returnLosses(context, subject);
+}
+
+/** Withdraws the proof of the volumes that this restore has replaced. */
+export async function protectReplaced({ context, target, journal, swaps }: Run): Promise<void> {
+  for (const kept of swaps ? await setsIn(context, target.namespace) : [])
+    if (kept.id === journal.state.swap?.kept)
+      await updateLedger(context, ledgerOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
+}
+
+/** A restore supersedes the writes since its backup, but not older data that the backup left out. */
+export async function protectOmitted(run: Run): Promise<void> {
+  const { context, stored, journal, swaps } = run;
+  const omitted = omittedData(stored.backup.status.inventory);
+  if (!swaps || omitted.length === 0 || journal.state.safetyCopy !== undefined) return;
+  await protectReplaced(run);
+  context.warn(
+    `the backup does not have all of ${listed(omitted)}, so releasing the previous volumes will need ${flagFor('only-copy')}`,
+  );
 }

@@ -66,12 +66,13 @@ async function recordSwap(run: Run): Promise<Swap> {
   const volatile = await saveVolatileData(run);
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
   if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
+  const managedFields = target.fieldManagers.get(`${set.kind}/${nameOf(set)}`);
   const incoming: VolumeSet = {
     namespace,
     id,
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `loaded from ${stored.backup.metadata.name}`,
-    workload: set as unknown as KubeObject,
+    workload: { ...set, metadata: { ...set.metadata, managedFields } } as unknown as KubeObject,
     isUnused: true,
     bindings,
     templates,

@@ -28,7 +28,7 @@ export interface Scope extends Pick<SwapState, 'isCopy'> {
   freeClaims(): Promise<void>;
 }
 
-export interface SwapEnd {
+interface SwapEnd {
   readonly step: 'rebind' | 'abandon' | 'reverse';
   readonly outgoing: VolumeSet;
   /** Volumes that the claims got during the swap, because a controller recreated them. They are kept too. */

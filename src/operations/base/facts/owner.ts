@@ -16,6 +16,9 @@ export const isOwnedBy = (object: KubeObject, owner: StatefulSet): boolean =>
 
 const NAME = /^(.*)-(\d+)$/;
 
+/** The name of the StatefulSet that a member belongs to. */
+export const setNameOf = (member: string): string => NAME.exec(member)?.[1] ?? member;
+
 /** The ordinal in a pod name; -1 if the name does not belong to this StatefulSet. */
 export function ordinalIn(set: StatefulSet, podName: string): number {
   const match = NAME.exec(podName);
