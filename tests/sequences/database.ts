@@ -195,7 +195,11 @@ export class Database {
     if (startsEmpty || volume.isEphemeral) volume.data = null;
     const heir = [...this.servers.values()].find((each) => each.isLinked && /^db-\d/.test(each.name));
     const wanted = this.object('apps/statefulsets', 'db')?.spec.replicas;
-    if (role === 'leader' && this.setup.elects && heir && wanted > 0) this.#promote(heir);
+    if (role === 'leader' && this.setup.elects && heir && wanted > 0) {
+      // No command can foresee that a follower is elected after it was told to stop.
+      if (startsEmpty) this.stoppedByCommand.delete(heir.uid);
+      this.#promote(heir);
+    }
     this.sync();
     if (startsEmpty || !this.stoppedByCommand.has(uid)) {
       if (startsEmpty || exitCode !== 0 || volume.isEphemeral) this.oracle.excuse();
