@@ -197,7 +197,7 @@ export class Database {
     const wanted = this.object('apps/statefulsets', 'db')?.spec.replicas;
     if (role === 'leader' && this.setup.elects && heir && wanted > 0) {
       // No command can foresee that a follower is elected after it was told to stop.
-      if (startsEmpty) this.stoppedByCommand.delete(heir.uid);
+      if (startsEmpty || !this.stoppedByCommand.has(uid)) this.stoppedByCommand.delete(heir.uid);
       this.#promote(heir);
     }
     this.sync();

@@ -97,7 +97,7 @@ export const PLANTED = {
     "a stalled run deletes its successor's journal",
     /pause/,
     ['backup/journal.ts', 'this.#isHeld && isStale()', 'false'],
-    ['backup/journal.ts', '?.holder !== this.#holder) return;', ' === null) return;'],
+    ['backup/journal.ts', '?.holder !== this.#holder) return', ' === null) return'],
   ),
   'recreated-set': bug('a recreated StatefulSet counts as proved', after(KEEPS, 'reinstall', 'release'), [
     'custody/decide.ts',

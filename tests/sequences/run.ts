@@ -88,8 +88,10 @@ class Sequence {
     if (NAMES_STRAYS.test(process.output.join())) oracle.expect('accident');
     if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded) {
       // A change must leave the database as whole as it found it. Other data must serve, with all its members.
-      const mustServe = command in CAUSES || wasDown === null;
-      const mustBeWhole = CAUSES[command] === 'restore' || wasPartial === null;
+      const isCutOff = command in CAUSES && options.accept?.includes('broken-connections');
+      const mustServe = !isCutOff && (command in CAUSES || wasDown === null);
+      const areReadersBusy = database.object('core/configmaps', 'perdure-restore-db-read');
+      const mustBeWhole = !isCutOff && !areReadersBusy && (CAUSES[command] === 'restore' || wasPartial === null);
       // A replica may take hours to copy its leader. One that is not serving yet may be left to itself, with a warning.
       const isNamed = (member) =>
         !database.servers.get(member)?.data &&
@@ -128,7 +130,12 @@ class Sequence {
     else if (command !== 'release' && REPORTS_LOSS.test(process.output.join())) oracle.lossReported();
     await Promise.all(beside);
     const isToldToRerun = /To finish it|Run this command again/.test(process.output.join());
-    if (status === 'killed' || status === 'failed' || isToldToRerun)
+    if (
+      status === 'killed' ||
+      status === 'failed' ||
+      isToldToRerun ||
+      (status === 'refused' && fault?.kind === 'lose-response')
+    )
       this.unfinished.push({ step: { ...step, fault: undefined }, call });
     this.output.push(...process.output);
     return { status, process };

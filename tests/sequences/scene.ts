@@ -89,7 +89,7 @@ export class Scene {
     if (name === undefined || history.now(key) !== null || !this.database.volumes.delete(name)) return;
     const process = this.deletedClaims.get(history.versions(key).at(-2).object.spec.claimRef?.uid);
     this.trace?.(`  volume ${name} is deleted by ${process?.step.command ?? 'another client'}`);
-    if (process === undefined && this.isUserDeleting) return this.oracle.excuse();
+    if (process === undefined && (this.isUserDeleting || volume.isDoomed)) return this.oracle.excuse();
     const isRelease = process?.step.command === 'release';
     this.oracle.destroyed(`volume ${name}`, { isRelease, isAccepted: isRelease && process.acceptsRisks });
   }

@@ -215,6 +215,13 @@ export class Journal<State extends JournalState> {
       throw new OperationError(`nothing was changed: you may not write ConfigMap ${this.#name}, which is the lock`);
   }
 
+  #lose(): void {
+    this.#isHeld = false;
+    this.lost.abort(
+      new OperationError(`ConfigMap ${this.#name} was deleted, or another ${this.#key.operation} has taken over`),
+    );
+  }
+
   #renew(): Promise<void> {
     return this.#patch([{ op: 'replace', path: '/data/updatedAt', value: String(this.#context.clock.now()) }]);
   }
@@ -232,10 +239,7 @@ export class Journal<State extends JournalState> {
     const patch = [{ op: 'test', path: '/data/holder', value: this.#holder }, ...operations];
     await this.#context.client.patch(this.#target, this.#name, 'json', patch).catch((error: unknown) => {
       if (this.#isHeld && error instanceof StatusError && [404, 422].includes(error.code)) {
-        this.#isHeld = false;
-        this.lost.abort(
-          new OperationError(`ConfigMap ${this.#name} was deleted, or another ${this.#key.operation} has taken over`),
-        );
+        this.#lose();
         throw this.lost.signal.reason;
       }
       throw error;
@@ -252,7 +256,7 @@ export class Journal<State extends JournalState> {
   /** Deletes the journal, unless another run has taken it over. A late heartbeat can cause one conflict. */
   async #delete(retries = 1): Promise<void> {
     const found = await this.#context.client.get<KubeObject>(this.#target, this.#name).catch(nullIfMissing);
-    if (found === null || (found.data as { holder?: string } | undefined)?.holder !== this.#holder) return;
+    if (found === null || (found.data as { holder?: string } | undefined)?.holder !== this.#holder) return this.#lose();
     await deleteUnchanged(this.#context, this.#target, found).catch((error: unknown) =>
       retries > 0 && isStatus(error, 'Conflict') ? this.#delete(retries - 1) : Promise.reject(error),
     );

@@ -21,6 +21,7 @@ import { confirmServing } from './swap/confirm.ts';
 import { liveVersionOf } from './swap/objects.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
+import { checkServicesFollow } from './swap/services.ts';
 import { whyReplicaMayLead } from './swap/stale-replicas.ts';
 import { typed } from './swap/stop.ts';
 import { useSet } from './swap/swap.ts';
@@ -71,7 +72,9 @@ async function checkUse(
   }
   if (!accepts(options, 'replica-data') && !isUnfinished) await checkReplicas(context, set);
   const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, set.workload);
-  if (current !== null) await checkReplicaSets(context, typed(current));
+  if (current === null) return;
+  await checkReplicaSets(context, typed(current));
+  await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
 }
 
 /** Returns the volumes that `set` has replaced. */

@@ -49,7 +49,7 @@ export const RISKS = {
   },
   'broken-connections': {
     harm: 'Clients or other members can no longer reach a member through a Service, a NetworkPolicy or its DNS name.',
-    commands: '`recreate`',
+    commands: '`recreate`, `restore --in-place`, `volumes use`',
   },
   'replica-data': {
     harm: 'A replica loses data that the leader lacks.',

@@ -13,6 +13,7 @@ import { returnReplicaSets } from '../swap/replica-sets.ts';
 import { MoverUnavailable } from '../volumes/mover.ts';
 import { isDeployment, resourceOf } from '../workload.ts';
 import { explainKill } from './killed.ts';
+import { checkStillStopped } from './overwrite.ts';
 import { journalKey, type Plan } from './plan.ts';
 import { protectOmitted } from './record.ts';
 import { type RestoreResult, resultOf } from './result.ts';
@@ -90,6 +91,7 @@ export class Execution {
       // then stay stopped, so skip the steps that would start it.
       if (this.#run.target.staysStopped !== undefined && this.#plan.starting.includes(step)) continue;
       context.signal.throwIfAborted();
+      if (this.#begun.has('clear') && this.#plan.loading.includes(step)) await checkStillStopped(this.#run);
       this.#begun.add(step.name);
       this.#announce(step);
       await step.run(this.#run).catch(async (error: unknown) => {

@@ -2,6 +2,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { scaleToZero, wipe } from '../../custody/effects.ts';
+import { isMarked } from '../created.ts';
 import { recordReplacing } from '../custodian.ts';
 import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
@@ -132,19 +133,26 @@ export async function stopAndCopy(run: Run): Promise<void> {
   }
 }
 
+/** Call it just before writing to the workload's claims. @throws OperationError if another client may be using them */
+export async function checkStillStopped({ context, target, stored, journal }: Run): Promise<void> {
+  const pods = (await podsIn(context, target.namespace)).filter((pod) => !isMarked(pod, journal.state.token));
+  for (const claim of (await boundClaims(context, target, stored.backup)).map(nameOf)) {
+    const [user] = usersOf(claim, pods);
+    if (user !== undefined) throw new OperationError(`pod ${user.metadata.name} has started to use claim ${claim}`);
+  }
+  if ((await currentOf(context, target)) !== null)
+    throw new OperationError(
+      `another client has recreated ${referenceTo(target.set)}. Suspend its GitOps controller first`,
+    );
+}
+
 /** Empties the claims, which `stopAndCopy` has saved. @throws OperationError if anything may have written since */
 export async function clearPlace(run: Run): Promise<void> {
   const { context, target, stored } = run;
-  const { namespace, set } = target;
   await withMovers(run, async (movers) => {
     for (const claim of (await boundClaims(context, target, stored.backup)).map(nameOf)) {
       const mover = await movers.start({ mounts: [{ volume: 'old', claim }], readOnly: false });
-      const [user] = usersOf(claim, await podsIn(context, namespace));
-      if (user !== undefined) throw new OperationError(`pod ${user.metadata.name} has started to use claim ${claim}`);
-      if ((await currentOf(context, target)) !== null)
-        throw new OperationError(
-          `another client has recreated ${referenceTo(set)}. Suspend its GitOps controller first`,
-        );
+      await checkStillStopped(run);
       await wipe(mover, `${VOLUMES}/old`).catch(failedTo(context, `claim ${claim} could not be emptied`));
       await mover.stop(true);
     }

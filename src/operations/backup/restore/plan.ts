@@ -26,7 +26,7 @@ import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
-import { checkReplicaData, checkReplicasOf, warnOfSideEffects } from './side-effects.ts';
+import { checkDependents, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
 import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
@@ -197,7 +197,7 @@ async function startOf(
   await checkSecrets(context, target);
   if (target.inPlace && !accepts(options, 'replica-data') && undoes === undefined)
     await checkReplicaData(context, target);
-  if (target.inPlace && undoes === undefined) await checkReplicasOf(context, target);
+  if (target.inPlace && undoes === undefined) await checkDependents(context, target);
   if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {

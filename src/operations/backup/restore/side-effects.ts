@@ -11,6 +11,7 @@ import { warnOfNewerSecrets } from '../passwords.ts';
 import { nameOf } from '../swap/objects.ts';
 import { examineReplicas } from '../swap/replica-data.ts';
 import { checkReplicaSets } from '../swap/replica-sets.ts';
+import { checkServicesFollow } from '../swap/services.ts';
 import { currentOf } from './in-place.ts';
 import { changedObjects } from './place.ts';
 import type { Target } from './target.ts';
@@ -25,10 +26,12 @@ export async function checkReplicaData(context: Context, target: Target): Promis
     );
 }
 
-/** @throws OperationError if replicas in another StatefulSet would keep the present data */
-export async function checkReplicasOf(context: Context, target: Target): Promise<void> {
+/** @throws OperationError if replicas in another StatefulSet would keep the present data, or clients be cut off */
+export async function checkDependents(context: Context, target: Target): Promise<void> {
   const set = await currentOf(context, target);
-  if (set !== null) await checkReplicaSets(context, set);
+  if (set === null) return;
+  await checkReplicaSets(context, set);
+  await checkServicesFollow(context, set, target.set, target.objects);
 }
 
 export async function warnOfSideEffects(context: Context, target: Target, backup: Backup): Promise<void> {

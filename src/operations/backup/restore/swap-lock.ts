@@ -36,6 +36,7 @@ export async function withSwapLock<T>(
     const result = await work(context, async () => (state.command === command ? undefined : journal.save({ command })));
     if (state.swap !== undefined) await discardStaged(context, namespace, workload, state);
     await journal.release(false);
+    journal.lost.signal.throwIfAborted();
     return result;
   } finally {
     await journal.release(state.id !== '');
