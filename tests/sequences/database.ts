@@ -10,6 +10,8 @@ export const NAMESPACE = 'default';
 const SIMULATE = 'simulate.perdure.dev/';
 const FIRST_ROWS = 30;
 const WRITE_MS = 7000;
+/** The longest delay of an injected action, plus the grace period. */
+const CHECK_TO_EXIT_MS = 11_000;
 const PAUSE_MS = 30_000;
 
 const isMember = (pod) => /^db(-read)?-\d+$/.test(pod);
@@ -196,12 +198,13 @@ export class Database {
     const heir = [...this.servers.values()].find((each) => each.isLinked && /^db-\d/.test(each.name));
     const wanted = this.object('apps/statefulsets', 'db')?.spec.replicas;
     if (role === 'leader' && this.setup.elects && heir && wanted > 0) {
-      // No command can foresee that a follower is elected after it was told to stop.
-      if (startsEmpty || !this.stoppedByCommand.has(uid)) this.stoppedByCommand.delete(heir.uid);
+      if (startsEmpty || !this.stoppedByCommand.has(uid)) heir.electedAt = this.world.clock.now();
       this.#promote(heir);
     }
     this.sync();
-    if (startsEmpty || !this.stoppedByCommand.has(uid)) {
+    // No command can foresee that a follower is elected between its last check and its exit.
+    const isJustElected = this.world.clock.now() - server.electedAt < CHECK_TO_EXIT_MS;
+    if (startsEmpty || isJustElected || !this.stoppedByCommand.has(uid)) {
       if (startsEmpty || exitCode !== 0 || volume.isEphemeral) this.oracle.excuse();
       return;
     }

@@ -85,13 +85,13 @@ class Sequence {
     const { status, result } = await process.run(call(options));
     scene.trace?.(`=> ${status}`);
     if (status !== 'refused') expectCause();
+    if (command in CAUSES && options.accept?.includes('broken-connections')) await scene.followLabels();
     if (NAMES_STRAYS.test(process.output.join())) oracle.expect('accident');
     if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded) {
       // A change must leave the database as whole as it found it. Other data must serve, with all its members.
-      const isCutOff = command in CAUSES && options.accept?.includes('broken-connections');
-      const mustServe = !isCutOff && (command in CAUSES || wasDown === null);
+      const mustServe = command in CAUSES || wasDown === null;
       const areReadersBusy = database.object('core/configmaps', 'perdure-restore-db-read');
-      const mustBeWhole = !isCutOff && !areReadersBusy && (CAUSES[command] === 'restore' || wasPartial === null);
+      const mustBeWhole = !areReadersBusy && (CAUSES[command] === 'restore' || wasPartial === null);
       // A replica may take hours to copy its leader. One that is not serving yet may be left to itself, with a warning.
       const isNamed = (member) =>
         !database.servers.get(member)?.data &&

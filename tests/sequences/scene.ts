@@ -124,6 +124,12 @@ export class Scene {
     for (const name of ['clients', 'db', 'db-headless']) await this.apply(service(name, label));
   }
 
+  /** Makes the Services select the StatefulSet's pods. */
+  async followLabels() {
+    const live = this.database.object('apps/statefulsets', 'db');
+    if (live !== null) await this.applyServices(Object.keys(live.spec.selector.matchLabels)[0]);
+  }
+
   async install() {
     await this.until(() => this.database.object('core/serviceaccounts', 'default'), 60_000);
     for (const name of ['fast', 'cheap']) await this.apply(storageClass(name));
@@ -272,7 +278,7 @@ export class Scene {
     if (live === null) return;
     if (setup.namesClaim && !database.object('core/persistentvolumeclaims', 'shared'))
       await this.apply(namedClaim(this.values));
-    await this.applyServices(Object.keys(live.spec.selector.matchLabels)[0]);
+    await this.followLabels();
     const claim = database.object('core/persistentvolumeclaims', claimOf('db-0', setup));
     const { format } = database.volumes.get(claim?.spec.volumeName)?.data ?? {};
     if (!this.hasOwnImage || setup.engine !== 'postgresql' || !format || database.serving) return;

@@ -159,7 +159,7 @@ async function startOf(
   const isNewer = parseTime(backup.status.holdsUntil) > parseTime(earlier?.startedAt);
   if (
     target.inPlace &&
-    earlier?.reached === 'started' &&
+    (earlier?.reached || earlier?.replaced) &&
     isNewer &&
     !isNamed &&
     at === undefined &&
