@@ -412,6 +412,16 @@ it('restarts no member whose settings cannot be read', async () => {
   await expect(run({}, rotate, unreadable)).rejects.toThrow(/nothing was changed.*keeps its settings/);
 });
 
+it('restarts no leader that holds a deleted data file open', async () => {
+  await install();
+  const damaged = intercepted((call, verb, args) => {
+    if (verb === 'exec' && args[0].command.join().includes('(deleted)'))
+      args[1].output.write('deleted 8192 1 base/5/7\n');
+    return call();
+  });
+  await expect(run({}, rotate, damaged)).rejects.toThrow(/base\/5\/7.*--accept side-effects/);
+});
+
 describe.each(['postgres', 'mysql', 'redis'])('a rotation of %s', (image) => {
   async function expectOnly(password: string) {
     expect([await stored(), await names(SECRETS)]).toEqual([password, ['db']]);

@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
-import { frozenValues, isNewer } from './frozen-config.ts';
+import { systemClock } from '../../../base/clock.ts';
+import { redis } from '../../databases/redis/profile.ts';
+import { END_OF_OUTPUT } from '../../members/transport.ts';
+import { byConfigMaps, frozenValues, isNewer } from './frozen-config.ts';
 
 const configMap = { metadata: { name: 'conf' }, data: { PGDATA: '/new', MODE: 'a', 'redis.conf': 'appendonly yes' } };
 const pod = {
@@ -32,4 +35,26 @@ it('sees a ConfigMap that was edited or replaced after the pod was created', () 
   const written = (creationTimestamp, time) =>
     isNewer({ metadata: { creationTimestamp, managedFields: [{ time }] } }, pod);
   expect([written(before, before), written(before, after), written(after, undefined)]).toEqual([false, true, true]);
+});
+
+it.each([
+  ['dir /other', [expect.stringContaining('has updated /live/redis.conf')]],
+  ['dir /data\nhz 20', []],
+])('judges the edit %j before it has reached the container', async (text, dangers) => {
+  const containers = [{ name: 'db', image: 'redis', volumeMounts: [{ name: 'conf', mountPath: '/live' }] }];
+  const spec = { ...pod.spec, containers };
+  const set = { metadata: {}, spec: { template: { metadata: {}, spec } } };
+  const client = {
+    get: async () => ({
+      metadata: { name: 'conf', creationTimestamp: '2026-01-03T00:00:00Z' },
+      data: { 'redis.conf': text },
+    }),
+    async exec(_, { output }) {
+      output.write(`dir /data\n\x1e${END_OF_OUTPUT}`);
+    },
+  };
+  const view = { snapshot: { facts: { set }, profile: redis } };
+  expect(await byConfigMaps({ context: { client, clock: systemClock } }, view, set, { ...pod, spec })).toMatchObject({
+    dangers,
+  });
 });

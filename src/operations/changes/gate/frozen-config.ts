@@ -3,7 +3,7 @@
 import { parseTime } from '../../../base/time.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { valuesIn } from '../../accounts/sources.ts';
+import { type Sources, valuesIn } from '../../accounts/sources.ts';
 import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { referencesOf } from '../../base/facts/references.ts';
@@ -12,6 +12,7 @@ import { listed, shortened } from '../../base/text.ts';
 import { shell } from '../../databases/shell/script.ts';
 import { containerFor, memberTransport } from '../../members/index.ts';
 import type { Run } from '../change.ts';
+import { changesDataSource } from './next-start/decide.ts';
 import type { SideEffects } from './settings.ts';
 import type { View } from './view.ts';
 
@@ -27,15 +28,17 @@ export function isNewer({ metadata }: KubeObject, pod: Pod): boolean {
   return times.some((time) => parseTime(time) > parseTime(pod.metadata.creationTimestamp));
 }
 
+const sourcesOf = (configMaps: readonly KubeObject[]): Sources =>
+  new Map(configMaps.map((each) => [`ConfigMap/${nameOf(each)}`, each.data ?? {}]));
+
 /** The variables and subPath files that a new container would get from these ConfigMaps, with their text. */
 export function frozenValues(
   container: Container,
   { spec }: Pod,
   configMaps: readonly KubeObject[],
 ): readonly (readonly [string, string])[] {
-  const sources = new Map(configMaps.map((each) => [`ConfigMap/${nameOf(each)}`, each.data ?? {}]));
   const others = valuesIn(container, spec, new Map());
-  return [...valuesIn(container, spec, sources)].flatMap(([name, { text, isLive }]) =>
+  return [...valuesIn(container, spec, sourcesOf(configMaps))].flatMap(([name, { text, isLive }]) =>
     text === undefined || isLive || others.get(name)?.text !== undefined ? [] : [[name, text] as const],
   );
 }
@@ -55,13 +58,29 @@ export async function byConfigMaps(run: Run, { snapshot }: View, set: StatefulSe
   if (newer.length === 0 || container === undefined) return { dangers: [], notes: [] };
   const updated = `ConfigMap ${listed(newer.map(nameOf))} was updated after ${member} was created`;
   const values = frozenValues(container, pod, newer);
+  // The kubelet updates other files after a delay, during which `byNextStart` still reads the old text.
+  const live = [...valuesIn(container, pod.spec, sourcesOf(newer))].filter(
+    ([path, { text, isLive }]) =>
+      isLive &&
+      text !== undefined &&
+      /\.co?nf$/.test(path) &&
+      /^(redis|mysql|mariadb)/.test(snapshot.profile?.name ?? ''),
+  );
+  const names = [...values, ...live].map(([name]) => name);
   try {
-    const command = shell([PRINT], ...values.map(([name]) => name));
-    const printed = values.length === 0 ? '' : await memberTransport(client, clock).exec(pod, container.name, command);
+    const command = shell([PRINT], ...names);
+    const printed = names.length === 0 ? '' : await memberTransport(client, clock).exec(pod, container.name, command);
     const held = printed.split(SEPARATOR);
     const changed = values.filter(([, text], at) => text.trim() !== held[at]?.trim()).map(([name]) => name);
     if (changed.length > 0)
       return { dangers: [`${updated}, so a restart applies untried changes to ${listed(changed)}`], notes: [] };
+    const [late] =
+      live.find(([, { text }], at) => printed !== '' && changesDataSource(held[values.length + at] ?? '', text!)) ?? [];
+    if (late !== undefined)
+      return {
+        dangers: [`${updated}, and changes where it gets its data. Retry when the kubelet has updated ${late}`],
+        notes: [],
+      };
     return { dangers: [], notes: [`${updated}, and a restart reads it again`] };
   } catch (error) {
     const why = shortened((error as Error).message);

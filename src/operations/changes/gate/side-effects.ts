@@ -15,6 +15,7 @@ import { whyNotEmpty } from '../set/dropped-files.ts';
 import { waitUntil } from '../wait.ts';
 import { byConfigMaps } from './frozen-config.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
+import { byNextStart } from './next-start/checks.ts';
 import { SETTINGS_CHECKS, type SideEffects } from './settings.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
@@ -90,7 +91,7 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
   const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
   for (const member of serving) {
     found.push(await bySettings(run, view, member), await byFiles(run, view, member));
-    found.push(await byConfigMaps(run, view, set, member.pod!));
+    found.push(await byConfigMaps(run, view, set, member.pod!), await byNextStart(run, view, set, member.pod!));
     if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
   }
   return {

@@ -1,0 +1,26 @@
+# shellcheck shell=sh disable=SC2154,SC2010,SC2086
+# Prints "deleted SIZE PARENT PATH" for the files below $directory that are deleted and still open. PARENT is 1 if the
+# file's directory exists. Prints nothing if /proc cannot be read.
+root=$([ -n "$directory" ] && cd "$directory" 2>/dev/null && pwd -P) || exit 0
+# In a container, root may not read the descriptors of another user. The official images have a program to switch users.
+as=''
+if [ "$(id -u)" = 0 ] && switch=$(command -v gosu || command -v su-exec); then
+  as="$switch $(stat -c %U "$root")"
+  $as true 2>/dev/null || as=''
+fi
+deleted() {
+  QUOTING_STYLE=literal $as ls -ln /proc/[0-9]*/fd 2>/dev/null | grep -E '^/proc/| \(deleted\)$' | while read -r line; do
+    case $line in
+      /proc/*) process=${line%:} ;;
+      *" -> $root/"*)
+        descriptor=${line%% -> *} path=${line#* -> "$root"/} parent=0
+        [ ! -d "$root/${path%/*}" ] || parent=1
+        size=$($as stat -Lc %s "$process/${descriptor##* }" 2>/dev/null) &&
+          printf 'deleted %s %s %s\n' "$size" $parent "${path% (deleted)}" ;;
+    esac
+  done
+}
+# DROP and TRUNCATE hold a deleted file open for a moment, so a file has to be seen twice.
+first=$(deleted | grep -v '^deleted 0 ' | cut -d ' ' -f 4- | sort -u | head -n 500)
+[ -z "$first" ] || { sleep 1; deleted | grep -F -e "$first"; }
+:

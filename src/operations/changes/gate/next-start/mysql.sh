@@ -1,0 +1,28 @@
+# shellcheck shell=sh disable=SC2154,SC3013
+# Prints the MEMORY tables, and the datadir of the option files if it is not the one in use. Sets $directory.
+directory=$(sql -e 'SELECT @@datadir') && base=$(sql -e 'SELECT @@basedir') && pid_file=$(sql -e 'SELECT @@pid_file') || exit 1
+echo "running-dir $directory"
+sql -e "SELECT CONCAT('memory ', table_schema, '.', table_name) FROM information_schema.tables
+  WHERE engine = 'MEMORY' AND table_schema NOT IN ('information_schema', 'performance_schema', 'sys')"
+
+compare_datadir() {
+  read -r program || return
+  case ${program##*/} in mysqld | mariadbd) ;; *) return ;; esac
+  while read -r word; do
+    case $word in --datadir* | -h* | --no-defaults) return ;; --defaults-*=*) set -- "$@" "$word" ;; esac
+  done
+  options=$("$program" "$@" --print-defaults </dev/null) || return
+  next=$(printf ' %s\n' "$options" | tr '\n' ' ' | sed -nE 's/.* --(loose[-_])?datadir=//p' | sed 's/ --.*//; s/ *$//')
+  case $next in
+    '')
+      # Without --defaults-file, the server may have read a file that this user does not.
+      case $* in *--defaults-file=*) ;; *) return ;; esac
+      for next in /var/lib/mysql "$base/data" "$base/var"; do [ ! "$next" -ef "$directory" ] || return; done
+      next='the default' ;;
+    /*) ;;
+    *) [ ! "$next" -ef "$directory" ] || return; next=$base/$next ;;
+  esac
+  [ ! -d "$directory" ] || [ "$next" -ef "$directory" ] || printf 'other-dir %s\n' "$next"
+}
+case $pid_file in /*) ;; *) pid_file=$directory/$pid_file ;; esac
+{ read -r pid <"$pid_file" && tr '\0' '\n' <"/proc/$pid/cmdline" | compare_datadir; } 2>/dev/null
