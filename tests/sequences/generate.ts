@@ -129,6 +129,68 @@ function drawFault(random, setup, { command }, earlier) {
 }
 
 const LENGTH = 6;
+
+/** Any commands and actions, with faults after any write. */
+function everyday(random, setup) {
+  const faultChance = random.pick([0.1, 0.4, 0.7]);
+  const steps = [];
+  while (steps.length < LENGTH) {
+    if (steps.length > 0 && random.chance(steps.at(-1).action ? 0.2 : 0.35)) steps.push(drawAction(random));
+    else {
+      const step = drawCommand(random, setup, steps);
+      steps.push(random.chance(faultChance) ? { ...step, fault: drawFault(random, setup, step, steps) } : step);
+    }
+  }
+  return steps;
+}
+
+/** The writes at which an operation enters another phase. A fault after a write that is drawn evenly rarely hits one. */
+const TURNING_POINTS = [
+  '(patch statefulsets|createSub pods)/',
+  'patch persistentvolumes/',
+  'delete (statefulsets|persistentvolumeclaims)/',
+  'create persistentvolumeclaims/(data-db-0|shared)$',
+  '(update|delete) configmaps/perdure-history',
+];
+const commandAmong = (random, commands) => ({ command: random.pick(commands), pick: random.int(0, 5) });
+
+/** Another client acts at a turning point of each command, which may have been killed there. */
+function collisions(random) {
+  return Array.from({ length: LENGTH / 2 }, () => {
+    const action = random.chance(0.5) ? { action: 'apply-new', pick: random.int(0, 5) } : drawAction(random);
+    const fault = random.chance(0.5) ? { kind: 'kill', next: action } : { kind: 'action', ...action };
+    const step = commandAmong(random, ['upgrade', 'upgrade', 'upgrade', 'restore', 'overwrite', 'move']);
+    return { ...step, fault: { ...fault, after: random.pick(TURNING_POINTS) } };
+  });
+}
+
+function drawResponse(random) {
+  const kind = random.weighted([
+    ['use', 4],
+    ['release', 2],
+    ['change', 2],
+    ['add-policy', 1],
+  ]);
+  if (kind === 'add-policy') return { action: kind, pick: 0 };
+  if (kind === 'change') return commandAmong(random, ['move', 'rotate', 'upgrade']);
+  const fault =
+    kind === 'use'
+      ? { kind: 'kill', after: random.pick(TURNING_POINTS) }
+      : { kind: 'deny', at: 0, permission: random.pick(PERMISSIONS) };
+  return { ...commandAmong(random, [kind]), insists: kind === 'use', ...(random.chance(0.5) && { fault }) };
+}
+
+/** The database loses its data at the end of a command that keeps volumes, or just after it, and the user responds. */
+function incident(random) {
+  const first = commandAmong(random, ['move', 'move', 'restore', 'upgrade']);
+  const loss = { action: 'come-back-empty', pick: random.int(0, 4) };
+  const fault = { kind: 'action', after: 'patch configmaps/perdure-volumes', ...loss };
+  const steps = first.command === 'move' && random.chance(0.8) ? [{ ...first, fault }] : [first, loss];
+  while (steps.length < LENGTH) steps.push(drawResponse(random));
+  return steps;
+}
+
+const PLOTS = [everyday, everyday, everyday, incident, everyday, collisions, everyday, incident];
 const ENGINES = [
   ['postgresql', 5],
   ['redis', 3],
@@ -140,15 +202,7 @@ export function generate(seed, { engines = ENGINES, isModel = true } = {}) {
   const random = new SeededRandom(seed);
   random.theme = random.pick(THEMES);
   const setup = drawSetup(random, engines, isModel);
-  const faultChance = random.pick([0.1, 0.4, 0.7]);
-  const steps = [];
-  while (steps.length < LENGTH) {
-    if (steps.length > 0 && random.chance(steps.at(-1).action ? 0.2 : 0.35)) steps.push(drawAction(random));
-    else {
-      const step = drawCommand(random, setup, steps);
-      steps.push(random.chance(faultChance) ? { ...step, fault: drawFault(random, setup, step, steps) } : step);
-    }
-  }
+  const steps = (isModel ? PLOTS[seed % PLOTS.length] : everyday)(random, setup);
   const isAlone = isModel && setup.replicas === 1 && !setup.hasReaders;
   const namesClaim = isAlone && !setup.isEphemeral && random.chance(0.2);
   const dropsSignal = isAlone && setup.engine === 'postgresql' && random.chance(0.3);
