@@ -161,6 +161,18 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     await expect(release(second)).rejects.toThrow('--force');
   });
 
+  it('copies the old volumes even if it has backed up the running database', async (test) => {
+    const shop = await install('spread', test, ({ template: { spec } }) => {
+      spec.volumes = [...(spec.volumes ?? []), { name: 'scratch', emptyDir: {} }];
+      spec.containers[0].volumeMounts.push({ name: 'scratch', mountPath: '/scratch' });
+    });
+    await shop.save();
+    await shop.sql("copy (select where false) to program 'mkdir /scratch/space'");
+    await shop.sql("create tablespace space location '/scratch/space'");
+    const [, files] = /previous volumes are in (\S+)/.exec((await shop.restore([])).warnings.join('\n'));
+    expect(readdirSync(files)).toContain('volume.data-db-0.tar');
+  });
+
   it.for(['killed', 'volatile'])('remembers a data loss when it returns to the safety copy: %s', async (kind, test) => {
     const shop = await install(kind, test);
     await shop.save();

@@ -24,6 +24,7 @@ async function started(profile: string, subject) {
       switchesOver: false,
       hasPeers: false,
       keepsMounts: true,
+      dropsFile: (path) => path.includes('/scratch/'),
       now,
       next: now,
     };
@@ -73,6 +74,15 @@ describe.skipIf(!has('redis-server'))('Redis', () => {
     }
   });
 
+  it('finds append-only files that are linked to a scratch volume, or have no manifest', async () => {
+    const { server, check, sh } = await redis('appendonly yes');
+    server.ask('SET a 1\n');
+    sh('mv data/appendonlydir other/; ln -s ../other/appendonlydir data/');
+    expect(check().dangers).toEqual([]);
+    sh('mv other scratch; ln -s scratch other; rm data/appendonlydir/*.manifest');
+    expect(check().dangers).toEqual([...one('appendonlydir -> '), ...one('no manifest')]);
+  });
+
   it.each([
     ['incr.aof', '*3', '?3'],
     ['incr.aof', '$3', '$9'],
@@ -110,6 +120,10 @@ it.skipIf(!has('mariadbd'))("finds MariaDB's edited datadir, deleted tablespace 
   server.ask('create database s; use s; create table t select 1 n; create table u select 1 n; drop table u');
   sh('rm data/all.log; echo "datadir = $DATA/" >>my.cnf');
   expect(check()).toEqual({ dangers: [], notes: [] });
+  sh('mkdir scratch');
+  server.ask(`create table s.y engine=MyISAM data directory='${server.folder}/scratch' select 1 n`);
+  expect.soft(check().dangers).toEqual(one('s/y.MYD -> '));
+  server.ask('drop table s.y');
   sh('echo "datadir=$HOME/new one" >>my.cnf');
   expect.soft(check().dangers).toEqual(one('/new one, so'));
   server.ask('create table s.m engine=memory select 1 n');
@@ -135,3 +149,15 @@ it.skipIf(!existsSync(POSTGRES))("tells PostgreSQL's deleted relation from a dro
   rmSync(`${server.data}/${path}`);
   expect(check().dangers).toEqual(one(path));
 });
+
+it.skipIf(!existsSync(POSTGRES))(
+  'finds a tablespace that is linked to a scratch volume, once it has data',
+  async () => {
+    const { server, check, sh } = await started('postgresql', { ...postgresql, programs: () => [POSTGRES] });
+    sh('mkdir -p scratch/space; ln -s scratch/space space');
+    server.ask(`create tablespace space location '${server.folder}/space'`);
+    expect(check().dangers).toEqual([]);
+    server.ask('create table t tablespace space as select 1 n');
+    expect(check().dangers).toEqual(one('pg_tblspc/'));
+  },
+);

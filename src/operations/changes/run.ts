@@ -21,7 +21,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
-import { confirmOutcome, standingIn } from './gate/outcome.ts';
+import { confirmOutcome, standingIn, warnIfTroubled } from './gate/outcome.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { advanceLedger, awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
@@ -229,6 +229,7 @@ export async function runChange(
     await confirm(options, plan);
     await carryOut(run, work, view, change);
   } else if (isRerun) await confirmOutcome(run, standing);
+  else if (!dryRun) await warnIfTroubled(run, view);
   if (recalled.length > 0 && !dryRun) await dropMemory(run);
   return {
     ...empty,

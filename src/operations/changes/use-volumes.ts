@@ -6,6 +6,7 @@ import { parkedBindings } from '../backup/swap/bindings.ts';
 import { withProofOf } from '../backup/swap/format-1.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/run-swap.ts';
+import { typed } from '../backup/swap/stop.ts';
 import { setName, setsIn, type VolumeSet, volumeNames } from '../backup/swap/volume-set.ts';
 import { type UsedVolumes, useWorkloadVolumes } from '../backup/use-kept-volumes.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
@@ -15,8 +16,16 @@ import { listed } from '../base/text.ts';
 import { mayDestroy } from '../custody/decide.ts';
 import { readLedger } from '../custody/ledger.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
+import { rulesOf, seriesOf, versionIn } from '../databases/upgrade-paths.ts';
 import { allMembers } from '../policy/sets.ts';
-import { leadersOf, type PolicySnapshot, reportOf, whyUnavailable, whyUnhealthy } from '../policy/snapshot.ts';
+import {
+  dataImage,
+  leadersOf,
+  type PolicySnapshot,
+  reportOf,
+  whyUnavailable,
+  whyUnhealthy,
+} from '../policy/snapshot.ts';
 import { type ChangeState, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';
@@ -61,6 +70,18 @@ function checkWrites(member: Member, snapshot: PolicySnapshot, kept: VolumeSet, 
     );
 }
 
+/** @throws OperationError if the database has since been converted for an image that cannot read the `kept` volumes */
+function checkReadable(kept: VolumeSet, snapshot: PolicySnapshot): void {
+  const rules = rulesOf(snapshot.profile?.name ?? '');
+  if (!rules?.convertsOffline) return;
+  const images = [typed(kept.workload), snapshot.facts.set].map((set) => dataImage(set, snapshot));
+  const [then, now] = images.map((image) => seriesOf(versionIn(image), rules));
+  if (then && now && then !== now)
+    refuse(
+      `${setName(kept)} has data of ${images[0]}, on which ${images[1]} cannot start. Go back to the volumes from before the upgrade first, or set the former image`,
+    );
+}
+
 async function isSuperseded({ context, options }: Run, kept: VolumeSet): Promise<boolean> {
   const ledger = await readLedger(context, options);
   const now = await observe(context, kept, ledger);
@@ -80,6 +101,7 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
   // The only member has no follower that its older data could overwrite, and its present volumes are kept.
   const isAloneAndInDoubt = allMembers(snapshot).length === 1 && (crashed(member) || !(await isSuperseded(run, kept)));
   const isLost = hasLostData || isAloneAndInDoubt || (await isReplacementGone(run.context, kept));
+  checkReadable(kept, snapshot);
   checkWrites(member, snapshot, kept, { discard, isLost });
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);

@@ -101,7 +101,7 @@ export class Execution {
         throw error;
       });
       if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: [...found.checks] });
-      if (this.#steps.length === 0) await protectOmitted(this.#run);
+      if (this.#steps.length === 0 && this.#run.swaps?.savesCopy === false) await protectOmitted(this.#run);
     }
   }
 

@@ -33,11 +33,14 @@ export async function protectReplaced({ context, target, journal, swaps }: Run):
       await updateLedger(context, ledgerOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
 }
 
-/** A restore supersedes the writes since its backup, but not older data that the backup left out. */
+/**
+ * Call it if the replaced volumes have no safety copy. A restore supersedes the writes since its backup, but not older
+ * data that the backup left out.
+ */
 export async function protectOmitted(run: Run): Promise<void> {
-  const { context, stored, journal, swaps } = run;
+  const { context, stored } = run;
   const omitted = omittedData(stored.backup.status.inventory);
-  if (!swaps || omitted.length === 0 || journal.state.safetyCopy !== undefined) return;
+  if (omitted.length === 0) return;
   await protectReplaced(run);
   context.warn(
     `the backup does not have all of ${listed(omitted)}, so releasing the previous volumes will need ${flagFor('only-copy')}`,

@@ -28,6 +28,7 @@ import { objectsOf, parkedName, setsIn, type VolumeSet } from '../swap/volume-se
 import { memberOf } from '../transfer/member.ts';
 import { referenceTo, runningPods } from '../workload.ts';
 import { currentOf } from './in-place.ts';
+import { protectOmitted } from './record.ts';
 import type { Run } from './run.ts';
 import type { Replaced } from './state.ts';
 
@@ -226,21 +227,24 @@ export async function checkCanSave(run: Omit<Run, 'journal'>): Promise<void> {
  */
 export async function saveKeptVolumes(run: Run): Promise<void> {
   const { context, target, journal } = run;
-  if (journal.state.safetyCopy !== undefined) return;
+  const { safetyCopy } = journal.state;
   try {
     const kept = (await setsIn(context, target.namespace)).find(({ id }) => id === journal.state.swap?.kept)!;
+    // A backup of the running database has none of the other files on its volumes.
+    if (safetyCopy !== undefined && safetyCopy !== kept.memoryCopy) return;
     const { workload, workloadUid: uid, bindings, id, leaderRecords = [], createdAt } = kept;
     const names = bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : nameOf(claim)));
     const set = typed({ ...workload, metadata: { ...workload.metadata, ...(uid && { uid }) } });
     const claims = new Map(names.map((name) => [parkedName(name, id), name]));
-    await journal.save({
-      safetyCopy: await saveFiles(run, set, names, {
-        kept: { claims, objects: await objectsOf(context, kept) },
-        leaderRecords,
-        holdsUntil: rfc3339(parseTime(createdAt)),
-      }),
+    const files = await saveFiles(run, set, names, {
+      kept: { claims, objects: await objectsOf(context, kept) },
+      leaderRecords,
+      holdsUntil: rfc3339(parseTime(createdAt)),
     });
+    if (safetyCopy === undefined) await journal.save({ safetyCopy: files });
+    else context.warn(`the files of the previous volumes are in ${files}`);
   } catch (error) {
+    await protectOmitted(run);
     context.warn(
       `the replaced data is only on the kept volumes, because its safety copy failed: ${(error as Error).message}`,
     );

@@ -36,6 +36,14 @@ export async function confirmOutcome(run: Run, before: Standing): Promise<void> 
     return whyIncomplete(before, state) ?? null;
   });
   for (const warning of unconfirmedPorts(before, state!)) run.context.warn(warning);
-  const trouble = state!.members.length > 0 && whyIncomplete(wholeStanding(state!), state!);
-  if (trouble) run.context.warn(`as before this change, ${trouble}`);
+  warnOfTrouble(run, state!, 'as before this change');
 }
+
+function warnOfTrouble({ context }: Run, state: DatabaseState, prefix: string): void {
+  const trouble = state.members.length > 0 && whyIncomplete(wholeStanding(state), state);
+  if (trouble) context.warn(`${prefix}, ${trouble}`);
+}
+
+/** For a change without steps. An earlier run of it may have failed its final check. */
+export const warnIfTroubled = async (run: Run, view: View): Promise<void> =>
+  warnOfTrouble(run, await stateIn(run, view), 'although no step is left');

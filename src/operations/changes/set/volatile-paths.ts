@@ -41,6 +41,9 @@ function storageOf(mount: Mount | undefined, container: Container, set: Stateful
 
 const persists = (storage: Storage): boolean => storage === 'lasting' || storage === 'node';
 
+export const endsWithPod = (path: string, container: Container, set: StatefulSet): boolean =>
+  ['image', 'scratch'].includes(storageOf(mountHolding(path, container), container, set));
+
 const isPinned = ({ nodeName, nodeSelector, affinity }: StatefulSet['spec']['template']['spec']): boolean =>
   Boolean(nodeName) ||
   JSON.stringify([nodeSelector, affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution]).includes(

@@ -10,11 +10,13 @@ import { canSwitchOver } from '../../../policy/gates.ts';
 import { allMembers } from '../../../policy/sets.ts';
 import { reportOf } from '../../../policy/snapshot.ts';
 import type { Run } from '../../change.ts';
+import { endsWithPod } from '../../set/volatile-paths.ts';
 import type { SideEffects } from '../settings.ts';
 import { databaseOf, type View } from '../view.ts';
 import { judgeMysql, judgePostgresql, judgeRedis, type Restart } from './decide.ts';
 import DELETED_FILES from './deleted-files.sh?raw' with { type: 'text' };
 import { launchOf } from './launch.ts';
+import LINKS from './links.sh?raw' with { type: 'text' };
 import MYSQL from './mysql.sh?raw' with { type: 'text' };
 import REDIS from './redis.sh?raw' with { type: 'text' };
 
@@ -26,19 +28,19 @@ interface StartCheck {
 }
 
 const redis: StartCheck = {
-  command: ({ next }) => shell([...REDIS_LOGIN, REDIS], ...(next.valuesOf('dir') ?? [])),
+  command: ({ next }) => shell([...REDIS_LOGIN, REDIS, LINKS], ...(next.valuesOf('dir') ?? [])),
   judge: judgeRedis,
 };
 
 const mysql = (flavor: Flavor): StartCheck => ({
-  command: () => shell([...loginTo(flavor), MYSQL, DELETED_FILES]),
+  command: () => shell([...loginTo(flavor), MYSQL, LINKS, DELETED_FILES]),
   judge: judgeMysql,
 });
 
 const postgresql: StartCheck = {
   command: () =>
     shell(
-      [...POSTGRESQL_LOGIN, 'login "$1"', 'directory=$answer', DELETED_FILES],
+      [...POSTGRESQL_LOGIN, 'login "$1"', 'directory=$answer', LINKS, DELETED_FILES],
       "select setting from pg_settings where name = 'data_directory'",
     ),
   judge: judgePostgresql,
@@ -77,6 +79,7 @@ export async function byNextStart(run: Run, view: View, set: StatefulSet, pod: P
     switchesOver: hasPeers && canSwitchOver(member, snapshot),
     hasPeers,
     keepsMounts: mountsOf(next, spec).every((each) => mountsOf(now, pod.spec).includes(each)),
+    dropsFile: (path) => !snapshot.spec.allowDataLoss && endsWithPod(path, now, snapshot.facts.set),
     now: launchOf(now),
     next: launchOf(next),
   };

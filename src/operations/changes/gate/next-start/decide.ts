@@ -11,6 +11,8 @@ export interface Restart {
   readonly hasPeers: boolean;
   /** The next pod mounts what this pod mounts, so this pod's files show what the next one finds. */
   readonly keepsMounts: boolean;
+  /** Whether the restart deletes the file at this path, and the user has not accepted such a loss. */
+  dropsFile(path: string): boolean;
   readonly now: Launch;
   readonly next: Launch;
 }
@@ -22,6 +24,20 @@ const has = (printed: string, key: string): boolean => valuesIn(printed, key).le
 
 const moved = (member: string, setting: string, from: string, to: string): string =>
   `a restart changes the ${setting} of ${member} from ${from} to ${to}, so it would not load its current data. Make its configuration match the running value`;
+
+function linkedData(
+  printed: string,
+  { member, dropsFile }: Restart,
+  isData: (path: string, isDirectory: boolean) => boolean,
+): readonly string[] {
+  const links = valuesIn(printed, 'link').flatMap((line) => {
+    const [kind, path = '', target = ''] = line.split('\t');
+    return isData(path, kind === 'd') && dropsFile(target) ? `${path} -> ${target}` : [];
+  });
+  return links.length === 0
+    ? []
+    : [`${member} links to data that ends with its pod: ${listed(links)}. Move it onto a claim first`];
+}
 
 const REDIS_DEFAULTS = {
   dir: '.',
@@ -87,6 +103,16 @@ export const judgeRedis = (printed: string, restart: Restart): SideEffects => ({
   dangers: [
     ...demotion(printed, restart),
     ...movedFiles(printed, restart),
+    ...linkedData(
+      printed,
+      restart,
+      (path) => /\.(aof|rdb)$/.test(path) || path === valuesIn(printed, 'running-appenddirname')[0],
+    ),
+    ...(has(printed, 'no-manifest')
+      ? [
+          `the append-only files of ${restart.member} have no manifest, so it would start empty. Run BGREWRITEAOF before a restart`,
+        ]
+      : []),
     ...(isCorrupt(printed)
       ? [`the append-only file of ${restart.member} is corrupt. Run BGREWRITEAOF before a restart`]
       : []),
@@ -119,6 +145,11 @@ export function judgeMysql(printed: string, restart: Restart): SideEffects {
     dangers: [
       ...(keepsMounts ? valuesIn(printed, 'other-dir').map((to) => moved(member, 'datadir', from, to)) : []),
       ...deletedFiles(printed, restart, isMysqlData),
+      ...linkedData(
+        printed,
+        restart,
+        (path, isDirectory) => isMysqlData(path) || (isDirectory && !/^(#|\.|(tmp|logs?)$)/.test(path)),
+      ),
     ],
     notes: tables.length > 0 ? [`a restart of ${member} empties its MEMORY tables: ${listed(tables)}`] : [],
   };
@@ -126,7 +157,10 @@ export function judgeMysql(printed: string, restart: Restart): SideEffects {
 
 /** PostgreSQL truncates a dropped relation before it deletes the file, and deletes a dropped database's directory. */
 export const judgePostgresql = (printed: string, restart: Restart): SideEffects => ({
-  dangers: deletedFiles(printed, restart, (path, hasParent) => hasParent && /^(base\/\d+|global)\/[\d.]+$/.test(path)),
+  dangers: [
+    ...linkedData(printed, restart, (path) => /^(base|global|pg_(tblspc|wal|xact|multixact))(\/\d+)?$/.test(path)),
+    ...deletedFiles(printed, restart, (path, hasParent) => hasParent && /^(base\/\d+|global)\/[\d.]+$/.test(path)),
+  ],
   notes: [],
 });
 

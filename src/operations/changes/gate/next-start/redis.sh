@@ -36,11 +36,16 @@ printf '%s\n' "$found"
   [ ! -d "$directory" ] || [ "$next" -ef "$directory" ] || printf 'other-dir %s\n' "$next"
 }
 
+folder=$(setting appenddirname)
+if [ "$(setting appendonly)" = yes ] && [ -n "$folder" ] && [ -x "$directory/$folder" ]; then
+  [ -e "$directory/$folder/$(setting appendfilename).manifest" ] || echo no-manifest
+fi
+
 # Without --fix, the checker only reads. It shares the container's memory with the server, hence the limit of 64 MiB.
 size=$(cli INFO persistence | tr -d '\r' | sed -n 's/^aof_current_size://p')
 checker=$(command -v redis-check-aof || command -v valkey-check-aof)
 if [ -n "$checker" ] && [ -n "$directory" ] && [ "${size:-0}" -gt 0 ] && [ "$size" -le 67108864 ]; then
-  log=$(setting appendfilename) folder=$(setting appenddirname)
+  log=$(setting appendfilename)
   [ -z "$folder" ] || log=$folder/$log.manifest
   for _ in 1 2; do
     said=$("$checker" "$directory/$log" 2>&1 </dev/null) && break
