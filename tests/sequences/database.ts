@@ -145,6 +145,7 @@ export class Database {
         password: given,
         offset: 0,
         isStray: this.isUnguarded,
+        beganInCommand: ['change', 'restore'].some((kind) => this.object('core/configmaps', `perdure-${kind}-db`)),
       };
     const data = this.isInMemory ? copyOf(volume.data) : volume.data;
     const server = { name, uid, volume, version, role, data, given, accepted: [given], isLinked: false };

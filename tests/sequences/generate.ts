@@ -172,7 +172,7 @@ function drawResponse(random) {
     ['add-policy', 1],
   ]);
   if (kind === 'add-policy') return { action: kind, pick: 0 };
-  if (kind === 'change') return commandAmong(random, ['move', 'rotate', 'upgrade']);
+  if (kind === 'change') return commandAmong(random, ['move', 'rotate', 'upgrade', 'overwrite']);
   const fault =
     kind === 'use'
       ? { kind: 'kill', after: random.pick(TURNING_POINTS) }
@@ -186,8 +186,8 @@ function incident(random) {
   const loss = { action: 'come-back-empty', pick: random.int(0, 4) };
   const fault = { kind: 'action', after: 'patch configmaps/perdure-volumes', ...loss };
   const steps = first.command === 'move' && random.chance(0.8) ? [{ ...first, fault }] : [first, loss];
-  while (steps.length < LENGTH) steps.push(drawResponse(random));
-  return steps;
+  while (steps.length < LENGTH - 1) steps.push(drawResponse(random));
+  return [...steps, commandAmong(random, ['release'])];
 }
 
 const PLOTS = [everyday, everyday, everyday, incident, everyday, collisions, everyday, incident];

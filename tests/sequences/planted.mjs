@@ -80,8 +80,8 @@ export const PLANTED = {
   ]),
   'early-forgetting': bug('a loss is erased before the swap', after('come-back-empty', '"use"'), [
     'changes/use-volumes.ts',
-    '{ afterSwap: ',
-    '{ beforeSwap: ',
+    '{ afterSwap: () => expectOlderData(within, member.name, kept.held)',
+    '{ beforeSwap: () => expectOlderData(within, member.name)',
   ]),
   'policy-hides-loss': bug('a new DataPolicy hides a recorded loss', after('come-back-empty', 'add-policy'), [
     'changes/gate/view.ts',

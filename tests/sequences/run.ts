@@ -86,7 +86,8 @@ class Sequence {
     scene.trace?.(`=> ${status}`);
     if (status !== 'refused') expectCause();
     if (command in CAUSES && options.accept?.includes('broken-connections')) await scene.followLabels();
-    if (NAMES_STRAYS.test(process.output.join())) oracle.expect('accident');
+    const hasStray = [...database.volumes.values()].some(({ data }) => data?.beganInCommand);
+    if (hasStray && NAMES_STRAYS.test(process.output.join())) oracle.expect('accident');
     if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded) {
       // A change must leave the database as whole as it found it. Other data must serve, with all its members.
       const mustServe = command in CAUSES || wasDown === null;
