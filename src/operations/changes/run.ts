@@ -229,7 +229,7 @@ export async function runChange(
     await confirm(options, plan);
     await carryOut(run, work, view, change);
   } else if (isRerun) await confirmOutcome(run, standing);
-  else if (!dryRun) await warnIfTroubled(run, view);
+  else if (!dryRun) warnIfTroubled(run, view);
   if (recalled.length > 0 && !dryRun) await dropMemory(run);
   return {
     ...empty,

@@ -1,14 +1,12 @@
-// A restore in place and `volumes use` bring back an earlier pod template, whose labels the Services may no longer select.
-import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import type { Service, StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
-import { unlessForbidden } from '../manifests.ts';
+import { servicesIn } from './confirm.ts';
 import { nameOf } from './objects.ts';
 
-function selectsPodsOf({ spec }: KubeObject, set: StatefulSet): boolean {
+function selectsPodsOf({ spec }: Service, set: StatefulSet): boolean {
   const wanted = Object.entries(spec.selector ?? {});
   return wanted.length > 0 && wanted.every(([key, value]) => set.spec.template.metadata?.labels?.[key] === value);
 }
@@ -24,8 +22,7 @@ export async function checkServicesFollow(
   objects: readonly KubeObject[],
 ): Promise<void> {
   const { namespace = '' } = current.metadata;
-  const list = await context.client.list<KubeObject>({ ...SERVICES, namespace }).catch(unlessForbidden);
-  const names = (list?.items ?? [])
+  const names = (await servicesIn(context, namespace))
     .filter((each) => selectsPodsOf(each, current) && !selectsPodsOf(each, next))
     .map(nameOf)
     .filter((name) => !objects.some((each) => each.kind === 'Service' && nameOf(each) === name));

@@ -14,12 +14,13 @@ import type { Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { look, type View } from './view.ts';
 
-async function stateIn({ context }: Run, { snapshot }: View, earlier?: Listeners): Promise<DatabaseState> {
-  const state = {
-    members: allMembers(snapshot),
-    data: snapshot.profile && snapshot.data,
-    services: await servicesIn(context, snapshot.facts.namespace),
-  };
+const membersIn = ({ snapshot }: View): Pick<DatabaseState, 'members' | 'data'> => ({
+  members: allMembers(snapshot),
+  data: snapshot.profile && snapshot.data,
+});
+
+async function stateIn({ context }: Run, view: View, earlier?: Listeners): Promise<DatabaseState> {
+  const state = { ...membersIn(view), services: await servicesIn(context, view.snapshot.facts.namespace) };
   return { ...state, listeners: await readListeners(context, podsBehindServices(state), earlier) };
 }
 
@@ -45,5 +46,5 @@ function warnOfTrouble({ context }: Run, state: DatabaseState, prefix: string): 
 }
 
 /** For a change without steps. An earlier run of it may have failed its final check. */
-export const warnIfTroubled = async (run: Run, view: View): Promise<void> =>
-  warnOfTrouble(run, await stateIn(run, view), 'although no step is left');
+export const warnIfTroubled = (run: Run, view: View): void =>
+  warnOfTrouble(run, { ...membersIn(view), services: [] }, 'although no step is left');

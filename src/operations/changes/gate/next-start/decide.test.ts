@@ -4,7 +4,11 @@ import { launchOf } from './launch.ts';
 
 const sh = (script) => ({ command: ['sh', '-c', script] });
 const restartOf = (container, rest = {}) => ({
-  ...{ member: 'r-0', leads: true, keepsMounts: true, now: launchOf(container), next: launchOf(container) },
+  member: 'r-0',
+  leads: true,
+  keepsMounts: true,
+  now: launchOf(container),
+  next: launchOf(container),
   ...rest,
 });
 const REPLICA = { args: ['--replicaof', 'old', '6379'] };
