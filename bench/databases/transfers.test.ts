@@ -15,10 +15,10 @@ function cpuSeconds(): number {
   return (user + nice + system + irq + softirq) / 100;
 }
 
-/** The peak memory of a process, if it is an agent or the command. */
+/** The peak memory of a process, if it is an agent, a Job or the command. */
 function peakMiB(pid: string): number {
   try {
-    if (!/globalThis\.lines|perdure\0(backup|restore|move)/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8')))
+    if (!/globalThis\.lines|run-job|perdure\0(backup|restore|move)/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8')))
       return 0;
     return Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))[1]) / 1024;
   } catch {
@@ -128,4 +128,14 @@ it.for(GIGABYTES)('a move between nodes, %d GB', async (gigabytes) => {
   await timed('move', gigabytes, () => perdure(...move));
   await untilReady(kube);
   await remove('files');
+});
+
+it('a Job, on a claim that declares 5 TiB', async () => {
+  const [gigabytes] = GIGABYTES;
+  await sh(await site.deploy('files', 'declared', '5Ti'), `${WORKLOADS.files.fill(gigabytes * 1000)}; sync`);
+  await timed('backup as a Job', gigabytes, () =>
+    perdure('backup', 'sts/db', 's3://backups/own', '-n', 'declared', '--in-cluster'),
+  );
+  await remove('declared');
+  await emptyStore();
 });

@@ -5,6 +5,10 @@ const isSkippable = (magic: number): boolean => magic >>> 4 === 0x184d2a5;
 
 export const isZstdMagic = (magic: number): boolean => magic === FRAME || isSkippable(magic);
 
+/** Whether the frame that begins with these bytes ends with a checksum of its content. */
+export const hasZstdChecksum = (start: Buffer): boolean =>
+  start.length > 4 && start.readUInt32LE(0) === FRAME && (start.readUInt8(4) & 4) !== 0;
+
 /** Reads exact byte counts from a stream. */
 class Bytes {
   readonly #source: AsyncIterator<Buffer>;
@@ -41,6 +45,8 @@ class Bytes {
 }
 
 const RUN_LENGTH_BLOCK = 1;
+/** Each chunk costs the decoder a trip through the thread pool, so blocks are passed on in batches. */
+const BATCH_BYTES = 1024 * 1024;
 
 /**
  * Yields the chunks of one zstd frame, starting with the magic number. The checksum is yielded in the same chunk as the
@@ -54,12 +60,18 @@ async function* frame(magic: Buffer, bytes: Bytes): AsyncGenerator<Buffer> {
   const dictionaryBytes = [0, 1, 2, 4][flags & 3]!;
   const checksumBytes = flags & 4;
   yield Buffer.concat([magic, descriptor, await bytes.take((isSingleSegment ? 0 : 1) + dictionaryBytes + sizeBytes)]);
-  for (let isLast = false; !isLast; ) {
+  const batch: Buffer[] = [];
+  for (let isLast = false, batched = 0; !isLast; ) {
     const head = await bytes.take(3);
     const block = head.readUIntLE(0, 3);
     isLast = (block & 1) === 1;
     const size = ((block >> 1) & 3) === RUN_LENGTH_BLOCK ? 1 : block >> 3;
-    yield Buffer.concat([head, await bytes.take(size + (isLast ? checksumBytes : 0))]);
+    batch.push(head);
+    for await (const piece of bytes.pieces(size + (isLast ? checksumBytes : 0))) batch.push(piece);
+    batched += head.length + size;
+    if (!isLast && batched < BATCH_BYTES) continue;
+    yield Buffer.concat(batch.splice(0));
+    batched = 0;
   }
 }
 

@@ -90,6 +90,21 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
     expect(await named('15')).toEqual(['t.nested', 't.system']);
   });
 
+  it('names a half-dropped database, and an extension that the new version lacks', async () => {
+    const primary = { text: async (command) => String(server.run(command)) };
+    const why = async (to: string) => (await objectsInTheWay({ primary, to }))[0].why;
+    const rename = (from, to) => server.ask(`update pg_extension set extname = '${to}' where extname = '${from}'`);
+    server.ask('create database half');
+    server.ask("update pg_database set datconnlimit = -2 where datname = 'half'");
+    rename('plpgsql', 'adminpack');
+    onTestFinished(() => {
+      rename('adminpack', 'plpgsql');
+      server.ask('drop database half');
+    });
+    expect(await why('17')).toMatch(/database half.*extension adminpack/);
+    expect(await why('16')).not.toContain('adminpack');
+  });
+
   it('finds the logical slots that would fail an upgrade from version 17', async () => {
     const own = await Server.create({ ...postgresql, programs: () => [PROGRAM] });
     onTestFinished(() => own.remove());

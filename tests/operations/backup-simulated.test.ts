@@ -688,7 +688,9 @@ describe('a restore in place', () => {
       if (!hasJournal && (await cluster.pod('db-0').rows()).length === ROWS.length) break;
       const { safetyCopy } = await load({ inPlace: true });
       expect(await cluster.pod('db-0').rows()).toEqual(ROWS);
-      await load({ backup: { store: cluster.store, name: safetyCopy.match(/db-before.*/)[0] }, inPlace: true });
+      const name = safetyCopy.match(/db-before.*/)[0];
+      expect([...(await cluster.store.list('db-before')).keys()].sort().at(-1)).toBe(name);
+      await load({ backup: { store: cluster.store, name }, inPlace: true });
       await ready('default');
       expect(await cluster.pod('db-0').rows(), `request ${count}`).toEqual(LATER);
     }

@@ -1,4 +1,6 @@
 // The real agent and scripts, with this host as every container.
+
+import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,6 +27,7 @@ import { contextOf } from '../../src/operations/base/context.ts';
 import { sendDirectly } from '../../src/operations/changes/volumes/link.ts';
 import { localExec } from '../rig/local-exec.ts';
 import { root } from '../rig/paths.ts';
+import { has } from '../rig/process.ts';
 import { startTap } from '../rig/servers/tap.ts';
 
 const KEY_FILE = join(root, 'tests/promise/backup-format-1/test-key.txt');
@@ -41,7 +44,12 @@ function setUp({ onData = (_chunk: Buffer) => {}, compression = undefined, keyFi
   mkdirSync(scratch);
   const children = [];
   const context = contextOf(
-    { client: localExec({ onSpawn: (child) => children.push(child) }) },
+    {
+      client: {
+        ...localExec({ onSpawn: (child) => children.push(child) }),
+        get: async () => ({ metadata: {}, status: {} }),
+      },
+    },
     { transfer: 'direct' },
   );
   const member = { ...containerAt(context, { pod: 'db-0' }, async (command) => ({ command, secrets: {} })), scratch };
@@ -163,6 +171,28 @@ describe.skipIf(process.platform !== 'linux')('a direct transfer', () => {
     }
     await expect(site.load(['false'])).rejects.toBeInstanceOf(CorruptBackup);
   });
+
+  it.runIf(has('zstd')).for(['--check', '--no-check'])(
+    'finds data that was damaged in compression: zstd %s',
+    async (flag) => {
+      const site = setUp({ data: randomBytes(1000) });
+      await site.save();
+      const stored = await site.stored();
+      stored.backup.spec.compression = 'zstd';
+      const load = (bytes) => {
+        writeFileSync(join(site.backups, 'db/data.zst'), bytes);
+        const file = {
+          ...dataIn(stored).file,
+          bytes: bytes.length,
+          sha256: createHash('sha256').update(bytes).digest('hex'),
+        };
+        return sendFiles(site.context, { member: site.member, command: ['cat'] }, [{ of: stored, file }]);
+      };
+      const intact = execFileSync('zstd', ['-c', flag, site.source]);
+      await load(intact);
+      await expect(load(flip(intact))).rejects.toBeInstanceOf(CorruptBackup);
+    },
+  );
 
   it('connects two movers, and reports the failure of either', async () => {
     const { context, member, source, copy } = setUp();

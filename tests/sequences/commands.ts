@@ -16,7 +16,10 @@ const keptNames = ({ world }) =>
     .map(({ metadata }) => metadata.name.slice('perdure-volumes-'.length));
 
 const restoring = (scene, name, options) => (more) => (context) =>
-  perdure.restore({ ...more, namespace, backup: { store: scene.store, name }, inPlace: true, ...options }, context);
+  (more.dryRun ? perdure.planRestore : perdure.restore)(
+    { ...more, namespace, backup: { store: scene.store, name }, inPlace: true, ...options },
+    context,
+  );
 const changing = (operation, options) => (more) => (context) => operation({ ...shared, ...options, ...more }, context);
 
 /**

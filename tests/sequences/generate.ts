@@ -230,16 +230,45 @@ export const KILLED_UPGRADES = Array.from({ length: WRITES.upgrade }, (_, at) =>
   ],
 }));
 
-/** The pod of an `--in-cluster` Job is killed after each of its writes, which include those of its progress. */
-export const KILLED_JOBS = Object.entries({ restore: 90, overwrite: 70, move: 70, upgrade: 80, rotate: 40 }).flatMap(
-  ([command, writes]) =>
-    Array.from({ length: writes }, (_, at) => ({
-      title: `the Job of ${command} is killed after write ${at + 1}`,
-      seed: 1,
-      setup: { engine: 'postgresql', replicas: 1 },
-      steps: [{ command, pick: 2, inCluster: true, mustComplete: true, fault: { kind: 'kill', at: at + 1 } }],
-    })),
+const upTo = (count) => Array.from({ length: count }, (_, at) => at + 1);
+const TERMINAL_WRITES = 9;
+const EVICTED_AFTER_MS = [0, 300, 700, 1500, 3000];
+
+const faultsOfJob = (writes, helpers) => [
+  ...upTo(writes).map((at) => ({ kind: 'kill', at })),
+  ...upTo(TERMINAL_WRITES).map((at) => ({ kind: 'lose-terminal', at })),
+  ...upTo(helpers).flatMap((nth) =>
+    EVICTED_AFTER_MS.map((afterMs) => ({ kind: 'evict-helpers', after: 'create pods/', nth, afterMs })),
+  ),
+];
+
+/** An `--in-cluster` command meets one fault, and must finish. Its pod's writes include those of its progress. */
+export const FAULTY_JOBS = Object.entries({
+  restore: faultsOfJob(90, 2),
+  overwrite: faultsOfJob(70, 3),
+  move: faultsOfJob(70, 1),
+  upgrade: faultsOfJob(80, 2),
+  rotate: faultsOfJob(40, 0),
+}).flatMap(([command, faults]) =>
+  faults.map((fault) => ({
+    title: `the Job of ${command} meets ${JSON.stringify(fault)}`,
+    seed: 1,
+    setup: { engine: 'postgresql', replicas: 1 },
+    steps: [{ command, pick: 2, inCluster: true, mustComplete: true, fault }],
+  })),
 );
+
+/** Runs the commands of a sequence with `--in-cluster`, and gives them the faults of a Job. */
+export function asJobs(sequence) {
+  const random = new SeededRandom(sequence.seed);
+  const asJob = (step) => {
+    const kind = random.pick(['kill', 'lose-terminal', 'evict-helpers']);
+    const faults = faultsOfJob(WRITES[step.command] ?? 12, 2).filter((each) => each.kind === kind);
+    return { ...step, inCluster: true, fault: step.fault?.kind === 'action' ? step.fault : random.pick(faults) };
+  };
+  const isLocal = ({ command }) => [undefined, 'use', 'release'].includes(command);
+  return { ...sequence, steps: sequence.steps.map((step) => (isLocal(step) ? step : asJob(step))) };
+}
 
 const COMMON_PLOTS = [everyday, incident, everyday, collisions, everyday, incident];
 const PLOTS = [everyday, pair, ...COMMON_PLOTS, everyday, aftermath, ...COMMON_PLOTS];

@@ -2,7 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { COMMANDS as CHANGES, generate, KILLED_JOBS, KILLED_UPGRADES } from './generate.ts';
+import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, KILLED_UPGRADES } from './generate.ts';
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
 import { PLANTED } from './planted.mjs';
 import REGRESSIONS from './regressions.json' with { type: 'json' };
@@ -19,6 +19,7 @@ const { values: options } = parseArgs({
     'no-shrink': { type: 'boolean' },
     history: { type: 'boolean' },
     jobs: { type: 'boolean' },
+    'job-faults': { type: 'string' },
     plant: { type: 'string' },
   },
 });
@@ -47,12 +48,18 @@ const seeds =
   Array.from({ length: Number(options.seeds) }, (_, at) => Number(options.first) + at);
 const generated = seeds.map((seed) => (isHistory ? generateHistory(seed) : generate(seed)));
 
+const jobsWith = (pattern) => FAULTY_JOBS.filter(({ title }) => pattern.test(title));
+const SAMPLE_OF_JOBS = /"nth":1,"afterMs":(0|300)}|restore.*"at":(4|50)}/;
+
 function chosen() {
   if (options.replay) return [JSON.parse(options.replay)];
-  if (options.jobs) return KILLED_JOBS;
+  if (options['job-faults']) return jobsWith(new RegExp(options['job-faults']));
+  if (options.jobs) return generated.map(asJobs);
   // Skipping the seeds that cannot reach a planted bug saves time, and does not change which seed finds it.
   if (bug) return generated.filter((each) => bug.needs.test(JSON.stringify(each)));
-  const written = [...REGRESSIONS, ...KILLED_UPGRADES].filter(({ setup }) => Boolean(setup.hasLog) === isHistory);
+  const written = [...REGRESSIONS, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(
+    ({ setup }) => Boolean(setup.hasLog) === isHistory,
+  );
   return options.only || options.first !== '1' ? generated : [...written, ...generated];
 }
 

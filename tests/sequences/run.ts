@@ -47,6 +47,7 @@ class Sequence {
       this.scene.trace?.(`fault: ${JSON.stringify(fault)}`);
       if (fault.kind === 'kill') process.kill();
       if (fault.kind === 'interrupt') process.interrupt();
+      if (fault.kind === 'evict-helpers') beside.push(this.scene.evictHelpers(fault.afterMs));
       if (fault.kind === 'deny') process.denied = fault.permission;
       if (fault.kind === 'lose-response') throw Object.assign(new Error('connection reset'), { code: 'ECONNRESET' });
       // A release takes effect with its first deletion. No command can foresee a loss that comes after that.

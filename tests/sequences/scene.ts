@@ -95,6 +95,14 @@ export class Scene {
       volume.isDoomed = true;
   }
 
+  /** Deletes the movers, loaders and converters, as a drain of their nodes would. */
+  async evictHelpers(afterMs = 0) {
+    await this.pass(afterMs);
+    for (const { metadata } of [...this.world.history.all('core/pods').values()])
+      if (metadata.namespace === NAMESPACE && !metadata.ownerReferences)
+        await attempt(this.world.client.delete(here(PODS), metadata.name, { gracePeriodSeconds: 0 }));
+  }
+
   #written(key) {
     const [, name] = /^core\/persistentvolumes\/+(.*)/.exec(key) ?? [];
     const { history } = this.world;

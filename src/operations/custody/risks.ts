@@ -60,6 +60,10 @@ export const RISKS = {
     harm: 'A member stops although some of its data is only in memory or outside its claims. It has the effect of `rollout.allowDataLoss` for one run.',
     commands: `${RESTARTS}, \`restore --in-place\`, \`volumes use\``,
   },
+  'other-server': {
+    harm: 'A second database server in the pod, which the backup leaves out, may restart without its data.',
+    commands: '`restore --in-place`',
+  },
   'later-writes': {
     harm: 'Writes since the volumes were replaced leave service. They stay on kept volumes.',
     commands: '`volumes use`',

@@ -7,7 +7,7 @@ import { type Context, contextOf, failedTo, type OperationContext, OperationErro
 import type { ChangePlan } from '../changes/change.ts';
 import { follow, observeJob, remove } from './follow.ts';
 import { cancelCommand, type JobPlace, type JobRecord, readRecord } from './record.ts';
-import { isBackup, type JobRequest, perform } from './request.ts';
+import { isBackup, type JobRequest, type Work, workOf } from './request.ts';
 import { JOBS_NAMESPACE, type JobInputs, mayDoEverything, submit } from './submit.ts';
 
 /** An older result must not pass for the work of the command that reads it. */
@@ -52,12 +52,11 @@ async function start(
   place: JobPlace,
   request: JobRequest,
   terminal: Terminal,
+  work: Work,
 ) {
   const { options: replaced, ...inputs } = await terminal.inputs();
   const planning = { ...given, job: { isRetry: false, complete: async () => {} } };
-  const plan = isBackup(request)
-    ? undefined
-    : ((await perform(request, { dryRun: true }, planning)) as ChangePlan | RestorePlan);
+  const plan = isBackup(request) ? undefined : ((await work({ dryRun: true }, planning)) as ChangePlan | RestorePlan);
   const scope =
     place.namespace === JOBS_NAMESPACE ? 'as a cluster administrator' : `in namespace ${place.namespace} only`;
   if (
@@ -80,12 +79,17 @@ async function start(
 }
 
 /** Runs an operation as a Job, or attaches to the Job of the same request, and returns the operation's result. */
-export async function inCluster(request: JobRequest, terminal: Terminal, given: OperationContext): Promise<object> {
+export async function inCluster(
+  request: JobRequest,
+  terminal: Terminal,
+  given: OperationContext,
+  work: Work = workOf(request),
+): Promise<object> {
   const context = contextOf(given);
   const { namespace = request.namespace, pendingTimeoutMs = PENDING_MS } = request.options;
   const place = { namespace: (await mayDoEverything(context)) ? JOBS_NAMESPACE : namespace, name: nameOf(request) };
   const earlier = await earlierJob(context, place, request);
-  if (earlier === null) await start(context, given, place, request, terminal);
+  if (earlier === null) await start(context, given, place, request, terminal, work);
   else if (earlier.state.outcome !== undefined) {
     // Replayed steps would look like new work.
     const report: Context['report'] = (progress) => void (progress.kind === 'warning' && context.report(progress));

@@ -51,7 +51,7 @@ export const actsAgain = ({ operation }: JobRequest): boolean =>
 export const storeOf = ({ operation, options }: JobRequest): string | undefined =>
   operation === 'restore' ? String(options.backup) : options.store || undefined;
 
-export function perform(request: JobRequest, more: object, context: OperationContext): Promise<object> {
+function perform(request: JobRequest, more: object, context: OperationContext): Promise<object> {
   const { operation, namespace } = request;
   const [options, address] = [{ ...request.options, ...more }, storeOf(request)];
   const run = operation === 'restore' && options.dryRun ? planRestore : OPERATIONS[operation];
@@ -61,3 +61,11 @@ export function perform(request: JobRequest, more: object, context: OperationCon
     ? withBackup(address, { ...options, namespace }, context, (opened) => runWith({ backup: opened }))
     : withStore(address, { ...options, namespace, writes: !options.dryRun }, context, (store) => runWith({ store }));
 }
+
+/** Runs a request's operation, with further options. */
+export type Work = (more: object, context: OperationContext) => Promise<object>;
+
+export const workOf =
+  (request: JobRequest): Work =>
+  (more, context) =>
+    perform(request, more, context);

@@ -10,7 +10,7 @@ import type { ChangePlan } from '../changes/change.ts';
 import { deleteUnchanged } from '../custody/effects.ts';
 import { type JobPlace, type JobState, readRecord, recordData, revoke } from './record.ts';
 import { Reporter } from './reporter.ts';
-import { actsAgain, isBackup, type JobRequest, perform } from './request.ts';
+import { actsAgain, isBackup, type JobRequest, type Work, workOf } from './request.ts';
 
 const HELPER_ATTEMPTS = 3;
 const DOWNTIMES: readonly ChangePlan['downtime'][] = ['none', 'member', 'switchover', 'writes', 'all'];
@@ -31,8 +31,6 @@ async function wrapUp(context: Context, { locks, result }: Completion, { plan }:
 
 const isTransient = (error: unknown): boolean =>
   error instanceof StatusError && (error.code >= 500 || error.code === 429);
-
-type Work = (more: object, context: OperationContext) => Promise<object>;
 
 async function resultOf(
   given: OperationContext,
@@ -70,7 +68,7 @@ export async function runJob(
   place: JobPlace,
   request: JobRequest,
   given: OperationContext,
-  work: Work = (more, context) => perform(request, more, context),
+  work: Work = workOf(request),
 ): Promise<'succeeded' | 'failed' | 'evicted'> {
   const context = contextOf(given);
   const { client, clock, signal } = context;

@@ -19,8 +19,6 @@ interface CompiledDriver extends Driver {
   readonly runsScripts: boolean;
   /** `observe` runs database tools, which may take longer than the interval between queries. */
   readonly mayBeSlow: boolean;
-  /** An upgrade ends with the action `afterRollout`. */
-  readonly settlesUpgrades: boolean;
 }
 
 /** For each safety fact, the key under `facts` that a DataProfile must declare in order to report it. */
@@ -65,6 +63,5 @@ export function driverOf(profile: DataProfile): CompiledDriver {
     extracts: (name) => declares(profile, name),
     runsScripts: listed !== undefined,
     mayBeSlow: coded !== undefined,
-    settlesUpgrades: coded?.actions?.afterRollout !== undefined,
   };
 }

@@ -3,16 +3,26 @@ import { unlessForbidden } from '../backup/manifests.ts';
 import type { Workload } from '../backup/source.ts';
 import { CopyRefused, planVolumes } from '../backup/volumes/plan.ts';
 import { isDeployment, referenceTo } from '../backup/workload.ts';
-import type { Context } from '../base/context.ts';
+import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
 import { NO_SHELL } from '../databases/shell/script.ts';
 import { containerFor } from '../members/index.ts';
+import { shellImageOf } from '../members/lent-shell/containers.ts';
 import { tryShell } from '../members/lent-shell/lend.ts';
 import type { ProtectFacts } from './plan.ts';
 
 export const withoutShellAdvice = (set: StatefulSet): string =>
   `You can also use a variant of the image that has sh, or copy its volumes with "perdure backup ${referenceTo(set)} STORE --volumes only"`;
+
+/** @throws OperationError if the workload forbids lending it a shell */
+export function checkMayLend(set: StatefulSet): void {
+  try {
+    shellImageOf(set);
+  } catch (error) {
+    throw new OperationError(`the image has no shell, and ${(error as Error).message}\n${withoutShellAdvice(set)}`);
+  }
+}
 
 /** Whether the database's image was found to have no shell of its own. */
 export async function lacksShell(

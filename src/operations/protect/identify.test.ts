@@ -4,7 +4,7 @@ import { healthy, set } from '../base/testing/objects.ts';
 import { factsOf } from '../members/facts.ts';
 import { PROFILES } from '../members/index.ts';
 import { END_OF_OUTPUT } from '../members/transport.ts';
-import { whyBackupsFail } from './backup-method.ts';
+import { checkMayLend, whyBackupsFail } from './backup-method.ts';
 import { identify } from './identify.ts';
 import { loginRole } from './login-role.ts';
 import { planProtection } from './plan.ts';
@@ -79,6 +79,12 @@ it('blames a missing shell, not the login', () => {
   expect(() => planProtection(OPTIONS, { ...NOTHING, set: set(), profile, data })).toThrow(
     /not found.*\n.*--volumes only/,
   );
+});
+
+it('does not plan to lend a shell if the workload forbids it', () => {
+  const metadata = { name: 'web', annotations: { 'perdure.dev/shell-image': 'none' } };
+  expect(() => checkMayLend({ ...set(), metadata })).toThrow(/shell-image=none.*\n.*--volumes only/);
+  expect(() => checkMayLend(set())).not.toThrow();
 });
 
 it('finds what makes every backup fail', async () => {

@@ -15,7 +15,7 @@ import { NO_SHELL } from '../databases/shell/script.ts';
 import { querySet } from '../members/query-set.ts';
 import { allWithProfile } from '../members/recognize.ts';
 import { inspect } from '../why/index.ts';
-import { lacksShell } from './backup-method.ts';
+import { checkMayLend, lacksShell } from './backup-method.ts';
 import { identify, type Query } from './identify.ts';
 import type { ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';
@@ -87,6 +87,7 @@ export async function readFacts(context: Context, options: ProtectOptions): Prom
   const labels = Object.entries(home?.metadata.labels ?? {});
   const podSecurity = Object.fromEntries(labels.filter(([key]) => key.startsWith('pod-security.kubernetes.io/')));
   const awaitsShell = !context.lendsShell && identity.data?.members.some(({ silent = '' }) => NO_SHELL.test(silent));
+  if (awaitsShell) checkMayLend(set);
   return {
     ...identity,
     ...(awaitsShell && { awaitsShell, data: undefined }),

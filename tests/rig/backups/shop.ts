@@ -19,8 +19,8 @@ const ADD = 'insert into witness select md5(random()::text) from generate_series
 
 export const home = mkdtempSync(join(tmpdir(), 'perdure-shop-'));
 export let cluster: Cluster;
-export async function start() {
-  cluster = await startCluster();
+export async function start(options = {}) {
+  cluster = await startCluster(options);
 }
 afterAll(async () => {
   await cluster?.remove();

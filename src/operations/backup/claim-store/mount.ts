@@ -80,6 +80,7 @@ async function startedPod(
   await untilPod(context, {
     namespace,
     name,
+    isHelper: true,
     patienceMs,
     withinMs: Math.max(startTimeoutMs, patienceMs),
     holds: runs(STORE_CONTAINER),

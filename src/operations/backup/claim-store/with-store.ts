@@ -1,6 +1,7 @@
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import { Agent } from '../direct/launch.ts';
 import type { Serve } from '../direct/served.ts';
+import { checkHelpers } from '../pods/lost.ts';
 import type { BackupChoice } from '../restore/find.ts';
 import { type BackupStore, isClaimAddress } from '../stores/index.ts';
 import { transfer } from '../transfer/transfer.ts';
@@ -57,6 +58,8 @@ async function withClaim<T>(
         serve,
       ),
     );
+  } catch (error) {
+    return await checkHelpers(context, ...pods.map((pod) => pod.place))(error);
   } finally {
     closed.abort();
     await Promise.all(pods.map((pod) => pod.close()));

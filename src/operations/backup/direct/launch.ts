@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import type { Timer } from '../../../base/clock.ts';
 import type { Context } from '../../base/context.ts';
+import { checkHelpers } from '../pods/lost.ts';
 import type { Place } from '../transfer/member.ts';
 import { AGENT_IMAGE, MoverUnavailable } from '../volumes/mover.ts';
 import { AGENT_COMMAND, readAgent } from './agent/program.ts';
@@ -17,7 +18,7 @@ export class Agent extends Channel<AgentCalls, CommandCalls> {
   #heartbeat: Timer | undefined;
   hasZstd = false;
 
-  /** Starts an agent in a container that has Node.js. Calls reject with MoverUnavailable once it is gone. */
+  /** Starts an agent in a container that has Node.js. Calls reject with MoverUnavailable or HelperLost once it is gone. */
   static async start(context: Context, place: Place): Promise<Agent> {
     const [input, output, errors] = [new PassThrough(), new PassThrough(), new PassThrough({ encoding: 'utf8' })];
     const agent = new Agent((line) => input.write(line));
@@ -28,13 +29,15 @@ export class Agent extends Channel<AgentCalls, CommandCalls> {
     createInterface({ input: output }).on('line', (line) => agent.receive(line));
     input.write(`${JSON.stringify(await readAgent())}\n`);
     const signal = AbortSignal.any([context.signal, agent.#connection.signal]);
-    const lost = (why: string): void =>
-      agent.stop(context.signal.reason ?? new MoverUnavailable(`the transfer in pod ${place.pod} ended: ${why}`));
+    const lost = (why: string): void => {
+      const ended = new MoverUnavailable(`the transfer in pod ${place.pod} ended: ${why}`);
+      checkHelpers({ ...context, signal }, place)(ended).catch((error) => agent.stop(context.signal.reason ?? error));
+    };
     context.client.exec({ ...place, command: AGENT_COMMAND }, { input, output, errors, signal }).then(
       () => lost(said.trim() || 'its process exited'),
       ({ message }: Error) => lost(said.trim() || message.replace(AGENT_COMMAND.join(' '), 'node')),
     );
-    agent.#watch(context, () => lost('it does not respond'));
+    agent.#watch(context, () => agent.stop(new MoverUnavailable(`pod ${place.pod} does not respond`)));
     const greeting = await agent.call('hello', null).catch(({ message }: Error) => {
       agent.stop();
       throw new MoverUnavailable(

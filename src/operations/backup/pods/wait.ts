@@ -7,6 +7,7 @@ import type { Pod } from '../../base/observed.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from './claims.ts';
+import { HelperLost, isLost } from './lost.ts';
 import { awaitsContainers, type PodEvent, type PodState, stateOf } from './stuck.ts';
 
 /**
@@ -41,7 +42,7 @@ export async function until(
   let last = '';
   for (let pauseMs = FIRST_POLL_MS; ; pauseMs = Math.min(POLL_MS, Math.ceil(pauseMs * 1.5))) {
     const done = await holds().catch((error: Error) => {
-      if (error instanceof Hopeless) throw error;
+      if (error instanceof Hopeless || error instanceof HelperLost) throw error;
       last = ` (${error.message})`;
       return false;
     });
@@ -75,6 +76,8 @@ interface PodWait {
   readonly name: string;
   /** The pod's StatefulSet, which is examined if the pod is missing. */
   readonly owner?: string | undefined;
+  /** The pod has been created, and nothing replaces it if it is deleted. */
+  readonly isHelper?: boolean;
   readonly withinMs: number;
   /** How long the pod may stay blocked, for example as unschedulable, before the wait fails. */
   readonly patienceMs: number;
@@ -117,7 +120,12 @@ async function eventsOf(context: Context, { namespace, name }: PodWait, pod: Pod
  * Explains why a pod is stuck. The text has the cause that `perdure why` finds, the end of the log, and advice for
  * volume problems.
  */
-async function explained(context: Context, wait: PodWait, pod: Pod | null, { reason, container }: PodState) {
+async function explained(
+  context: Context,
+  wait: Pick<PodWait, 'namespace' | 'name' | 'owner'>,
+  pod: Pod | null,
+  { reason, container }: PodState,
+) {
   const { client, clock } = context;
   const { namespace, name, owner } = wait;
   const subject: Subject =
@@ -148,6 +156,15 @@ async function explained(context: Context, wait: PodWait, pod: Pod | null, { rea
   return lines.join('\n');
 }
 
+/** A pod without a readiness probe is Ready between its crashes. @throws OperationError with its log, if it is crashing */
+export async function checkNotCrashing(context: Context, namespace: string, name: string): Promise<void> {
+  const pod = (await context.client.get({ ...PODS, namespace }, name).catch(() => null)) as Pod | null;
+  const container = pod?.status.containerStatuses?.find(({ restartCount }) => restartCount > 1)?.name;
+  if (container === undefined) return;
+  const found = { state: 'failed', reason: `container ${container} is in a crash loop`, container } as const;
+  throw new OperationError(await explained(context, { namespace, name }, pod, found));
+}
+
 /** Waits for a pod, and gives up early, with the cause, if it crashes or stays blocked. */
 export async function untilPod(context: Context, wait: PodWait): Promise<void> {
   const { client, clock } = context;
@@ -159,6 +176,7 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
   let events: readonly PodEvent[] | null = [];
   const look = async (): Promise<boolean> => {
     const pod = (await client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
+    if (wait.isHelper && isLost(pod)) throw new HelperLost(name);
     if (pod !== null && wait.holds(pod)) return true;
     const now = clock.monotonic();
     const isLate = now - unblockedAt > patienceMs;

@@ -10,6 +10,11 @@ import type { Survey } from './survey.ts';
 export const OTHER_SERVER = 'the server ';
 const READ_MS = 60_000;
 
+const writable = (container: Container): Container => ({
+  ...container,
+  volumeMounts: (container.volumeMounts ?? []).filter(({ readOnly }) => !readOnly),
+});
+
 export async function withOtherServers(
   context: Context,
   source: Source,
@@ -21,9 +26,11 @@ export async function withOtherServers(
   const mountsClaim = ({ volumeMounts = [] }: Container): boolean =>
     volumeMounts.some(({ name }) => volumes.some((each) => each.name === name && each.persistentVolumeClaim));
   const unread: string[] = [];
+  const shellLess: string[] = [];
   const read = async (container: Container): Promise<string> => {
     const printed = await processesOf(context, leader.pod, container, READ_MS);
     if (printed === null) unread.push(container.name);
+    if (printed === '' && container !== main && mountsClaim(writable(container))) shellLess.push(container.name);
     return printed ?? '';
   };
   const found = new Set(otherServers(containers, main, profile.name));
@@ -36,9 +43,17 @@ export async function withOtherServers(
     ...unread.map((name) => `${OTHER_SERVER}that may run in container ${name} (its processes could not be read)`),
   ];
   const reason = `the backup is of one ${profile.name} server, in container ${main.name}. To choose another, see docs/profiles.md`;
+  // Such a sidecar is usually an exporter or a log shipper, so the database's backup can still be verified.
+  const unknown = shellLess
+    .filter((name) => !found.has(name))
+    .map((name) => ({
+      name: `any data of container ${name}`,
+      reason:
+        'it can write to a claim, and has no shell to show whether it runs a server. If it only reads, make its mount read-only',
+    }));
   return {
     ...survey,
-    missing: [...names.map((name) => ({ name, reason })), ...survey.missing],
+    missing: [...names.map((name) => ({ name, reason })), ...unknown, ...survey.missing],
     altered: [...names, ...survey.altered],
   };
 }

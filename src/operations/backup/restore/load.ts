@@ -95,6 +95,7 @@ async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void
   await untilPod(context, {
     namespace,
     name,
+    isHelper: true,
     withinMs: LOADER_MS,
     patienceMs,
     holds(found) {

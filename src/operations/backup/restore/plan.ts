@@ -26,7 +26,7 @@ import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
 import { decideOnLeftovers } from './resume.ts';
 import type { Query, Run } from './run.ts';
-import { checkDependents, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
+import { checkDependents, checkOtherServers, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
 import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
@@ -204,11 +204,14 @@ async function startOf(
   await checkSecrets(context, target);
   if (target.inPlace && !accepts(options, 'replica-data') && undoes === undefined)
     await checkReplicaData(context, target);
+  if (target.inPlace && !accepts(options, 'other-server') && undoes === undefined) checkOtherServers(backup);
   if (target.inPlace && undoes === undefined) await checkDependents(context, target);
   if (target.inPlace && undoes === undefined) await warnOfSideEffects(context, target, backup);
   const staging = swaps ? await planStaging(context, target, backup) : undefined;
   const state = {
     ...fresh,
+    // The outage began with the interrupted run.
+    startedAt: replaced !== undefined && earlier?.id === fresh.id ? earlier.startedAt : fresh.startedAt,
     safetyCopy,
     replaced,
     swap: staging && { staged: staging.id, kept: newSetId(context, 'old') },

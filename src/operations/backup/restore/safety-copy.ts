@@ -43,7 +43,10 @@ interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
 async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>) {
   const { context, stored, target, keyFile, moverImage, patienceMs: pendingTimeoutMs } = run;
   const destination = await openDestination({ store: stored.store, keyFile });
-  const named = await freeName(context, stored.store, `${target.set.metadata.name}-before-restore`);
+  const { replaced, safetyCopy } = run.journal.state;
+  // What an interrupted run has half loaded must not pass for the newest copy of the data that it replaced.
+  const when = replaced !== undefined && safetyCopy !== undefined ? 'during' : 'before';
+  const named = await freeName(context, stored.store, `${target.set.metadata.name}-${when}-restore`);
   const withSecrets = target.objects.some(({ kind }) => kind === 'Secret');
   // This backup may become the only copy of the data. `isSafetyCopy` therefore makes the mover pods read all of it
   // back, including data that restic reuses from earlier backups.

@@ -35,10 +35,18 @@ export async function checkDependents(context: Context, target: Target): Promise
   await checkServicesFollow(context, set, target.set, target.objects);
 }
 
+/** @throws OperationError if the pods run another server, whose data the restore would replace with nothing */
+export function checkOtherServers({ status }: Backup): void {
+  const names = (status.inventory?.notSaved ?? [])
+    .map(({ name }) => name)
+    .filter((name) => name.startsWith(OTHER_SERVER));
+  if (names.length > 0)
+    throw new OperationError(
+      `nothing was changed: the backup leaves out ${listed(names)}, which may restart without its data. Save that data, and then pass ${flagFor('other-server')}`,
+    );
+}
+
 export async function warnOfSideEffects(context: Context, target: Target, backup: Backup): Promise<void> {
-  for (const { name } of backup.status.inventory?.notSaved ?? [])
-    if (name.startsWith(OTHER_SERVER))
-      context.warn(`${name} was not backed up as a database, and may start without its data`);
   const set = await currentOf(context, target);
   if (set === null) return;
   const [source, replaced] = [

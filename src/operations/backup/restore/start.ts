@@ -17,7 +17,7 @@ import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { warnOfRejectedPasswords } from '../passwords.ts';
 import { claimIn } from '../pods/claims.ts';
-import { until, untilPod } from '../pods/wait.ts';
+import { checkNotCrashing, until, untilPod } from '../pods/wait.ts';
 import { startReplicaSets } from '../swap/replica-sets.ts';
 import { typed } from '../swap/stop.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
@@ -78,7 +78,11 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
       return await until(context, `${firstMember(set)} responds as the leader`, answers, ANSWER_MS);
     } catch (error) {
       const { message } = error as Error;
-      if (!STARTING.test(message) || context.clock.monotonic() - began > READY_MS) throw error;
+      if (!STARTING.test(message) || context.clock.monotonic() - began > READY_MS) {
+        context.signal.throwIfAborted();
+        await checkNotCrashing(context, namespace, found.member ?? firstMember(set));
+        throw error;
+      }
       context.report({ kind: 'waiting', reason: 'the database is still starting' });
     }
   }

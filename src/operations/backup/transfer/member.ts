@@ -4,6 +4,7 @@ import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { commandIn, containerFor, credentialsIn, type DataProfile } from '../../members/index.ts';
 import { knownLauncher, withShell } from '../../members/lent-shell/with-shell.ts';
+import { checkHelpers } from '../pods/lost.ts';
 import { Dialog } from './dialog.ts';
 import { type Secrets, type Streams, type Transferred, transfer } from './transfer.ts';
 
@@ -27,13 +28,19 @@ export interface Member {
   json(command: readonly string[], values?: Values): Promise<Record<string, unknown>>;
   /** Starts a command that keeps running until its dialog is closed. */
   open(command: readonly string[], values?: Values): Promise<Dialog>;
+  /** Rethrows a failure of such a command, as HelperLost if that was the cause. */
+  failed(error: unknown): Promise<never>;
 }
+
+type Prepare = (
+  words: readonly string[],
+) => Promise<{ readonly command: readonly string[]; readonly secrets: Secrets }>;
 
 const MAX_TEXT_BYTES = 64 * 1024 * 1024;
 
 /**
  * Returns a `Member` that runs commands in a pod's database container, with the database's credentials. `other` names a
- * container to use instead, which must have the same image and environment variables.
+ * helper's container to use instead, which must have the same image and environment variables.
  */
 export function memberOf(
   context: Context,
@@ -44,7 +51,7 @@ export function memberOf(
 ): Member {
   const database = containerFor(set, profile);
   const place = { namespace: set.metadata.namespace ?? '', pod, container: other ?? database?.name ?? '' };
-  const member = containerAt(context, place, async (words) => {
+  const member = (other === undefined ? containerAt : helperAt)(context, place, async (words) => {
     const { username, password } = await credentialsIn(context.client, place.namespace, profile.connection ?? {});
     const secrets = {
       ...(username && { PERDURE_USERNAME: username }),
@@ -62,7 +69,8 @@ export function memberOf(
 export function containerAt(
   context: Context,
   place: Place,
-  prepare: (words: readonly string[]) => Promise<{ readonly command: readonly string[]; readonly secrets: Secrets }>,
+  prepare: Prepare,
+  failed: Member['failed'] = (error) => Promise.reject(error),
 ): Member {
   const filled = (words: readonly string[], values: Values): readonly string[] =>
     words.map((word) => word.replace(/^\{(\w+)\}$/, (whole, name) => String(values[name] ?? whole)));
@@ -70,7 +78,8 @@ export function containerAt(
     const { command, secrets } = await prepare(filled(words, values));
     const start = (launcher: readonly string[]) => transfer(context, { ...place, command, launcher }, streams, secrets);
     // Input can be read only once, so such a command gets one try.
-    return streams.input ? start(knownLauncher(context.client, place)) : withShell(context, place, start);
+    const running = streams.input ? start(knownLauncher(context.client, place)) : withShell(context, place, start);
+    return running.catch(failed);
   };
   const open: Member['open'] = async (words, values = {}) => {
     const { command, secrets } = await prepare(filled(words, values));
@@ -94,8 +103,12 @@ export function containerAt(
     if (!printed.startsWith('{')) throw new Error(`expected a JSON object, but got "${printed.slice(0, 200)}"`);
     return JSON.parse(printed);
   };
-  return { name: place.pod, place, run, text, json, open };
+  return { name: place.pod, place, run, text, json, open, failed };
 }
+
+/** Like `containerAt`, for a pod that this operation has created. */
+export const helperAt = (context: Context, place: Place, prepare: Prepare): Member =>
+  containerAt(context, place, prepare, checkHelpers(context, place));
 
 /**
  * Splits text into rows of tab-separated fields. A profile's `survey`, `count` and check commands print this format.

@@ -8,10 +8,11 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { create, type Recorded } from '../created.ts';
 import { isMissing } from '../manifests.ts';
 import { admitted } from '../pods/admit.ts';
+import { HelperLost } from '../pods/lost.ts';
 import { type Found, labelOfUsers, readLabel, withLabel } from '../pods/selinux.ts';
 import { addressOf, runs, untilGone, untilPod } from '../pods/wait.ts';
 import type { MoverAccess } from '../stores/store.ts';
-import { containerAt, type Member } from '../transfer/member.ts';
+import { helperAt, type Member } from '../transfer/member.ts';
 import type { Secrets } from '../transfer/transfer.ts';
 import { ALIVE_FILE, MOVER, type MoverSpec, moverPods, SCRATCH } from './mover-pod.ts';
 
@@ -35,7 +36,9 @@ export interface MoverOptions extends TransferOptions {
 export class MoverUnavailable extends OperationError {}
 
 export const isOfMover = (error: unknown): boolean =>
-  error instanceof MoverUnavailable || (error instanceof Error && isOfMover(error.cause));
+  error instanceof MoverUnavailable ||
+  error instanceof HelperLost ||
+  (error instanceof Error && isOfMover(error.cause));
 
 /** A running mover pod. */
 export interface Mover extends Member {
@@ -181,9 +184,17 @@ export class Movers {
     };
     try {
       await create(this.#run, pods, pod);
-      await untilPod(context, { namespace, name, withinMs: Math.max(startTimeoutMs, patienceMs), patienceMs, holds });
+      await untilPod(context, {
+        namespace,
+        name,
+        isHelper: true,
+        withinMs: Math.max(startTimeoutMs, patienceMs),
+        patienceMs,
+        holds,
+      });
     } catch (error) {
       context.signal.throwIfAborted();
+      if (error instanceof HelperLost) throw error;
       const hint = `The mover's image is ${pod.spec.containers[0].image}; --mover-image chooses another.`;
       throw new MoverUnavailable(`${(error as Error).message}\n${hint}`);
     }
@@ -223,7 +234,7 @@ export class Movers {
     };
     beat();
     const mover: Mover = {
-      ...containerAt(context, place, async (command) => ({ command, secrets: await secretsOf(this.access) })),
+      ...helperAt(context, place, async (command) => ({ command, secrets: await secretsOf(this.access) })),
       scratch: SCRATCH,
       address: () => addressOf(context, namespace, name),
       stop: async (wait = false) => {

@@ -11,7 +11,7 @@ import { UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
 import { listed } from '../../base/text.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
 import { compare, isFormatOf, type ReleaseRules, seriesOf } from '../../databases/upgrade-paths.ts';
-import { driverOf } from '../../members/driver.ts';
+import { hasAction } from '../../members/query.ts';
 import { afterStep } from '../../policy/actions.ts';
 import { outdatedOf } from '../../policy/fence.ts';
 import { formatBarrier } from '../../policy/format-barrier.ts';
@@ -230,7 +230,7 @@ export async function planRollout(
         if (!within.restarts.some(({ member }) => member === each.name)) await untilSteady(within, each.name);
         await confirmUpgraded(within, each.name, target);
       }
-      if (snapshot.profile && driverOf(snapshot.profile).settlesUpgrades) await afterRollout(within);
+      if (hasAction(snapshot.profile, 'afterRollout')) await afterRollout(within);
     },
   };
   const end: Step = {

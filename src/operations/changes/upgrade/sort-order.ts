@@ -8,7 +8,7 @@ import { admitted } from '../../backup/pods/admit.ts';
 import { helperPod, memberResources } from '../../backup/pods/helper-pod.ts';
 import { runs, untilGone, untilPod } from '../../backup/pods/wait.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
-import { containerAt, memberOf } from '../../backup/transfer/member.ts';
+import { helperAt, memberOf } from '../../backup/transfer/member.ts';
 import { PENDING_MS } from '../../backup/volumes/mover.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { deleteOwn } from '../../custody/effects.ts';
@@ -43,12 +43,13 @@ async function inNewImage(run: Run, { snapshot }: View, options: UpgradeOptions,
   await untilPod(context, {
     namespace,
     name,
+    isHelper: true,
     withinMs: Math.max(START_MS, patienceMs),
     patienceMs,
     holds: runs('new'),
   });
   const place = { namespace, pod: name, container: 'new' };
-  const text = await containerAt(context, place, async (words) => ({ command: words, secrets: {} })).text(command);
+  const text = await helperAt(context, place, async (words) => ({ command: words, secrets: {} })).text(command);
   await deleteOwn(context, pods, name);
   await untilGone(context, pods, name);
   return text;

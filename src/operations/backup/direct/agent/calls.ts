@@ -4,7 +4,7 @@ import { Digest, digestOf } from '../../stores/digest.ts';
 import { mismatch } from '../../transfer/receipt.ts';
 import type { Channel } from '../channel.ts';
 import type { AgentCalls, CommandCalls, Fetching, Sending, Sent, SentPart } from '../protocol.ts';
-import { decode, encode, hasZstd } from './codec.ts';
+import { checksItself, decode, encode, hasZstd } from './codec.ts';
 import { download } from './download.ts';
 import { Pipe, PipeClosed } from './pipe.ts';
 import { RequestFailed, send } from './requests.ts';
@@ -48,20 +48,37 @@ async function save(command: Command, pipe: Pipe, sending: Sending): Promise<Sen
   return { source: await pipe.measure(), stored: digest.result(), parts };
 }
 
+async function peek(content: AsyncIterable<Buffer>) {
+  const chunks = content[Symbol.asyncIterator]();
+  const { value: start = Buffer.alloc(0) } = await chunks.next();
+  async function* whole(): AsyncGenerator<Buffer> {
+    yield start;
+    yield* { [Symbol.asyncIterator]: () => chunks };
+  }
+  return { start, whole: whole() };
+}
+
 async function load(command: Command, pipe: Pipe, file: Fetching): Promise<string | null> {
   const { index, source } = file;
   const keyFor = async (header: Buffer): Promise<Buffer> =>
     Buffer.from(await command.call('unwrap', { index, header: header.toString('hex') }), 'hex');
   const digest = new Digest();
   const content = digest.through(stored(command, file));
+  let hashes: boolean;
   try {
-    await pipe.write(decode(file.isEncrypted ? decryptWith(content, keyFor) : content, file.compression), true);
+    const { start, whole } = await peek(file.isEncrypted ? decryptWith(content, keyFor) : content);
+    // A second SHA-256 would be the slowest stage of a restore.
+    hashes = !checksItself(start, file.compression) && source?.sha256 !== file.sha256;
+    await pipe.write(decode(whole, file.compression), hashes);
   } catch (error) {
     if (error instanceof RequestFailed || error instanceof PipeClosed) throw error;
     return (error as Error).message;
   }
   const written = await pipe.measure();
-  return mismatch(file, digest.result()) ?? mismatch(source ?? written, written);
+  return (
+    mismatch(file, digest.result()) ??
+    (source ? mismatch(source, hashes ? written : { ...source, bytes: written.bytes }) : null)
+  );
 }
 
 /** `program` is the agent's own source code, which its thread runs too. */

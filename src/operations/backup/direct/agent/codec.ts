@@ -4,11 +4,12 @@ import { once } from 'node:events';
 import { pipeline } from 'node:stream/promises';
 import * as zlib from 'node:zlib';
 import { through } from '../../../../base/zlib-streams.ts';
+import { hasZstdChecksum } from '../../../../base/zstd-frames.ts';
 import { compressed, decompressed } from '../../compression.ts';
 import type { Compression } from '../../format.ts';
 import { BLOCK_BYTES } from './pipe-thread.ts';
 
-const ZSTD_LEVEL_PARAMETER = 100;
+const [ZSTD_LEVEL, ZSTD_CHECKSUM] = [100, 201];
 const { createZstdCompress } = zlib as { createZstdCompress?: (options: object) => NodeJS.ReadWriteStream };
 
 const usesProgram = (): boolean => createZstdCompress === undefined && spawnSync('zstd', ['-V']).status === 0;
@@ -28,8 +29,15 @@ async function* throughProgram(content: AsyncIterable<Buffer>, ...args: readonly
 export function encode(content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> {
   if (method !== 'zstd') return compressed(content, method);
   if (createZstdCompress === undefined) return throughProgram(content, '-1', '--single-thread');
-  return through(content, createZstdCompress({ chunkSize: BLOCK_BYTES, params: { [ZSTD_LEVEL_PARAMETER]: 1 } }));
+  return through(
+    content,
+    createZstdCompress({ chunkSize: BLOCK_BYTES, params: { [ZSTD_LEVEL]: 1, [ZSTD_CHECKSUM]: 1 } }),
+  );
 }
 
 export const decode = (content: AsyncIterable<Buffer>, method: Compression | undefined): AsyncIterable<Buffer> =>
   method === 'zstd' && usesProgram() ? throughProgram(content, '-d') : decompressed(content, method);
+
+/** Whether `decode` verifies a checksum of the original data, for a file that begins with `start`. */
+export const checksItself = (start: Buffer, method: Compression | undefined): boolean =>
+  method === 'gzip' || (method === 'zstd' && hasZstdChecksum(start) && hasZstd());

@@ -31,6 +31,7 @@ export function runPipeThread(): void {
     }
     const block = request.to === 'read' ? readBlock(descriptor) : (request.block as Buffer);
     if (request.hashes) digest.add(block);
+    else digest.bytes += block.length;
     if (request.to === 'read') return port.postMessage(block, [block.buffer as ArrayBuffer]);
     for (let written = 0; written < block.length; ) written += writeSync(descriptor, block, written);
     noteStreamed(block.length);

@@ -8,7 +8,7 @@ import { helperPod, memberResources } from '../../../backup/pods/helper-pod.ts';
 import { untilGone, untilPod } from '../../../backup/pods/wait.ts';
 import { asMember } from '../../../backup/restore/loader.ts';
 import { nameOf } from '../../../backup/swap/objects.ts';
-import { containerAt } from '../../../backup/transfer/member.ts';
+import { helperAt } from '../../../backup/transfer/member.ts';
 import { OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { deleteOwn } from '../../../custody/effects.ts';
@@ -100,11 +100,12 @@ export async function startConverter(
   await untilPod(context, {
     namespace,
     name,
+    isHelper: true,
     withinMs: Math.max(START_MS, patienceMs),
     patienceMs,
     holds: ({ status }) => status.containerStatuses?.every(({ state }) => state?.running !== undefined) ?? false,
   });
-  const container = containerAt(context, { namespace, pod: name, container: 'new' }, async (command) => ({
+  const container = helperAt(context, { namespace, pod: name, container: 'new' }, async (command) => ({
     command,
     secrets: {},
   }));

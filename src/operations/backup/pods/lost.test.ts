@@ -1,0 +1,25 @@
+import { expect, it } from 'vitest';
+import { contextOf } from '../../base/context.ts';
+import { checkHelpers, HelperLost } from './lost.ts';
+import { checkNotCrashing } from './wait.ts';
+
+const finding = (pod) => contextOf({ client: { get: async () => pod(), logs: async () => 'FATAL: no such setting' } });
+
+it('blames a helper only if it was seen to be lost', async () => {
+  const error = new Error('exit code 137');
+  const thrown = (pod) => checkHelpers(finding(pod), { namespace: 'shop', pod: 'mover' })(error).catch((each) => each);
+  const conditions = [{ type: 'DisruptionTarget', status: 'True' }];
+  expect(await thrown(() => ({ metadata: {}, status: { conditions } }))).toBeInstanceOf(HelperLost);
+  expect(await thrown(() => ({ metadata: { deletionTimestamp: 'now' } }))).toBeInstanceOf(HelperLost);
+  expect(await thrown(() => ({ metadata: {}, status: {} }))).toBe(error);
+  expect(await thrown(() => Promise.reject(new Error('connection reset')))).toBe(error);
+});
+
+it('quotes the log of a pod that is Ready between its crashes', async () => {
+  const pod = (restartCount) => () => ({
+    spec: {},
+    status: { containerStatuses: [{ name: 'db', ready: true, restartCount }] },
+  });
+  await checkNotCrashing(finding(pod(0)), 'shop', 'db-0');
+  await expect(checkNotCrashing(finding(pod(2)), 'shop', 'db-0')).rejects.toThrow('FATAL: no such setting');
+});
