@@ -85,7 +85,7 @@ export function runInCluster<Result>(
 export async function runJobPod(namespace: string, name: string, command: Command): Promise<void> {
   const request: JobRequest = JSON.parse(readFileSync(`${JOB_FILES}/request`, 'utf8'));
   await operate(command.opts(), command, async (context) => {
-    const outcome = await runJob({ namespace, name }, request, context);
+    const outcome = await runJob({ namespace, name, pod: process.env.POD_NAME }, request, context);
     process.exit(outcome === 'succeeded' ? 0 : 1);
   });
 }

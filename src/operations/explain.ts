@@ -1,4 +1,4 @@
-import { findJournal } from './backup/journal.ts';
+import { unfinishedWork } from './backup/unfinished.ts';
 import {
   type Context,
   contextOf,
@@ -56,15 +56,9 @@ export async function explain(options: ExplainOptions, given: OperationContext):
 
 /** @throws OperationError if the StatefulSet is missing because a change or restore has not finished */
 async function checkNotReplaced(context: Context, { namespace, name: workload }: Subject): Promise<void> {
-  for (const operation of ['change', 'restore'] as const) {
-    const key = { operation, namespace, workload };
-    const journal = await findJournal<{ command?: string; startedAt: string }>(context, key).catch(() => null);
-    if (journal === null) continue;
-    const { command = 'perdure restore', startedAt } = journal.state;
-    throw new OperationError(
-      `there is no StatefulSet ${workload} in namespace ${namespace}, because "${command}" began at ${startedAt} and has not finished. Wait for it, or run it again.`,
-    );
-  }
+  const work = await unfinishedWork(context, namespace, workload);
+  if (work !== undefined)
+    throw new OperationError(`there is no StatefulSet ${workload} in namespace ${namespace}, because ${work}`);
 }
 
 /** The StatefulSet that should have a pod with the subject's name, if that pod does not exist. */

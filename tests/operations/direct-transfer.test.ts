@@ -180,7 +180,7 @@ describe.skipIf(process.platform !== 'linux')('a direct transfer', () => {
       const stored = await site.stored();
       stored.backup.spec.compression = 'zstd';
       const load = (bytes) => {
-        writeFileSync(join(site.backups, 'db/data.zst'), bytes);
+        writeFileSync(join(site.backups, 'db/data'), bytes);
         const file = {
           ...dataIn(stored).file,
           bytes: bytes.length,

@@ -119,6 +119,7 @@ export class Containers {
       case 'free':
         return `${2 ** 40}\n`;
       case 'properties':
+      case 'recovered':
       case 'removed':
       case 'remove':
         return '';

@@ -56,9 +56,9 @@ export async function saveClaims(
   const pods = runningPods(set, await podsIn(context, set.metadata.namespace ?? ''));
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, workload, pods, order);
   return writeBackup(context, destination, name, async (write) => {
-    const volumes =
+    const { volumes, omitted } =
       plan.groups.length === 0
-        ? []
+        ? { volumes: [], omitted: plan.omitted }
         : await inSession(context, set, store, options, (session) =>
             saveVolumes(session, plan, { store, name, write }),
           );
@@ -70,7 +70,7 @@ export async function saveClaims(
             [],
             covered.map((each) => ({ name: each.name, reason })),
           )
-        : new Map([...copiedVolumes(volumes, plan.omitted), ...savedElsewhere(covered, order)]);
+        : new Map([...copiedVolumes(volumes, omitted), ...savedElsewhere(covered, order)]);
     const own = inventoryOf({ set, survey: null, copied, manifests, ...read });
     const mayLag = purpose !== 'safety-copy' && pods.length > 0 && volumes.length > 0 && filesMayLag(set, profile);
     const notSaved = [...(mayLag ? [UNSAVED_WRITES] : []), ...own.notSaved, ...otherShards(set, manifests)];

@@ -103,11 +103,11 @@ export async function copyOtherClaims(
   );
   const plan = await planVolumes(context, { set, profile, options, isCovered, isDatabaseBackup: false });
   try {
-    const volumes =
+    const { volumes, omitted } =
       plan.groups.length === 0
-        ? []
+        ? { volumes: [], omitted: plan.omitted }
         : await inSession(context, set, into.store, options, (session) => saveVolumes(session, plan, into));
-    return { volumes, copied: new Map([...elsewhere, ...copiedVolumes(volumes, plan.omitted)]) };
+    return { volumes, copied: new Map([...elsewhere, ...copiedVolumes(volumes, omitted)]) };
   } catch (error) {
     if (!(error instanceof MoverUnavailable)) throw error;
     throw new OperationError(

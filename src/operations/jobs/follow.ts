@@ -3,6 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { nullIfMissing } from '../backup/manifests.ts';
 import { stateOf } from '../backup/pods/stuck.ts';
+import { unfinishedWork } from '../backup/unfinished.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
 import type { Condition, Pod } from '../base/observed.ts';
 import { deleteUnchanged } from '../custody/effects.ts';
@@ -63,6 +64,11 @@ export async function follow(context: Context, place: JobPlace, patienceMs: numb
       throw new OperationError(
         'the operation passed its checks, but its Job ended before it had cleaned up. Running this command again may repeat the operation',
       );
+    const { namespace, name } = record.state.workload;
+    // Only a pod that began the work, and lived to its end, has cleaned up after it.
+    const wasInterrupted = record.attempt > (outcome === undefined ? 0 : 1);
+    const work = wasInterrupted && (await unfinishedWork(context, namespace, name));
+    if (work) context.warn(`${namespace}/${name} may be down, because ${work}`);
     throw new OperationError(
       outcome?.error ??
         (record.attempt === 0
@@ -78,7 +84,7 @@ export async function follow(context: Context, place: JobPlace, patienceMs: numb
     if (result !== undefined) return result;
     await pause(context, POLL_MS).catch(() => {
       throw new OperationError(
-        `the Job is still running. To follow it, run this command again. To cancel it: ${cancelCommand(place)}`,
+        `the Job may still be running. To follow it, run this command again. To cancel it: ${cancelCommand(place)}`,
       );
     });
   }

@@ -32,8 +32,10 @@ async function earlierJob(context: Context, place: JobPlace, request: JobRequest
   const record = await readRecord(context, place).catch(unlessForbidden);
   if (record === null) return null;
   const { outcome, completion } = record.state;
+  // A script may rely on a backup having every write from before its command.
+  const freshMs = isBackup(request) ? Number.NEGATIVE_INFINITY : FRESH_MS;
   if (
-    outcome ? context.clock.now() - parseTime(outcome.at) < FRESH_MS : !(await observeJob(context, place, record)).over
+    outcome ? context.clock.now() - parseTime(outcome.at) < freshMs : !(await observeJob(context, place, record)).over
   )
     return record;
   await remove(context, place, record);

@@ -31,6 +31,7 @@ export function jobPods({
     image,
     command: containerCommand(['perdure', 'run-job', namespace, name], packageReference),
     env: [
+      { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
       { name: 'TMPDIR', value: SCRATCH },
       { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
       ...variables.map((key) => ({ name: key, valueFrom: { secretKeyRef: { name: account, key } } })),

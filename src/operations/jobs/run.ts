@@ -1,9 +1,10 @@
 // What a Job's pod does. Resuming is the operations' own work; this file only makes sure that none completes twice.
 import { rfc3339 } from '../../base/time.ts';
-import { CONFIG_MAPS, JOBS } from '../../client/resources.ts';
+import type { Target } from '../../client/client.ts';
+import { CONFIG_MAPS, JOBS, PODS } from '../../client/resources.ts';
 import { StatusError } from '../../schema/status.ts';
 import { findJournal, type JournalKey, type JournalState } from '../backup/journal.ts';
-import { nullIfMissing } from '../backup/manifests.ts';
+import { isMissing } from '../backup/manifests.ts';
 import { isOfMover } from '../backup/volumes/mover.ts';
 import { type Completion, type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import type { ChangePlan } from '../changes/change.ts';
@@ -41,6 +42,7 @@ async function resultOf(
 ) {
   const { completion, plan: confirmed } = reporter.state;
   if (completion !== undefined) return wrapUp(contextOf(given), completion, reporter.state);
+  given.signal?.throwIfAborted();
   const confirm = async (plan: ChangePlan): Promise<boolean> => {
     if (isRetry || confirmed === undefined || covers(confirmed, plan)) return true;
     throw new OperationError('the change now needs more downtime than you confirmed; nothing was changed');
@@ -65,7 +67,7 @@ async function resultOf(
  * the next pod resumes.
  */
 export async function runJob(
-  place: JobPlace,
+  { pod, ...place }: JobPlace & { readonly pod?: string | undefined },
   request: JobRequest,
   given: OperationContext,
   work: Work = workOf(request),
@@ -73,6 +75,15 @@ export async function runJob(
   const context = contextOf(given);
   const { client, clock, signal } = context;
   const { namespace, name } = place;
+  const isDeleted = (target: Target, object: string): Promise<boolean> =>
+    client.get({ ...target, namespace }, object).then(
+      ({ metadata }) => metadata.deletionTimestamp !== undefined,
+      (error: unknown) => isMissing(error) || Promise.reject(error),
+    );
+  // Linux drops a signal for process 1 that comes before it has a handler.
+  const isTerminating = pod !== undefined && (await isDeleted(PODS, pod));
+  const isCancelled = await isDeleted(JOBS, name);
+  if (isTerminating && !isCancelled) return 'evicted';
   const found = await readRecord(context, place);
   if (found === null) throw new OperationError(`ConfigMap ${namespace}/${name} was deleted`);
   const record = { ...found, attempt: found.attempt + 1 };
@@ -82,15 +93,11 @@ export async function runJob(
   );
   const reporter = new Reporter(context, place, record, `perdure ${isBackup(request) ? 'backup' : request.operation}`);
   const cancelled = new AbortController();
+  const cancel = (): void => cancelled.abort(new OperationError('the Job was deleted'));
+  if (isCancelled) cancel();
   const evicted = new Promise<'evicted'>((resolve) => {
-    const onTerminate = async (): Promise<void> => {
-      const job = await client
-        .get({ ...JOBS, namespace }, name)
-        .catch(nullIfMissing)
-        .catch(() => undefined);
-      if (job === null || job?.metadata.deletionTimestamp) cancelled.abort(new OperationError('the Job was deleted'));
-      else resolve('evicted');
-    };
+    const onTerminate = async (): Promise<void> =>
+      (await isDeleted(JOBS, name).catch(() => false)) ? cancel() : resolve('evicted');
     if (signal.aborted) void onTerminate();
     signal.addEventListener('abort', onTerminate);
   });

@@ -1,5 +1,3 @@
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { mongodbBackup } from '../../../src/operations/databases/mongodb/backup/index.ts';
 import { mongoPrograms } from '../../rig/databases/mongodb.ts';
 import { MARKER, type Subject } from './server.ts';
@@ -35,7 +33,6 @@ export const mongodb: Subject = {
   env: () => ({
     PERDURE_TLS: 'false',
     MONGOSH_FORCE_DISABLE_TELEMETRY_FOR_TESTING: '1',
-    NODE_COMPILE_CACHE: join(tmpdir(), 'node-cache'),
   }),
   shell: {
     serve:

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 /** Kept from run to run. */
 export const KEPT = join(tmpdir(), 'perdure-releases');
 
-function provide(name: string, program: string, commands: (prefix: string) => string[][]): string | null {
+export function provide(name: string, program: string, commands: (prefix: string) => string[][]): string | null {
   const prefix = join(KEPT, name.replace(/[^\w.]+/g, '-'));
   const path = join(prefix, 'bin', program);
   if (!existsSync(path)) {

@@ -8,6 +8,7 @@ import { firstAdmitted } from '../pods/admit.ts';
 import { claimIn, podsIn } from '../pods/claims.ts';
 import { type Found, labelOfUsers } from '../pods/selinux.ts';
 import { addressOf, runs, until, untilPod } from '../pods/wait.ts';
+import { VOLUME_SET_LABEL } from '../swap/volume-set.ts';
 import type { Place } from '../transfer/member.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
 import { type ClaimPlace, claimAddress } from './address.ts';
@@ -48,6 +49,8 @@ async function createJob(context: Context, place: ClaimPlace, options: StoreOpti
     throw new OperationError(`namespace ${namespace} has no such claim. For another, use pvc:${place.claim}@NAMESPACE`);
   const pods = await podsIn(context, namespace);
   const checkIsStore = async (): Promise<void> => {
+    if (claim.metadata.labels?.[VOLUME_SET_LABEL] !== undefined)
+      throw new OperationError(`claim ${place.claim} is a kept volume, so it cannot be the store. Name a new claim`);
     const why = whyNoStore(place.claim, pods, await workloadsOf(context, namespace));
     if (why) throw new OperationError(why);
   };

@@ -133,5 +133,5 @@ export function omittedData(inventory: Inventory | undefined): readonly string[]
     name.startsWith('volume ')
       ? locations.some(({ volume }) => name.startsWith(`volume ${volume} (`))
       : CONTENTS.test(name);
-  return notSaved.map(({ name }) => name).filter(isData);
+  return notSaved.filter(({ name, reason }) => isData(name) || reason.includes('lost+found')).map(({ name }) => name);
 }

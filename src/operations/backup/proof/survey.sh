@@ -16,7 +16,7 @@ walk() (
       case $location in "$name") continue 2 ;; "$name"/*) walk "$name" "$@"; continue 2 ;; esac
     done
     if [ -d "$name" ]; then
-      if [ "${name##*/}" = lost+found ] || [ -z "$(ls -A "$name" 2>&1)" ]; then continue; fi
+      if { [ "${name##*/}" = lost+found ] && [ ! -r "$name" ]; } || [ -z "$(ls -A "$name" 2>&1)" ]; then continue; fi
     elif [ ! -f "$name" ]; then continue; fi
     printf '%s\n' "$name"
   done

@@ -2,7 +2,9 @@ import { failedTo, OperationError, unlessCancelled } from '../../base/context.ts
 import { counted } from '../../base/text.ts';
 import { snapshotsOf } from '../description.ts';
 import { type Input, mayLoadDirectly } from '../direct/load.ts';
+import { isLater } from '../history/windows.ts';
 import { isPartner } from '../joint.ts';
+import type { CorruptBackup, StoredBackup } from '../stored.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { dataIn } from './input.ts';
 import type { Run } from './run.ts';
@@ -67,4 +69,15 @@ export async function checkChecksums(run: Run): Promise<void> {
       ? 'unchanged since it was stored, but format 1 has no checksum from the source'
       : details.join('; '),
   });
+}
+
+/** Says how to restore without a corrupt backup or log piece. */
+export function wayAround({ address }: CorruptBackup, base: StoredBackup, pieces: readonly StoredBackup[]): string {
+  const index = pieces.findIndex((piece) => piece.address === address);
+  if (index < 0)
+    return `a restore by the workload's name now uses an earlier backup, if its log reaches as far. See: perdure backup list ${base.store.address('')}`;
+  const time = pieces[index - 1]?.backup.status.log?.time;
+  return time !== undefined && isLater(time, base.backup.status.endedAt)
+    ? `to replay the log up to the corrupt piece, pass --at ${time}`
+    : `to restore the backup without its log, name it in full and omit --at: ${base.address}`;
 }

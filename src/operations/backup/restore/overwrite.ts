@@ -137,7 +137,10 @@ export async function stopAndCopy(run: Run): Promise<void> {
       if (live?.spec.replicas === 0)
         await context.client.patch(workloadsOf(target), nameOf(set), 'merge', { spec: { replicas } });
     }
-    failedTo(context, 'no claim was changed, because the safety copy failed')(error);
+    failedTo(
+      context,
+      `no claim was changed${earlier ? ' since the interrupted run' : ''}, because the safety copy failed`,
+    )(error);
   }
 }
 

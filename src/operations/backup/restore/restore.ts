@@ -17,6 +17,7 @@ import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
 import { CorruptBackup } from '../stored.ts';
+import { wayAround } from './checksums.ts';
 import { copySelection } from './copy-label.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
 import { inOrder, stagesOf } from './order.ts';
@@ -184,8 +185,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
       await recordTest(context, stored, { ...failure, ...(corrupt && { logVerifiedUntil: undefined }) }).catch(
         () => {},
       );
-    if (corrupt !== undefined)
-      context.warn(`to find an earlier backup: perdure backup list ${stored.store.address('')}`);
+    if (corrupt !== undefined) context.warn(wayAround(corrupt, stored, plans[0]!.run.pieces));
     // Abort in reverse order, because the first execution deletes a test's namespace, which the others also use.
     for (const each of executions.toReversed()) {
       const undoes = await each.abort();
@@ -201,7 +201,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
       )
         continue;
       context.warn(
-        `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place`,
+        `to return to the data from before this restore: perdure restore ${shellQuote(safetyCopy)} --in-place${options.keyFile ? ' (with the same --key-file)' : ''}`,
       );
     }
     throw error;

@@ -1,7 +1,11 @@
-import { expect, it } from 'vitest';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
 import { isStoreFull } from '../stores/store.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
-import { beginSnapshots, saveArchive } from './commands.ts';
+import { beginSnapshots, omissionsOf, saveArchive } from './commands.ts';
 
 it.each([
   ['655360\t.\n', 640 * 2 ** 20],
@@ -18,4 +22,24 @@ it.each([
 ])('knows whether "%s" means a full store', async (message, isFull) => {
   const mover = { text: () => Promise.reject(new CommandFailed(message)) };
   expect(await beginSnapshots(mover).catch(isStoreFull)).toBe(isFull);
+});
+
+const NAMES = ['lost+found', '.hidden', '-x', 'a b'];
+const PATHS = NAMES.flatMap((top) => [top, ...NAMES.map((name) => `${top}/${name}`)]);
+
+it.runIf(process.platform === 'linux').each(PATHS)('either saves the file %s, or reports an omission', async (path) => {
+  const home = mkdtempSync(join(tmpdir(), 'perdure-mover-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  const file = join(home, 'volumes/data', path);
+  for (const each of [dirname(file), join(home, 'mover')]) mkdirSync(each, { recursive: true });
+  writeFileSync(file, 'the content');
+  const text = async ([program, ...args]) =>
+    String(
+      execFileSync(
+        program,
+        args.map((each) => each.replace(/\/(volumes|mover)\//g, `${home}$&`)),
+      ),
+    );
+  const { archive } = await saveArchive({ text }, 'data', 'data', (_file, { command }) => text(command), 1);
+  expect(await omissionsOf({ text }, 'data', 'data')).toHaveLength(archive.includes('the content') ? 0 : 1);
 });

@@ -1,7 +1,7 @@
 // The commands that a mover pod runs on one volume.
 import { parsedObject } from '../../../base/json.ts';
 import { compact } from '../../databases/shell/script.ts';
-import type { ResticSnapshot } from '../format.ts';
+import type { Omission, ResticSnapshot } from '../format.ts';
 import { RETRIES_FULL_STORE, resticErrors, resticPattern } from '../stores/restic-output.ts';
 import { fromStore } from '../stores/store.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
@@ -154,3 +154,10 @@ const BELOW_ROOT = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found
 
 export const isEmpty = async (mover: Mover, volume: string): Promise<boolean> =>
   (await mover.text(script(`${BELOW_ROOT} -print -quit`, `${VOLUMES}/${volume}`))) === '';
+
+/** What a copy of a volume leaves out. lost+found belongs to its file system, and a restore may be unable to write there. */
+export async function omissionsOf(mover: Mover, volume: string, claim: string): Promise<readonly Omission[]> {
+  const list = 'ls -A "$2/lost+found" 2>/dev/null | head -n 1';
+  const reason = `claim ${claim} has files in lost+found, which is not copied. Move them to another directory`;
+  return (await mover.text(script(list, 'recovered', `${VOLUMES}/${volume}`))) === '' ? [] : [{ name: volume, reason }];
+}

@@ -38,12 +38,12 @@ async function consistency(pods, during) {
   };
   const movers = { access: null, start: async () => ({ text: async () => '0 1 1' }) };
   const groups = [{ name: 'db-0', volumes: [{ volume: 'data', claim: { metadata: { name: 'data' }, spec: {} } }] }];
-  const [saved] = await saveVolumes(
+  const { volumes } = await saveVolumes(
     { context: contextOf({ client, clock }), movers, cleanUp() {} },
     { set, groups, options: { preHook: ['true'] }, exclusive: new Map(), snapshotClasses: new Map() },
     { store: {}, write: async () => during(cluster) },
   );
-  return saved.consistency;
+  return volumes[0].consistency;
 }
 
 it('stays application-consistent beside a mover, and a pod that completed earlier', async () => {

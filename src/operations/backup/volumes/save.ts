@@ -4,11 +4,11 @@ import { type Context, failedTo } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import { whyNotDirect } from '../direct/choose.ts';
-import type { SavedVolume } from '../format.ts';
+import type { Omission, SavedVolume } from '../format.ts';
 import { podsIn } from '../pods/claims.ts';
 import type { BackupStore } from '../stores/store.ts';
 import type { WriteFile } from '../write.ts';
-import { beginSnapshots, saveArchive, saveSnapshot, type Upload } from './commands.ts';
+import { beginSnapshots, omissionsOf, saveArchive, saveSnapshot, type Upload } from './commands.ts';
 import { consistencyOf, methodFor } from './method.ts';
 import type { Mover } from './mover.ts';
 import type { MoverSpec } from './mover-pod.ts';
@@ -29,6 +29,11 @@ export interface Into {
 const mayGoDirectly = ({ transfer }: Context, { store }: Into): boolean => !whyNotDirect(transfer, store, true);
 
 type Copy = Pick<SavedVolume, 'entries' | 'fileBytes' | 'archive' | 'restic'>;
+
+interface Saved {
+  readonly volumes: readonly SavedVolume[];
+  readonly omitted: readonly Omission[];
+}
 
 async function copy(
   { context, movers }: Session,
@@ -75,12 +80,7 @@ function checkUndisturbed(pods: readonly Pod[], joined: readonly Claim[], hooked
 const nodeOf = (claims: readonly Claim[]): string | undefined =>
   claims.flatMap(({ users }) => users).find(({ spec }) => spec.nodeName)?.spec.nodeName;
 
-async function saveGroup(
-  session: Session,
-  plan: VolumePlan,
-  group: Group,
-  into: Into,
-): Promise<readonly SavedVolume[]> {
+async function saveGroup(session: Session, plan: VolumePlan, group: Group, into: Into): Promise<Saved> {
   const { context, movers } = session;
   const { namespace = '' } = plan.set.metadata;
   const before = await podsIn(context, namespace);
@@ -88,15 +88,17 @@ async function saveGroup(
   const clones = new Map<Claim, string>();
   for (const claim of claims)
     if (methodFor(claim) === 'snapshot') clones.set(claim, `${claim.name}-${nameSuffix(context.random, 5)}-backup`);
+  const savedName = ({ name }: Claim): string => plan.keptClaims?.get(name) ?? name;
+  const omitted: Omission[] = [];
   const start = async (own: readonly Claim[], place: Pick<MoverSpec, 'node' | 'within'>): Promise<Mover> => {
     const description = `start a mover for ${listed(own.map(({ name }) => name))}`;
     context.report({ kind: 'step', step: 'start-mover', description });
     const mounts = own.map((claim) => ({ volume: claim.volume, claim: clones.get(claim) ?? claim.name }));
     const mover = await movers.start({ mounts, ...place, readOnly: true, isDirect: mayGoDirectly(context, into) });
     if (movers.access !== null) await beginSnapshots(mover);
+    for (const claim of own) omitted.push(...(await omissionsOf(mover, claim.volume, savedName(claim))));
     return mover;
   };
-  const savedName = ({ name }: Claim): string => plan.keptClaims?.get(name) ?? name;
   const copies = new Map<Claim, Copy>();
   const uploads: Upload[] = [];
   const copyAll = async (mover: Mover, own: readonly Claim[]): Promise<void> => {
@@ -149,7 +151,7 @@ async function saveGroup(
     await readSnapshotsBack(session, into.store.repository!, first!, uploads);
   }
   await session.cleanUp();
-  return claims.map((claim) => {
+  const volumes = claims.map((claim) => {
     const { volume, ordinal, mounts } = claim;
     const quiesced = isQuiesced && !joined.includes(claim) ? name : undefined;
     const how = { copiedFrom: methodFor(claim), consistency: consistencyOf(claim, quiesced) };
@@ -162,14 +164,15 @@ async function saveGroup(
       ...copies.get(claim)!,
     };
   });
+  return { volumes, omitted };
 }
 
 /**
  * Copies the planned claims, one member at a time. If a quota or policy rejects a member's snapshots, its claims are
  * copied without snapshots, unless the options require them.
  */
-export async function saveVolumes(session: Session, plan: VolumePlan, into: Into): Promise<readonly SavedVolume[]> {
-  const saved: SavedVolume[] = [];
+export async function saveVolumes(session: Session, plan: VolumePlan, into: Into): Promise<Saved> {
+  const saved: Saved[] = [];
   for (const group of plan.groups) {
     const copies = await saveGroup(session, plan, group, into).catch(async (error: unknown) => {
       if (!(error instanceof SnapshotRejected) || plan.options.snapshots === 'require') throw error;
@@ -177,7 +180,10 @@ export async function saveVolumes(session: Session, plan: VolumePlan, into: Into
       await session.cleanUp();
       return saveGroup(session, { ...plan, snapshotClasses: new Map() }, group, into);
     });
-    saved.push(...copies);
+    saved.push(copies);
   }
-  return saved;
+  return {
+    volumes: saved.flatMap(({ volumes }) => volumes),
+    omitted: [plan, ...saved].flatMap(({ omitted }) => omitted),
+  };
 }

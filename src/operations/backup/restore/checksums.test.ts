@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest';
+import { wayAround } from './checksums.ts';
+
+it('advises the latest restore that does not need a corrupt file', () => {
+  const at = (minute) => `2027-01-01T00:0${minute}:00Z`;
+  const base = { address: 'base', store: { address: () => 'store' }, backup: { status: { endedAt: at(2) } } };
+  const pieces = [1, 3, 4].map((minute) => ({
+    address: `log-${minute}`,
+    backup: { status: { log: { time: at(minute) } } },
+  }));
+  const advice = (address) => wayAround({ address }, base, pieces);
+  expect(advice('log-4')).toContain(`--at ${at(3)}`);
+  expect(advice('log-3')).toMatch(/: base$/);
+  expect(advice('base')).toContain('backup list store');
+});

@@ -1,0 +1,76 @@
+// The ends of an --in-cluster Job. tests/sequences runs real operations as Jobs.
+import { afterEach, beforeEach, expect, it, vi } from 'vitest';
+import { CONFIG_MAPS, JOBS } from '../../src/client/resources.ts';
+import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
+import { runJob } from '../../src/operations/jobs/run.ts';
+import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+
+const jobs = { ...JOBS, namespace: 'perdure-jobs' };
+const TERMINAL = {
+  confirm: async () => true,
+  inputs: async () => ({ archive: Buffer.alloc(1), variables: {}, files: {}, options: {} }),
+};
+const requestOf = (operation) => ({ operation, namespace: 'default', options: { name: 'db' } });
+
+let cluster: TestCluster;
+let warnings: string[];
+beforeEach(async () => {
+  cluster = await startCluster();
+  warnings = [];
+});
+afterEach(() => cluster.stop());
+
+/** Runs a terminal, which is closed once it follows a Job. Resolves with its result or error. */
+const terminal = (operation: string) =>
+  cluster.operate((context) => {
+    const closed = new AbortController();
+    const onProgress = ({ step, message }) => (step === 'follow' ? closed.abort() : message && warnings.push(message));
+    const own = { ...context, signal: closed.signal, onProgress };
+    return inCluster(requestOf(operation), TERMINAL, own, async () => ({})).catch((error) => error);
+  });
+
+async function submitted(operation: string) {
+  await terminal(operation);
+  const { namespace, name } = (await cluster.client.list(jobs)).items[0].metadata;
+  const work = vi.fn(async () => ({ done: true }));
+  return {
+    work,
+    name,
+    run: (pod?: string) =>
+      cluster.operate((context) => runJob({ namespace, name, pod }, requestOf(operation), context, work)),
+    async remove() {
+      await cluster.client.delete(jobs, name, { propagationPolicy: 'Background' });
+      await cluster.advance(60_000);
+    },
+  };
+}
+
+it('does no work in a pod that missed its signal', async () => {
+  const { run, remove, work } = await submitted('restore');
+  expect(await run('a-deleted-pod')).toBe('evicted');
+  await remove();
+  expect(await run('a-deleted-pod')).toBe('failed');
+  expect(work).not.toHaveBeenCalled();
+});
+
+it('names the safety copy if it is cancelled after its first pod was killed', async () => {
+  const { run, remove, name } = await submitted('restore');
+  const data = { state: JSON.stringify({ safetyCopy: 's3://backups/db-before-restore' }) };
+  await cluster.apply([{ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'perdure-restore-db' }, data }]);
+  await cluster.client.patch({ ...CONFIG_MAPS, namespace: jobs.namespace }, name, 'merge', { data: { attempt: '1' } });
+  await remove();
+  await run();
+  expect(await terminal('restore')).toBeInstanceOf(Error);
+  expect(warnings.join()).toContain('perdure restore s3://backups/db-before-restore --in-place');
+});
+
+it.each([
+  ['restore', true],
+  ['backup', false],
+])("returns a finished %s's result instead of starting a new Job: %s", async (operation, returns) => {
+  const { run, remove } = await submitted(operation);
+  await run();
+  await remove();
+  expect('done' in (await terminal(operation))).toBe(returns);
+  expect((await cluster.client.list(jobs)).items).toHaveLength(returns ? 0 : 1);
+});
