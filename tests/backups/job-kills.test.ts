@@ -15,7 +15,7 @@ const namespace = 'perdure-jobs';
 const JOB_MS = 900_000;
 
 /** Resolves with the step at which both were killed, or with undefined if the command has fewer steps. */
-async function killAt(step: number, shop, args: string[]) {
+async function killAt(step: number | string, shop, args: string[]) {
   const { api, kube } = shop;
   const order = join(home, `${kube.namespace}.step`);
   writeFileSync(order, `${step}`);
@@ -47,7 +47,7 @@ async function killAt(step: number, shop, args: string[]) {
 }
 
 /** The same under a writer. Only a restore may drop writes: those to the data that has the table `replaced`. */
-async function survives(step: number, shop, args: string[]) {
+async function survives(step: number | string, shop, args: string[]) {
   const acknowledged: string[] = [];
   let isOver = false;
   const write = async () => {
@@ -114,14 +114,23 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('--in-cluster', { timeout: 7
     for (const image of IMAGES) await importImage(cluster.perdure!, image);
   });
 
+  let runs = 0;
+  async function isKilledAt(step: number | string, name: string, test): Promise<boolean> {
+    const { shop, before } = await installed(`${name}-${runs++}`, test);
+    const [args, hasHappened] = await COMMANDS[name](shop);
+    const wasKilled = await survives(step, shop, args);
+    expect([await shop.digest(), await hasHappened()]).toEqual([before, true]);
+    await shop.kube.ok(['delete', 'sts/db']);
+    return wasKilled;
+  }
+
   it.for(Object.keys(COMMANDS))('finishes %s, at whichever step it was killed', async (name, test) => {
-    for (let step = 1; ; step++) {
-      const { shop, before } = await installed(`${name}-${step}`, test);
-      const [args, hasHappened] = await COMMANDS[name](shop);
-      const wasKilled = await survives(step, shop, args);
-      expect([await shop.digest(), await hasHappened()]).toEqual([before, true]);
-      await shop.kube.ok(['delete', 'sts/db']);
-      if (!wasKilled) return expect(step).toBeGreaterThan(2);
-    }
+    let step = 1;
+    while (await isKilledAt(step, name, test)) step++;
+    expect(step).toBeGreaterThan(2);
+  });
+
+  it.for(Object.keys(COMMANDS))('finishes %s that was killed while the member had no claim', async (name, test) => {
+    expect(await isKilledAt('DELETE .*claims/data-db-0($|[?])', name, test)).toBe(true);
   });
 });

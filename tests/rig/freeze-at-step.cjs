@@ -1,16 +1,21 @@
-// Preloaded into the pods of `--in-cluster`. Freezes the Job at the step whose number is in a file beside this one.
+// Preloaded into the pods of `--in-cluster`. A file beside this one says where the Job freezes: at the step with that
+// number, or after the first request that matches that pattern.
+const { subscribe } = require('node:diagnostics_channel');
 const { existsSync, readFileSync, writeSync } = require('node:fs');
 const { join } = require('node:path');
 
-const order = existsSync('/job/request') && join(__dirname, `${JSON.parse(readFileSync('/job/request')).namespace}.step`);
-if (order && existsSync(order)) {
-  let left = Number(readFileSync(order));
+function freeze(at) {
+  writeSync(2, `frozen at: ${at}\n`);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+}
+
+const file = existsSync('/job/request') && join(__dirname, `${JSON.parse(readFileSync('/job/request')).namespace}.step`);
+if (file && existsSync(file)) {
+  const order = readFileSync(file, 'utf8');
+  let left = Number(order);
   const write = process.stderr.write.bind(process.stderr);
-  process.stderr.write = (text, ...rest) => {
-    if (/^[a-z]/.test(text) && --left === 0) {
-      writeSync(2, `frozen at: ${text}`);
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
-    }
-    return write(text, ...rest);
-  };
+  process.stderr.write = (text, ...rest) => (/^[a-z]/.test(text) && --left === 0 ? freeze(text) : write(text, ...rest));
+  subscribe('http.client.response.finish', ({ request: { method, path } }) => {
+    if (!path.includes('dryRun') && new RegExp(`^${order}`).test(`${method} ${path}`)) freeze(`${method} ${path}`);
+  });
 }

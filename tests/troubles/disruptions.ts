@@ -111,7 +111,8 @@ export const rollOut = (attempt: Attempt) =>
     const sets = (await stage.sets()).filter(({ metadata }) => metadata.name in stage.subject.sets);
     const annotate = (set, rollout: string | null) =>
       stage.change({ template: { metadata: { annotations: rollout && { rollout } } } }, set.metadata.name);
-    for (const set of sets) await annotate(set, `${set.metadata.generation}`);
+    // A generation would repeat after `recreate`.
+    for (const set of sets) await annotate(set, set.metadata.resourceVersion);
     const held = await follow(attempt, attend, stage.members.length);
     if ((await attend()) > 0) return held;
     for (const set of sets.toReversed()) await annotate(set, set.spec.template.metadata.annotations?.rollout ?? null);
