@@ -131,6 +131,6 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('--in-cluster', { timeout: 7
   });
 
   it.for(Object.keys(COMMANDS))('finishes %s that was killed while the member had no claim', async (name, test) => {
-    expect(await isKilledAt('DELETE .*claims/data-db-0($|[?])', name, test)).toBe(true);
+    expect(await isKilledAt('DELETE .*/shop-.*claims/data-db-0($|[?])', name, test)).toBe(true);
   });
 });

@@ -139,7 +139,7 @@ async function killAndRepeat(source: Source, command: Command, signal: string, f
     }
     expect(child.killed, 'the command failed before the signal').toBe(true);
     // Once the StatefulSet exists, clients may have written to it: restore keeps it and says so (docs/restore.md).
-    const keptSet = isRestored && first.output.includes('is left with one member');
+    const keptSet = isRestored && first.output.includes('since clients may have written to it');
     if (keptSet) await kubeIn(source.target).ok(['get', 'sts', source.name]);
     if (signal === 'SIGKILL' || keptSet) await source.expectUntouched();
     else await source.expectClean({ isRestored: false });

@@ -10,6 +10,7 @@ import {
   releaseVolumes,
   restore,
 } from '../../src/operations/index.ts';
+import { forbidden } from '../../src/schema/status.ts';
 import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 
@@ -378,6 +379,14 @@ describe('an interrupted restore', () => {
     await save();
   });
 
+  it('does not present its earlier checks as current once the data has served', async () => {
+    const onProgress = ({ step }) => expect(step).not.toBe('check');
+    await expect(load({ namespace: 'copy' }, (context) => ({ ...context, onProgress }))).rejects.toThrow();
+    const { warnings, checks } = await load({ namespace: 'copy' });
+    expect(warnings.join()).toContain('nothing is loaded now');
+    expect(checks[0].detail).toContain('earlier run');
+  });
+
   it('is finished by the next one, at whichever request it was killed', async () => {
     let count = 1;
     for (; await killedAt(count, { namespace: `copy-${count}` }); count++) {
@@ -695,6 +704,18 @@ describe('a restore in place', () => {
       expect(await cluster.pod('db-0').rows(), `request ${count}`).toEqual(LATER);
     }
   });
+});
+
+it('backs up without permission to read the StorageClass', async () => {
+  await source({ claim: { storageClassName: 'standard' } });
+  const denying = (context) => {
+    const get = (target, name) =>
+      target.resource === 'storageclasses'
+        ? Promise.reject(forbidden(target, name, 'denied'))
+        : context.client.get(target, name);
+    return { ...context, client: { ...context.client, get } };
+  };
+  expect((await save({}, denying)).status.inventory.notSaved).toMatchObject([{ name: 'storageclasses' }]);
 });
 
 it('marks the backups that follow a loss in the list', async () => {

@@ -561,6 +561,18 @@ describe('move', () => {
     expect((await run(move, { node, member: '0' })).steps).toEqual([]);
   });
 
+  it('stops no member for a node that was cordoned during the copy', async () => {
+    await install();
+    const node = await freeNode();
+    const cordon = ahead(
+      (verb, [{ resource }, pod]) => verb === 'create' && resource === 'pods' && pod.spec.nodeName,
+      (client) => client.patch(NODES, node, 'merge', { spec: { unschedulable: true } }),
+    );
+    await expect(run(move, { node, member: '0', timeoutMs: 30_000 }, cordon)).rejects.toThrow('cordoned');
+    await expectTidy();
+    expect(mostDown).toBe(0);
+  });
+
   it.each(['healthy', 'broken'])('returns a %s member that cannot be scheduled with its new volume', async (state) => {
     await install();
     if (state === 'broken') await cluster.pod('db-0', namespace).notReady();

@@ -21,12 +21,14 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 /** Runs a terminal, which is closed once it follows a Job. Resolves with its result or error. */
-const terminal = (operation: string) =>
+const terminal = (operation: string, downtime = 'none') =>
   cluster.operate((context) => {
     const closed = new AbortController();
     const onProgress = ({ step, message }) => (step === 'follow' ? closed.abort() : message && warnings.push(message));
     const own = { ...context, signal: closed.signal, onProgress };
-    return inCluster(requestOf(operation), TERMINAL, own, async () => ({})).catch((error) => error);
+    return inCluster(requestOf(operation), TERMINAL, own, async () => ({ downtime, steps: [] })).catch(
+      (error) => error,
+    );
   });
 
 async function submitted(operation: string) {
@@ -66,6 +68,7 @@ it('names the safety copy if it is cancelled after its first pod was killed', as
 
 it.each([
   ['restore', true],
+  ['move', true],
   ['backup', false],
 ])("returns a finished %s's result instead of starting a new Job: %s", async (operation, returns) => {
   const { run, remove } = await submitted(operation);
@@ -73,4 +76,11 @@ it.each([
   await remove();
   expect('done' in (await terminal(operation))).toBe(returns);
   expect((await cluster.client.list(jobs)).items).toHaveLength(returns ? 0 : 1);
+});
+
+it('does not report the success of a move that has been reversed', async () => {
+  const { run, remove } = await submitted('move');
+  await run();
+  await remove();
+  expect(await terminal('move', 'member')).toBeInstanceOf(Error);
 });

@@ -354,6 +354,9 @@ it('leaves a cordoned node', async () => {
   await cluster.client.patch(NODES, (await get(PODS, 'db-0')).spec.nodeName, 'merge', {
     spec: { unschedulable: true },
   });
+  await expect(run(restore, { ...inPlace(), overwrite: true, safetyCopy: true })).rejects.toThrow(
+    /nothing was changed.*cordoned/,
+  );
   await run(restore, inPlace());
   expect(await inService()).toEqual(SAVED);
 });

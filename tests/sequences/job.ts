@@ -59,7 +59,11 @@ export async function runAsJob(sequence, step) {
   await scene.world.client.delete({ ...JOBS, ...place }, place.name, { propagationPolicy: 'Background' });
 
   const { status } = await terminal();
-  if (job() || (status === 'completed') !== (outcome.status === 'completed'))
+  // A result is withheld if another client has undone the work.
+  if (
+    job() ||
+    (status === 'completed' ? outcome.status !== status : step.mustComplete && outcome.status === 'completed')
+  )
     oracle.fail('false-success', `the Job of ${step.command} was ${outcome.status}, but its next terminal ${status}`);
   if (named(scene, 'rbac.authorization.k8s.io/clusterrolebindings', place.name).length > 0)
     oracle.fail('left-behind', `the Job of ${step.command} still has its permissions`);

@@ -151,7 +151,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
   // The Roles of earlier releases cannot list schedules, which must not make their backups incomplete.
   const schedules = ((await read(here(BACKUP_SCHEDULES)).catch(unlessForbidden)) ?? []) as readonly BackupSchedule[];
   const objects = [
-    ...(await read(
+    ...(await tryRead(
       STORAGE_CLASSES,
       [...volumeClaimTemplates, ...namedClaims].map(({ spec }) => spec?.storageClassName),
     )),

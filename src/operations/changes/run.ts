@@ -180,6 +180,7 @@ async function carryOut(run: Run, { steps }: Work, planned: View, change: Change
 async function cleanUp(run: Run, { message }: Error, change: Change): Promise<void> {
   const { context, journal } = run;
   const hasDisrupted = journal.state.disruption !== undefined || run.restarts.length > 0;
+  context.report({ kind: 'waiting', reason: `cleaning up after a failure: ${shortened(message)}` });
   await settle(run)
     .then(() => change.afterFailure?.(run))
     .then(() => keepShortfall(run))

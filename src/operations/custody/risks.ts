@@ -29,7 +29,7 @@ export const RISKS = {
   },
   'side-effects': {
     harm: 'A restarted member may not come back, may get another image or other settings, or may apply changes that it was holding back.',
-    commands: RESTARTS,
+    commands: `${RESTARTS}, \`restore --overwrite\``,
     option: 'acceptRisks',
   },
   'role-reset': {

@@ -7,11 +7,13 @@ import { type Context, contextOf, failedTo, type OperationContext, OperationErro
 import type { ChangePlan } from '../changes/change.ts';
 import { follow, observeJob, remove } from './follow.ts';
 import { cancelCommand, type JobPlace, type JobRecord, readRecord } from './record.ts';
-import { isBackup, type JobRequest, type Work, workOf } from './request.ts';
+import { actsAgain, isBackup, type JobRequest, type Work, workOf } from './request.ts';
 import { JOBS_NAMESPACE, type JobInputs, mayDoEverything, submit } from './submit.ts';
 
 /** An older result must not pass for the work of the command that reads it. */
 const FRESH_MS = 15 * 60_000;
+
+type Outcome = NonNullable<JobRecord['state']['outcome']>;
 
 export interface Terminal {
   /** Shows the plan, which a backup does not have, and what the Job is allowed to do. */
@@ -27,23 +29,47 @@ function nameOf({ operation, namespace, options }: JobRequest): string {
   return `perdure-${operation.toLowerCase()}-${hash.slice(0, 10)}`;
 }
 
+const planning = (given: OperationContext): OperationContext => ({
+  ...given,
+  job: { isRetry: false, complete: async () => {} },
+});
+
+/** Whether a finished Job's outcome still answers its request. */
+async function stillHolds(
+  given: OperationContext,
+  request: JobRequest,
+  { at, error }: Outcome,
+  work: Work,
+): Promise<boolean> {
+  // A script may rely on a backup having every write from before its command.
+  if (isBackup(request) || contextOf(given).clock.now() - parseTime(at) >= FRESH_MS) return false;
+  if (error !== undefined || actsAgain(request)) return true;
+  // Another change may have reversed this one.
+  return work({ dryRun: true }, planning({ ...given, onProgress() {} })).then(
+    (plan) => (plan as ChangePlan).downtime === 'none',
+    () => false,
+  );
+}
+
 /** The Job that an earlier command has left to follow. One that has nothing to report is removed. */
-async function earlierJob(context: Context, place: JobPlace, request: JobRequest): Promise<JobRecord | null> {
+async function earlierJob(
+  context: Context,
+  place: JobPlace,
+  request: JobRequest,
+  holds: (outcome: Outcome) => Promise<boolean>,
+): Promise<JobRecord | null> {
   const record = await readRecord(context, place).catch(unlessForbidden);
   if (record === null) return null;
   const { outcome, completion } = record.state;
-  // A script may rely on a backup having every write from before its command.
-  const freshMs = isBackup(request) ? Number.NEGATIVE_INFINITY : FRESH_MS;
-  if (
-    outcome ? context.clock.now() - parseTime(outcome.at) < freshMs : !(await observeJob(context, place, record)).over
-  )
-    return record;
+  if (outcome ? await holds(outcome) : !(await observeJob(context, place, record)).over) return record;
   await remove(context, place, record);
   if (outcome === undefined && completion === undefined) return null;
   const how = outcome?.error === undefined ? 'succeeded' : `failed (${outcome.error})`;
   const earlier = `an earlier command's Job ${how}${outcome ? ` at ${outcome.at}` : ''}`;
   if (!isBackup(request))
-    throw new OperationError(`${earlier}. Nothing was changed now. Running this command again starts a new Job`);
+    throw new OperationError(
+      `${earlier}, but that may no longer be the workload's state. Nothing was changed now. Running this command again starts a new Job`,
+    );
   context.warn(earlier);
   return null;
 }
@@ -57,8 +83,9 @@ async function start(
   work: Work,
 ) {
   const { options: replaced, ...inputs } = await terminal.inputs();
-  const planning = { ...given, job: { isRetry: false, complete: async () => {} } };
-  const plan = isBackup(request) ? undefined : ((await work({ dryRun: true }, planning)) as ChangePlan | RestorePlan);
+  const plan = isBackup(request)
+    ? undefined
+    : ((await work({ dryRun: true }, planning(given))) as ChangePlan | RestorePlan);
   const scope =
     place.namespace === JOBS_NAMESPACE ? 'as a cluster administrator' : `in namespace ${place.namespace} only`;
   if (
@@ -90,7 +117,7 @@ export async function inCluster(
   const context = contextOf(given);
   const { namespace = request.namespace, pendingTimeoutMs = PENDING_MS } = request.options;
   const place = { namespace: (await mayDoEverything(context)) ? JOBS_NAMESPACE : namespace, name: nameOf(request) };
-  const earlier = await earlierJob(context, place, request);
+  const earlier = await earlierJob(context, place, request, (outcome) => stillHolds(given, request, outcome, work));
   if (earlier === null) await start(context, given, place, request, terminal, work);
   else if (earlier.state.outcome !== undefined) {
     // Replayed steps would look like new work.
@@ -101,7 +128,7 @@ export async function inCluster(
       place,
       pendingTimeoutMs,
     ).finally(() => context.warn(old));
-    return { ...result, warnings: [...(result.warnings ?? []), old] };
+    return { ...result, jobEndedAt: earlier.state.outcome.at, warnings: [...(result.warnings ?? []), old] };
   }
   const description = `follow the Job, which continues if this command is closed. To cancel it: ${cancelCommand(place)}`;
   context.report({ kind: 'step', step: 'follow', description });

@@ -196,7 +196,7 @@ export class Execution {
     // Do not undo the restore once its last step has begun, because the restored data has then passed its checks.
     if (canUndo && !context.signal.aborted && !this.#begun.has('finish')) return 'used';
     context.warn(
-      `${namespace}/${set.metadata.name} is ${commands === undefined || commands.assembly ? 'not deleted' : 'left with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
+      `${namespace}/${set.metadata.name} is ${commands === undefined || commands.assembly || this.#begun.has('finish') ? 'not deleted' : 'left with one member'}, since clients may have written to it. The same command resumes the restore; --no-verify skips the checks of its contents.`,
     );
     return undefined;
   }

@@ -8,13 +8,14 @@ import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { counted, listed } from '../../base/text.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { nullIfMissing, unlessForbidden } from '../manifests.ts';
 import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
+import { whyCordoned } from '../pods/cordons.ts';
 import { type Volume, volumesOf } from '../proof/volumes.ts';
 import { nameOf } from '../swap/objects.ts';
 import { checkNotTerminating, checkSwappable, missingPermission, whyNoNewVolumes } from '../swap/preflight.ts';
-import { claimsIn } from '../swap/rebind.ts';
+import { claimsIn, volumeOf } from '../swap/rebind.ts';
 import { typed } from '../swap/stop.ts';
 import { claimsFor } from '../volumes/select.ts';
 import { podsOf, referenceTo, resourceOf } from '../workload.ts';
@@ -128,7 +129,8 @@ async function checkOverwritable(
     throw new OperationError(
       `stopping ${referenceTo(typed(current))} would delete its claims. Set its persistentVolumeClaimRetentionPolicy to Retain first`,
     );
-  checkNotTerminating(current, await claimsIn(context, namespace));
+  const all = await claimsIn(context, namespace);
+  checkNotTerminating(current, all);
   const pods = await podsIn(context, namespace);
   const own = current === null ? [] : podsOf(typed(current), pods);
   for (const claim of claims) {
@@ -137,6 +139,12 @@ async function checkOverwritable(
       throw new OperationError(
         `pod ${other.metadata.name} also uses claim ${claim}. Stop it first. Nothing was changed`,
       );
+  }
+  for (const pod of context.accepted?.includes('side-effects') ? [] : own) {
+    const mounted = all.filter((claim) => usersOf(nameOf(claim), [pod]).length > 0);
+    const volumes = await Promise.all(mounted.map((claim) => volumeOf(context, claim).catch(unlessForbidden)));
+    const why = await whyCordoned(context, pod, volumes);
+    if (why) throw new OperationError(`nothing was changed: ${why}. Uncordon it, or pass --accept side-effects`);
   }
 }
 

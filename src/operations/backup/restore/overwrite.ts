@@ -136,6 +136,10 @@ export async function stopAndCopy(run: Run): Promise<void> {
       await journal.save({ safetyCopy: earlier });
       if (live?.spec.replicas === 0)
         await context.client.patch(workloadsOf(target), nameOf(set), 'merge', { spec: { replicas } });
+      if (replicas > 0)
+        context.warn(
+          `${referenceTo(set)} was stopped, and may not be back yet. See: perdure why ${referenceTo(set)} -n ${namespace}`,
+        );
     }
     failedTo(
       context,

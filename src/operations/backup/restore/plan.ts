@@ -291,7 +291,16 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     created: [],
   };
   const { state, swaps, staging, ...earlier } = await startOf(context, { ...request, stored }, target, fresh);
-  const found = { checks: [...(state.checks ?? [])] };
+  const hasServed = state.reached === 'started';
+  if (hasServed)
+    context.warn(
+      `nothing is loaded now: the restore that began at ${state.startedAt} has put this data into service, and clients may have changed it since. To load the backup again, let this restore finish, and then restore in place`,
+    );
+  const found = {
+    checks: (state.checks ?? []).map((check) =>
+      hasServed ? { ...check, detail: `${check.detail} (in the earlier run)` } : check,
+    ),
+  };
   const ownsNamespace = isTemporary && (part?.isFirst ?? true);
   const run = {
     context,

@@ -194,7 +194,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
         safetyCopy === undefined ||
         (undoes &&
           (await putBack(
-            { ...uncancellable(context), accepted: ['volatile-data'] },
+            { ...uncancellable(context), accepted: ['volatile-data', 'side-effects'] },
             { ...request, undoes },
             safetyCopy,
           )))

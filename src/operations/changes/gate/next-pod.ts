@@ -6,6 +6,7 @@ import { isStatus } from '../../../schema/status.ts';
 import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { deniedAmong, permissions } from '../../backup/permissions.ts';
 import { isRejection } from '../../backup/pods/admit.ts';
+import { CORDON } from '../../backup/pods/cordons.ts';
 import { volumesOf } from '../../backup/proof/volumes.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { claimsIn, volumeOf } from '../../backup/swap/rebind.ts';
@@ -20,7 +21,6 @@ import { affinitiesOf, nodesWithin } from '../volumes/placement.ts';
 import type { View } from './view.ts';
 
 const RESOURCES = { ConfigMap: CONFIG_MAPS, Secret: SECRETS, ServiceAccount: SERVICE_ACCOUNTS };
-const CORDON = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' } as const;
 
 export async function missingReference(
   { context, options: { namespace } }: Run,

@@ -46,7 +46,7 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
     if (status !== 'False') return failure ? `${name} is in ${failure}. ${advice}` : `${name} is starting`;
     const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
     if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
-      return `${name} has no node yet`;
+      return `${name} has no node yet: ${message}`;
     throw new Unschedulable(`${name} cannot be scheduled: ${message}`);
   });
 }

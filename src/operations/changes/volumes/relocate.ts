@@ -4,6 +4,7 @@ import { quantityValue } from '../../../base/quantity.ts';
 import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { create } from '../../backup/created.ts';
+import { whyCordoned } from '../../backup/pods/cordons.ts';
 import { bindingOf, parkedClaim } from '../../backup/swap/bindings.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { classOf } from '../../backup/swap/preflight.ts';
@@ -17,6 +18,7 @@ import { OperationError } from '../../base/context.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Run } from '../change.ts';
 import { podNamed } from '../gate/hold.ts';
+import { waitUntil } from '../wait.ts';
 import { type Copy, checkRoom, copyLive, finishCopy } from './copy.ts';
 import { affinitiesOf, confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
 import { restartOnVolumes } from './restart-on.ts';
@@ -146,6 +148,7 @@ export async function withCopies(
       mover: target.name,
       async begin() {
         for (const copy of early ?? []) await copyLive(context, copy);
+        await waitUntil(run, `a node accepts ${member}`, () => whyCordoned(context, pod, volumes));
       },
       async finish() {
         // Check the size again. The data may have grown since the first check, for example by a dump at shutdown.
