@@ -96,6 +96,19 @@ describe.skipIf(!canRun)('the direct path', () => {
     for (const namespace of ['fallback', 'fallback-copy']) await expectCopy(namespace, digest, await sh(kube, digest));
   });
 
+  it('waits for a Redis that is Ready before it has loaded its data', async () => {
+    const { fill, digest, container } = WORKLOADS.redis;
+    const kube = await site.deploy('redis', 'loading');
+    const value = [...container.args, '--key-load-delay', '10000', '--loading-process-events-interval-bytes', '1024'];
+    const patch = [{ op: 'replace', path: '/spec/template/spec/containers/0/args', value }];
+    await kube.ok(['patch', 'sts/db', '--type=json', '-p', JSON.stringify(patch)]);
+    await kube.ok(['rollout', 'status', 'sts/db']);
+    await sh(kube, fill(2));
+    const { path } = await site.run(['backup', 'sts/db', 's3://backups/loading', '-n', 'loading']);
+    await site.run(['restore', path, '-n', 'loaded']);
+    await expectCopy('loaded', digest, await sh(kube, digest));
+  });
+
   // On the test bed, this process is in the network namespace that connects the nodes.
   it.runIf(isBed && has('tcpdump'))('shows no plain data in a capture of the network', async () => {
     const kube = await site.deploy('files', 'captured');

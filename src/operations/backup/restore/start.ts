@@ -67,8 +67,14 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
   const set = live as unknown as StatefulSet;
   context.report({ kind: 'waiting', reason: 'waiting for its first response' });
   const began = context.clock.monotonic();
+  let isLoading = false;
   const answers = async (): Promise<boolean> => {
-    ({ received: found.received, commit: found.commit } = (await findLeader(context, set, profile)).facts);
+    isLoading = false;
+    const { received, commit, writes } = (await findLeader(context, set, profile)).facts;
+    // A server that is loading its data may already report its role, and the part that it has so far.
+    isLoading = writes?.known === true && writes.value.refusal?.reason === 'LoadingDataset';
+    if (isLoading) return false;
+    [found.received, found.commit] = [received, commit];
     // Finding a leader is not enough, because Patroni reports a role before PostgreSQL is running. So also wait for a
     // log position, which is only known once the database answers a query.
     return found.received !== null || stored.backup.status.position === null;
@@ -78,7 +84,7 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
       return await until(context, `${firstMember(set)} responds as the leader`, answers, ANSWER_MS);
     } catch (error) {
       const { message } = error as Error;
-      if (!STARTING.test(message) || context.clock.monotonic() - began > READY_MS) {
+      if (!(isLoading || STARTING.test(message)) || context.clock.monotonic() - began > READY_MS) {
         context.signal.throwIfAborted();
         await checkNotCrashing(context, namespace, found.member ?? firstMember(set));
         throw error;
