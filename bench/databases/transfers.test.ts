@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3_KEYS } from '../../tests/rig/backups/site.ts';
-import { psql, sh, TransferSite, untilReady, WORKLOADS } from '../../tests/rig/backups/transfers.ts';
+import { psql, rows, sh, TransferSite, untilReady, WORKLOADS } from '../../tests/rig/backups/transfers.ts';
 
 const GIGABYTES = (process.env.PERDURE_BENCH_GB ?? '1.5,15').split(',').map(Number);
 const site = new TransferSite();
@@ -55,9 +55,9 @@ async function perdure(...args: string[]) {
 const emptyStore = () => sh(site.cluster.kube.in('tls-s3'), 'rm -rf /data/s3/backups/*');
 const remove = (namespace: string) => site.cluster.kube.ok(['delete', 'namespace', namespace], { timeoutMs: 600_000 });
 
-async function filled(name: string, gigabytes: number, megabytes = gigabytes * 1000) {
+async function filled(name: string, gigabytes: number) {
   const kube = await site.deploy(name);
-  await sh(kube, `${WORKLOADS[name].fill(Math.round(megabytes))}; sync`);
+  await sh(kube, `${WORKLOADS[name].fill(gigabytes * 1000)}; sync`);
   return kube;
 }
 
@@ -69,9 +69,10 @@ function backRest(command: string): string {
 }
 
 it.for(GIGABYTES)('PostgreSQL, %d GB', { timeout: 7_200_000 }, async (gigabytes) => {
+  const kube = await site.deploy('postgresql');
+  const copy = psql('begin', 'create table t (v text)', 'copy t from stdin (freeze)', 'commit', 'checkpoint');
   // Seven rows fill a page of 8,192 bytes.
-  const kube = await filled('postgresql', gigabytes, (gigabytes * 7e6) / 8192);
-  await sh(kube, `${psql('vacuum freeze', 'checkpoint')}; sync`);
+  await sh(kube, `${rows(Math.round((gigabytes * 7e6) / 8192))} | ${copy}; sync`);
   const source = '--no-online --pg1-path=/data/db';
   await sh(kube, backRest(`${source} stanza-create`));
   const zstd = '--compress-type=zst --compress-level=1 --process-max=2';

@@ -18,7 +18,7 @@ const variables = (all) => Object.entries(all).map(([name, value]) => ({ name, v
 export const psql = (...queries: string[]) => `psql -U postgres -qAt -v ON_ERROR_STOP=1 -c "${queries.join('" -c "')}"`;
 const mariadb = (query: string) => `mariadb --no-defaults -uroot -S /tmp/mysql.sock -Ne "${query}"`;
 /** Prints lines of 1,000 hexadecimal digits, which compress to half. */
-const rows = (megabytes: number) =>
+export const rows = (megabytes: number) =>
   `head -c ${megabytes * 5e5} /dev/urandom | basenc --base16 -w 1000 | sed 's/^/${MARKER}/'`;
 
 /** `fill` and `digest` are shell commands. The digest covers every value, as the database's own client reads it. */

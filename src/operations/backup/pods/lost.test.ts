@@ -20,6 +20,7 @@ it('quotes the log of a pod that is Ready between its crashes', async () => {
     spec: {},
     status: { containerStatuses: [{ name: 'db', ready: true, restartCount }] },
   });
-  await checkNotCrashing(finding(pod(0)), 'shop', 'db-0');
-  await expect(checkNotCrashing(finding(pod(2)), 'shop', 'db-0')).rejects.toThrow('FATAL: no such setting');
+  const place = { namespace: 'shop', pod: 'db-0', container: 'db' };
+  await checkNotCrashing(finding(pod(0)), place);
+  await expect(checkNotCrashing(finding(pod(2)), place)).rejects.toThrow('FATAL: no such setting');
 });

@@ -1,5 +1,6 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
 import type { Target } from '../../../client/client.ts';
+import type { ExecRequest } from '../../../client/exec.ts';
 import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
@@ -157,10 +158,12 @@ async function explained(
 }
 
 /** A pod without a readiness probe is Ready between its crashes. @throws OperationError with its log, if it is crashing */
-export async function checkNotCrashing(context: Context, namespace: string, name: string): Promise<void> {
+export async function checkNotCrashing(
+  context: Context,
+  { namespace, pod: name, container = '' }: Omit<ExecRequest, 'command'>,
+): Promise<void> {
   const pod = (await context.client.get({ ...PODS, namespace }, name).catch(() => null)) as Pod | null;
-  const container = pod?.status.containerStatuses?.find(({ restartCount }) => restartCount > 1)?.name;
-  if (container === undefined) return;
+  if (!pod?.status.containerStatuses?.some((each) => each.name === container && each.restartCount > 1)) return;
   const found = { state: 'failed', reason: `container ${container} is in a crash loop`, container } as const;
   throw new OperationError(await explained(context, { namespace, name }, pod, found));
 }

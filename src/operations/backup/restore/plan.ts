@@ -291,7 +291,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     created: [],
   };
   const { state, swaps, staging, ...earlier } = await startOf(context, { ...request, stored }, target, fresh);
-  const hasServed = state.reached === 'started';
+  // Some databases load their backup only once they run.
+  const hasServed = state.reached === 'started' && (!target.commands?.assembly || state.isImported);
   if (hasServed)
     context.warn(
       `nothing is loaded now: the restore that began at ${state.startedAt} has put this data into service, and clients may have changed it since. To load the backup again, let this restore finish, and then restore in place`,

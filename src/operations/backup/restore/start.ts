@@ -60,7 +60,8 @@ async function currentMember({ context, target }: DatabaseRun): Promise<string> 
   return name!;
 }
 
-async function untilAnswer({ context, target, stored, found }: DatabaseRun): Promise<void> {
+async function untilAnswer(run: DatabaseRun): Promise<void> {
+  const { context, target, stored, found } = run;
   const { namespace, profile } = target;
   // Read the live workload, because its pods are found by its UID.
   const live = await context.client.get({ ...resourceOf(target.set), namespace }, target.set.metadata.name ?? '');
@@ -86,7 +87,7 @@ async function untilAnswer({ context, target, stored, found }: DatabaseRun): Pro
       const { message } = error as Error;
       if (!(isLoading || STARTING.test(message)) || context.clock.monotonic() - began > READY_MS) {
         context.signal.throwIfAborted();
-        await checkNotCrashing(context, namespace, found.member ?? firstMember(set));
+        await checkNotCrashing(context, restoredMember(run).place);
         throw error;
       }
       context.report({ kind: 'waiting', reason: 'the database is still starting' });
