@@ -84,13 +84,13 @@ const MACHINE = [
   'tests/{node,store}/*.test.ts',
   'tests/promise/surface.test.ts',
 ];
-/** Tests that mock modules, or change the output or the environment of their process. The others share workers. */
+/** Tests that mock modules or profiles, or change the output or the environment of their process. The others share workers. */
 const OWN_PROCESS = [
   'src/operations/{backup/restore/safety-copy,protect/undo}.test.ts',
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
-  'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3}.test.ts',
-  'tests/operations/{protect-ownership,recover,s3-store}.test.ts',
+  'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3,promise/records}.test.ts',
+  'tests/operations/{protect-ownership,recover,s3-store,stops}.test.ts',
 ];
 const NOT_UNIT = [...SLOW, `tests/{${Object.keys(REAL)}}/**`, '**/node_modules/**'];
 
