@@ -9,7 +9,8 @@ function freeze(at) {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
 }
 
-const file = existsSync('/job/request') && join(__dirname, `${JSON.parse(readFileSync('/job/request')).namespace}.step`);
+const file =
+  existsSync('/job/request') && join(__dirname, `${JSON.parse(readFileSync('/job/request')).namespace}.step`);
 if (file && existsSync(file)) {
   const order = readFileSync(file, 'utf8');
   let left = Number(order);
