@@ -21,12 +21,12 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 /** Runs a terminal, which is closed once it follows a Job. Resolves with its result or error. */
-const terminal = (operation: string, downtime = 'none') =>
+const terminal = (operation: string, steps = []) =>
   cluster.operate((context) => {
     const closed = new AbortController();
     const onProgress = ({ step, message }) => (step === 'follow' ? closed.abort() : message && warnings.push(message));
     const own = { ...context, signal: closed.signal, onProgress };
-    return inCluster(requestOf(operation), TERMINAL, own, async () => ({ downtime, steps: [] })).catch(
+    return inCluster(requestOf(operation), TERMINAL, own, async () => ({ downtime: 'none', steps })).catch(
       (error) => error,
     );
   });
@@ -82,5 +82,5 @@ it('does not report the success of a move that has been reversed', async () => {
   const { run, remove } = await submitted('move');
   await run();
   await remove();
-  expect(await terminal('move', 'member')).toBeInstanceOf(Error);
+  expect(await terminal('move', [{ name: 'move' }])).toBeInstanceOf(Error);
 });

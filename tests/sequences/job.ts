@@ -32,7 +32,7 @@ async function runPods(sequence, step, place, request, work) {
   const { rows = [] } = (before && database.serving?.data !== before && database.serving?.data) || {};
   const served = [...rows];
   const second = await sequence.execute({ ...step, fault: undefined }, pod);
-  if (second.status === 'completed' && !served.every((row) => database.serving?.data.rows.includes(row) ?? true))
+  if (second.status === 'completed' && !served.every((row) => database.serving?.data.rows.includes(row)))
     oracle.fail('out-of-service', `the second pod of ${step.command} dropped writes to the new data`);
   return second;
 }

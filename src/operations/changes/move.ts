@@ -3,6 +3,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isClaimOf } from '../backup/claims.ts';
 import { nullIfMissing } from '../backup/manifests.ts';
 import { podsIn } from '../backup/pods/claims.ts';
+import { affinitiesOf, nodesWithin } from '../backup/pods/nodes.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { claimsIn, volumeOf } from '../backup/swap/rebind.ts';
 import type { OperationContext } from '../base/context.ts';
@@ -25,12 +26,10 @@ import type { View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { planTemplates } from './set/templates.ts';
 import {
-  affinitiesOf,
   confines,
   type Destination,
   isGiven,
   isKeptApart,
-  nodesWithin,
   placeText,
   selectorOf,
   spreadAgainst,

@@ -46,7 +46,7 @@ async function stillHolds(
   if (error !== undefined || actsAgain(request)) return true;
   // Another change may have reversed this one.
   return work({ dryRun: true }, planning({ ...given, onProgress() {} })).then(
-    (plan) => (plan as ChangePlan).downtime === 'none',
+    (plan) => (plan as ChangePlan).steps.every(({ name }) => name === 'check'),
     () => false,
   );
 }

@@ -119,12 +119,12 @@ export async function stopAndCopy(run: Run): Promise<void> {
     const graceMs = 1000 * (stopped.spec.template.spec.terminationGracePeriodSeconds ?? 30);
     const hasShutDown = stopped.spec.replicas !== 0 && context.clock.monotonic() - stoppedAt < graceMs;
     const records = (await leaderRecords(context, target)).map(({ object }) => object);
-    const files = await saveFiles(run, { ...stopped, spec: { ...stopped.spec, replicas } }, claims.map(nameOf), {
-      leaderRecords: records,
-    });
     const filesSuffice =
       replaced?.filesSuffice === 'always' || (replaced?.filesSuffice === 'after-shutdown' && hasShutDown);
-    const safetyCopy = earlier ?? (filesSuffice ? files : (replaced?.databaseCopy ?? files));
+    const better = earlier ?? (filesSuffice ? undefined : replaced?.databaseCopy);
+    const whole = { ...stopped, spec: { ...stopped.spec, replicas } };
+    const files = await saveFiles(run, whole, claims.map(nameOf), { leaderRecords: records }, better !== undefined);
+    const safetyCopy = better ?? files;
     if (safetyCopy !== files && claims.length > 0)
       context.warn(`the files that this run found on the claims are in ${files}`);
     await journal.save({ safetyCopy });

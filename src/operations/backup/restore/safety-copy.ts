@@ -40,12 +40,12 @@ interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
   readonly pod?: string | undefined;
 }
 
-async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>) {
+async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>, isExtra = false) {
   const { context, stored, target, keyFile, moverImage, patienceMs: pendingTimeoutMs } = run;
   const destination = await openDestination({ store: stored.store, keyFile });
   const { replaced, safetyCopy } = run.journal.state;
-  // What an interrupted run has half loaded must not pass for the newest copy of the data that it replaced.
-  const when = replaced !== undefined && safetyCopy !== undefined ? 'during' : 'before';
+  // Files that are half loaded, or lack some data, must not pass for the newest copy of the replaced data.
+  const when = isExtra || (replaced !== undefined && safetyCopy !== undefined) ? 'during' : 'before';
   const named = await freeName(context, stored.store, `${target.set.metadata.name}-${when}-restore`);
   const withSecrets = target.objects.some(({ kind }) => kind === 'Secret');
   // This backup may become the only copy of the data. `isSafetyCopy` therefore makes the mover pods read all of it
@@ -62,9 +62,12 @@ export async function saveFiles(
   set: StatefulSet,
   claims: readonly string[],
   stopped: Partial<Pick<SaveOrder, 'kept' | 'leaderRecords' | 'holdsUntil'>>,
+  isExtra = false,
 ): Promise<string> {
-  const { status, address } = await saveCopy(run, (order) =>
-    saveClaims(run.context, { set, profile: run.target.profile }, { ...order, ...stopped }, 'safety-copy'),
+  const { status, address } = await saveCopy(
+    run,
+    (order) => saveClaims(run.context, { set, profile: run.target.profile }, { ...order, ...stopped }, 'safety-copy'),
+    isExtra,
   );
   const missing = claims.filter((name) => !status.volumes?.some(({ claim }) => claim === name));
   if (missing.length > 0) throw new Error(`it does not have ${listed(missing)}`);

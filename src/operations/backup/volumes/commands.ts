@@ -157,7 +157,7 @@ export const isEmpty = async (mover: Mover, volume: string): Promise<boolean> =>
 
 /** What a copy of a volume leaves out. lost+found belongs to its file system, and a restore may be unable to write there. */
 export async function omissionsOf(mover: Mover, volume: string, claim: string): Promise<readonly Omission[]> {
-  const list = 'ls -A "$2/lost+found" 2>/dev/null | head -n 1';
+  const list = '[ ! -r "$2/lost+found" ] || ls -A "$2/lost+found" 2>&1 | head -n 1';
   const reason = `claim ${claim} has files in lost+found, which is not copied. Move them to another directory`;
   return (await mover.text(script(list, 'recovered', `${VOLUMES}/${volume}`))) === '' ? [] : [{ name: volume, reason }];
 }

@@ -7,6 +7,7 @@ import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { deniedAmong, permissions } from '../../backup/permissions.ts';
 import { isRejection } from '../../backup/pods/admit.ts';
 import { CORDON } from '../../backup/pods/cordons.ts';
+import { affinitiesOf, nodesWithin } from '../../backup/pods/nodes.ts';
 import { volumesOf } from '../../backup/proof/volumes.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { claimsIn, volumeOf } from '../../backup/swap/rebind.ts';
@@ -17,7 +18,6 @@ import { tolerates } from '../../base/facts/toleration-facts.ts';
 import type { Node, Pod, StatefulSet } from '../../base/observed.ts';
 import type { Run } from '../change.ts';
 import { templateOfPod } from '../set/pod-template.ts';
-import { affinitiesOf, nodesWithin } from '../volumes/placement.ts';
 import type { View } from './view.ts';
 
 const RESOURCES = { ConfigMap: CONFIG_MAPS, Secret: SECRETS, ServiceAccount: SERVICE_ACCOUNTS };

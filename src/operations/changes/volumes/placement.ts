@@ -1,6 +1,7 @@
 // Where a member's new volumes go. A pod follows its volumes, so that is also where the member will run.
-import { matchesNodeTerms, type NodeTerm } from '../../../api/shared/node-selector.ts';
+
 import type { KubeObject } from '../../../schema/object.ts';
+import { affinitiesOf, nodesWithin } from '../../backup/pods/nodes.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { NodeSelector, Pod, StatefulSet } from '../../base/observed.ts';
@@ -26,19 +27,6 @@ export const selectorOf = ({ zone, node }: Destination): NodeSelector => ({
     },
   ],
 });
-
-export const affinitiesOf = (volumes: readonly (KubeObject | null)[]): readonly NodeSelector[] =>
-  volumes.flatMap((volume) => volume?.spec.nodeAffinity?.required ?? []);
-
-export const nodesWithin = (selectors: readonly NodeSelector[], nodes: readonly KubeObject[]): readonly KubeObject[] =>
-  nodes.filter((node) =>
-    selectors.every(({ nodeSelectorTerms = [] }) =>
-      matchesNodeTerms(nodeSelectorTerms as readonly NodeTerm[], {
-        name: nameOf(node),
-        labels: node.metadata.labels ?? {},
-      }),
-    ),
-  );
 
 /** Whether a pod with these volumes can run at the destination, and nowhere else. */
 export function confines(

@@ -5,6 +5,7 @@ import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { create } from '../../backup/created.ts';
 import { whyCordoned } from '../../backup/pods/cordons.ts';
+import { affinitiesOf } from '../../backup/pods/nodes.ts';
 import { bindingOf, parkedClaim } from '../../backup/swap/bindings.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { classOf } from '../../backup/swap/preflight.ts';
@@ -20,7 +21,7 @@ import type { Run } from '../change.ts';
 import { podNamed } from '../gate/hold.ts';
 import { waitUntil } from '../wait.ts';
 import { type Copy, checkRoom, copyLive, finishCopy } from './copy.ts';
-import { affinitiesOf, confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
+import { confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
 import { restartOnVolumes } from './restart-on.ts';
 import { claimInService } from './swap.ts';
 
