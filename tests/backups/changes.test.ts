@@ -47,7 +47,7 @@ const deletingClaims = (spec) => {
 };
 
 describe.skipIf(!canRun || !hasPostgres)('a change', { timeout: 3_600_000 }, () => {
-  beforeAll(start);
+  beforeAll(() => start());
 
   it('keeps the archived log of the StatefulSet that it recreates', async (test) => {
     const shop = await install('log', test, deletingClaims);

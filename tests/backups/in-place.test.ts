@@ -12,7 +12,7 @@ import { has } from '../rig/process.ts';
 import { retry, until } from '../rig/waiting.ts';
 
 describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => {
-  beforeAll(start);
+  beforeAll(() => start());
 
   it('is finished by a second run after a kill at any write, and the old data stays whole', {
     timeout: 3_600_000,

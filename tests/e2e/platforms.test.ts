@@ -47,7 +47,7 @@ it.for(PLATFORMS)('runs what needs no real pod on %s', { timeout: 900_000 }, (pl
 );
 
 describe.skipIf(!canRun || !hasPostgres)('a database on Linux', { timeout: 900_000 }, () => {
-  beforeAll(start);
+  beforeAll(() => start());
 
   it.concurrent.for(PLATFORMS)('is backed up, restored and changed from %s', async (platform, test) => {
     const shop = await install(platform, test);
