@@ -15,6 +15,7 @@ import { cutOver } from '../../src/operations/changes/upgrade/conversion/cut-ove
 import { planStart } from '../../src/operations/changes/upgrade/conversion/plan.ts';
 import { withImage } from '../../src/operations/changes/upgrade/template.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
+import { DATA_PROFILE_CRD } from '../../src/operations/crds/data-profile.ts';
 import { readLedger } from '../../src/operations/custody/ledger.ts';
 import { amendSizes } from '../../src/operations/growth/amend.ts';
 import {
@@ -822,6 +823,25 @@ it('stops no member beside a crash loop, even if the change may override a DataP
 });
 
 describe('upgrade', () => {
+  it("repeats a custom profile's afterRollout until it is done, once all members have the new image", async () => {
+    await install({ replicas: 3 });
+    await cluster.apply(DATA_PROFILE_CRD);
+    const position = { json: '.lastIndex' };
+    const facts = { role: { json: '.role' }, received: position, applied: position };
+    const afterRollout = { http: { port: 8080, path: 'rebalance', post: {} }, until: { json: '.done' } };
+    await add('perdure.dev/v1alpha1', 'DataProfile', 'app', {
+      spec: { images: ['app'], observe: [{ http: { port: 8080, path: 'status' }, facts }], actions: { afterRollout } },
+    });
+    const imagesAtCalls = [];
+    const rebalancing = intercepted(async (call, _verb, args) => {
+      if (args[2] !== 'proxy/rebalance') return call();
+      imagesAtCalls.push((await reader.list(here(PODS))).items.map(({ spec }) => spec.containers[0].image));
+      return { done: imagesAtCalls.length === 2 };
+    });
+    await run(upgrade, NEW_IMAGE, rebalancing);
+    expect(imagesAtCalls).toEqual(Array(2).fill(Array(3).fill(NEW_IMAGE.image)));
+  });
+
   const images = async () => (await list(PODS)).map(({ spec }) => spec.containers[0].image);
   const atSecondEviction = (_verb, args) => args[2] === 'eviction' && args[1] === 'db-0';
 
