@@ -1,5 +1,6 @@
 // perdure rotate on the real control plane, with simulated nodes and servers. tests/databases/rotate.test.ts runs its scripts.
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { sleep } from '../../src/base/clock.ts';
 import { parseReport } from '../../src/operations/accounts/reports.ts';
 import { askEach } from '../../src/operations/databases/driver.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
@@ -200,6 +201,29 @@ beforeEach(async () => {
   cluster = await startCluster({ nodes: 2 });
 });
 afterEach(() => cluster.stop());
+
+it.each(
+  Object.keys(VARIABLES),
+)('runs one script at a time in a slow member, whenever another fails: %s', async (image) => {
+  for (let [failsFrom, hasFailed] = [1, true]; hasFailed; failsFrom++) {
+    await install({ image });
+    let [asked, running, most] = [0, 0, 0];
+    const uneven = (context) =>
+      intercepted(async (call, verb, [{ pod, command }]) => {
+        if (verb !== 'exec' || !command.includes('inspect')) return call();
+        if (pod === 'db-1') return ++asked < failsFrom ? call() : Promise.reject(new Error('container not found'));
+        most = Math.max(most, ++running);
+        await sleep(context.clock, 10_000);
+        running--;
+        return call();
+      })(context);
+    hasFailed = await run({}, rotate, uneven).then(
+      () => false,
+      () => asked >= failsFrom,
+    );
+    expect(most, `db-1 fails from its script ${failsFrom}`).toBe(1);
+  }
+});
 
 describe('killed after any write or script, a Secret has a working password and a second run finishes', () => {
   it.each([

@@ -65,12 +65,6 @@ export class Attempt {
   }
 }
 
-/** Like `Promise.all`, but waits for all steps before rejecting, so that an undo cannot race with a running step. */
-export async function allOf<T>(steps: readonly Promise<T>[]): Promise<T[]> {
-  await Promise.allSettled(steps);
-  return Promise.all(steps);
-}
-
 const POLL_MS = 10;
 const TIMEOUT_MS = 30_000;
 

@@ -1,7 +1,7 @@
+import { allOf } from '../../base/promises.ts';
 import { ipBatch, runIp } from '../../node/runtimes/process/ip-command.ts';
 import { BRIDGE, namespaceFile } from '../../node/runtimes/process/network-hub.ts';
 import { runnableShim } from '../../node/runtimes/process/shim.ts';
-import { allOf } from './attempt.ts';
 import { Helper } from './helper.ts';
 import { endsOf, type NetworkTarget, pathsOf } from './network-faults.ts';
 import { DELAY_PREFIX } from './rules.ts';

@@ -1,7 +1,8 @@
 import { sleep, type Timer } from '../../base/clock.ts';
+import { allOf } from '../../base/promises.ts';
 import { processStat } from '../../host/proc.ts';
 import { ProcessTable } from '../../node/runtimes/process/process-table.ts';
-import { type Attempt, allOf, observe, Refusal } from './attempt.ts';
+import { type Attempt, observe, Refusal } from './attempt.ts';
 import type { FaultHost } from './host.ts';
 import { podsIn, type RunningPod, type Scope, volumeNamesOf } from './scope.ts';
 import { moveInto, throttle, throttleName, unthrottle } from './throttle.ts';

@@ -1,5 +1,6 @@
+import { allOf } from '../../base/promises.ts';
 import type { Barrier } from '../../proxy/adapters/relays.ts';
-import { type Attempt, allOf, Refusal } from './attempt.ts';
+import { type Attempt, Refusal } from './attempt.ts';
 import type { Direction } from './fault.ts';
 import type { Attached, FaultNetwork, LinkEnd } from './fault-network.ts';
 import type { RealHost } from './host.ts';

@@ -1,8 +1,9 @@
 import { NODE_FAILURE, type NodeFailure } from '../../api/shared/node-failure.ts';
+import { allOf } from '../../base/promises.ts';
 import { NODES } from '../../client/resources.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { NodeFailures } from '../node-failures.ts';
-import { type Attempt, allOf, observe, Refusal } from './attempt.ts';
+import { type Attempt, observe, Refusal } from './attempt.ts';
 import type { FaultHost } from './host.ts';
 
 /** Throws a Refusal unless the nodes exist and have not failed already. */

@@ -1,6 +1,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { Attempt, allOf } from './attempt.ts';
+import { allOf } from '../../base/promises.ts';
+import { Attempt } from './attempt.ts';
 import { volumesOf } from './disk-faults.ts';
 import type { FaultNetwork } from './fault-network.ts';
 import type { RealHost } from './host.ts';
@@ -96,6 +97,6 @@ export async function cutPower(
     if (await crashes[index]) await checkCanary(volume, attempt);
   });
   // Remove the packet filter last. By then the pods' network interfaces are gone, so no FIN or RST can get out.
-  await allOf<unknown>([Promise.resolve(silenced), killed, ...remounts]).finally(() => silence.undo());
+  await allOf([Promise.resolve(silenced), killed, ...remounts]).finally(() => silence.undo());
   await proveGone(host, stopped, attempt);
 }

@@ -1,5 +1,6 @@
 import { PassThrough, Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { allOf } from '../../base/promises.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, unlessCancelled } from '../base/context.ts';
 import { encrypt } from './age/encrypt.ts';
@@ -156,8 +157,7 @@ export async function writeBackup(
     );
     // The command and the write to the store must both end before the draft is discarded. Whichever fails first makes
     // the other fail with the same error.
-    await Promise.allSettled([writing, saving]);
-    const [written, { source, wire }] = await Promise.all([writing, saving]);
+    const [written, { source, wire }] = await allOf([writing, saving]);
     const changed = remaining !== undefined || recipients !== null ? null : mismatch(wire ?? source, written);
     if (changed !== null) throw new Error(`the transfer was damaged: ${changed}`);
     files.push({ file, ...written, source });

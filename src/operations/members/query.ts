@@ -10,7 +10,7 @@ import { factsOf, notCheckedBy } from './facts.ts';
 import { withIndependence } from './independent.ts';
 import { noticingRefusals } from './listening.ts';
 import { filled, sendAction } from './request.ts';
-import { absentFrom, type DatabaseAccess, openSession, type RunningSet } from './session.ts';
+import { absentFrom, type DatabaseAccess, openSession, type RunningSet, withSession } from './session.ts';
 import type { MemberTransport } from './transport.ts';
 
 /** A follower that has not reached the leader's position after this many queries is lagging. */
@@ -81,16 +81,14 @@ export async function queryDatabase(
   const { profile, sets } = access;
   const namesIn = (some: readonly RunningSet[]) =>
     some.flatMap(({ pods }) => pods.map((pod) => pod.metadata.name ?? ''));
-  const reports = await openSession(access, 'query')
-    .then(async (session) => {
-      const watched = noticingRefusals(session);
-      const found = { ...(await observe(profile, watched.session)) };
-      for (const name of watched.refusing()) found[name] = { ...found[name], listening: false };
-      return driverOf(profile).runsScripts ? withDiskChecked(found, session) : found;
-    })
-    .catch(
-      ({ message }: Error): Reports => Object.fromEntries(namesIn(sets).map((name) => [name, { silent: message }])),
-    );
+  const reports = await withSession(access, 'query', async (session) => {
+    const watched = noticingRefusals(session);
+    const found = { ...(await observe(profile, watched.session)) };
+    for (const name of watched.refusing()) found[name] = { ...found[name], listening: false };
+    return driverOf(profile).runsScripts ? withDiskChecked(found, session) : found;
+  }).catch(
+    ({ message }: Error): Reports => Object.fromEntries(namesIn(sets).map((name) => [name, { silent: message }])),
+  );
   const named = new Set(Object.values(reports).map((report) => report.profile));
   const others = profiles.filter(({ name }) => name !== profile.name);
   const other = others.find(({ name }) => named.has(name));
@@ -152,5 +150,5 @@ export const hasAction = (profile: DataProfile | undefined, name: ActionName): b
 /** Runs one step of a long action. An action that the profile does not define counts as done. */
 export async function runStep(name: ActionName, task: Task, access: DatabaseAccess): Promise<Step> {
   const action = driverOf(access.profile).actions?.[name];
-  return action === undefined ? { done: true } : action(await openSession(access, 'action'), task);
+  return action === undefined ? { done: true } : withSession(access, 'action', (session) => action(session, task));
 }

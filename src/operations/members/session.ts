@@ -100,3 +100,26 @@ export async function openSession(access: DatabaseAccess, purpose: 'query' | 'ac
     pause: async () => transport.pause?.(),
   };
 }
+
+/**
+ * Runs `work` in a session, and then waits for every command that it started. Otherwise, if one command failed early,
+ * each retry would start more clients beside those that are still running, until the member ran out of memory.
+ */
+export async function withSession<T>(
+  access: DatabaseAccess,
+  purpose: 'query' | 'action',
+  work: (session: Session) => Promise<T>,
+): Promise<T> {
+  const session = await openSession(access, purpose);
+  const started: Promise<string>[] = [];
+  const exec: Session['exec'] = (...args) => {
+    const running = session.exec(...args);
+    started.push(running);
+    return running;
+  };
+  try {
+    return await work({ ...session, exec });
+  } finally {
+    while (started.length > 0) await Promise.allSettled(started.splice(0));
+  }
+}

@@ -1,5 +1,6 @@
 // An incremental backup of a database: restic copies its files while the database is in backup mode.
 import { posix } from 'node:path';
+import { allOf } from '../../../base/promises.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Container, Pod } from '../../base/observed.ts';
 import type { FileBackup } from '../../databases/backup-profile.ts';
@@ -92,8 +93,7 @@ export async function saveDatabaseFiles(
     ] as const;
     // Let both tasks finish before throwing. On an error, the caller discards the backup at once, which would race with
     // a task that is still running.
-    await Promise.allSettled(both);
-    const [data] = await Promise.all(both);
+    const [data] = await allOf(both);
     return { data, databaseFiles: { ...snapshot, volumes: mounts.map(({ volume }) => volume) } };
   } finally {
     backupMode.close();

@@ -1,5 +1,6 @@
 // Runs the scripts of a rotation in the members' containers.
 
+import { allOf } from '../../../base/promises.ts';
 import { ENGINES } from '../../accounts/engines.ts';
 import { parseReport, type Report } from '../../accounts/reports.ts';
 import { runScripts } from '../../accounts/script.ts';
@@ -116,5 +117,5 @@ export async function inspect(run: Run, rotation: Rotation): Promise<readonly In
     const report = parseReport(await server.call('inspect'));
     return report === null ? [] : [{ ...server, ...report }];
   });
-  return (await Promise.all(reports)).flat();
+  return (await allOf(reports)).flat();
 }

@@ -1,3 +1,4 @@
+import { allOf } from '../../../base/promises.ts';
 import { tryDirectly, whyNotWanted } from '../../backup/direct/choose.ts';
 import { Helpers } from '../../backup/direct/helpers.ts';
 import { connect, type Invocation } from '../../backup/direct/piped.ts';
@@ -24,9 +25,7 @@ export async function sendDirectly(
       defer(piped.close);
       return { agent: beside.agent, piped };
     };
-    const opening = [open(from, 'out'), open(to, 'in')] as const;
-    await Promise.allSettled(opening);
-    const [sender, receiver] = await Promise.all(opening);
+    const [sender, receiver] = await allOf([open(from, 'out'), open(to, 'in')]);
     const server = { ...(await receiver.agent.call('receive', null)), address: await address() };
     await sender.agent
       .call('probe', { ...requestTo(server, EMPTY_PART), method: 'PUT' })
