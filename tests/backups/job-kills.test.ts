@@ -125,9 +125,13 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('--in-cluster', { timeout: 7
   }
 
   it.for(Object.keys(COMMANDS))('finishes %s, at whichever step it was killed', async (name, test) => {
-    let step = 1;
-    while (await isKilledAt(step, name, test)) step++;
-    expect(step).toBeGreaterThan(2);
+    let [step, kills] = [0, 0];
+    const killInTurn = async () => {
+      while (await isKilledAt(++step, name, test)) kills++;
+    };
+    // A restore has several times as many steps as the others.
+    await Promise.all(Array.from({ length: name === 'restore' ? 3 : 1 }, killInTurn));
+    expect(kills).toBeGreaterThan(1);
   });
 
   it.for(Object.keys(COMMANDS))('finishes %s that was killed while the member had no claim', async (name, test) => {
