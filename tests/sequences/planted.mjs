@@ -15,6 +15,12 @@ export const PLANTED = {
     after('hasLog', 'roll-back'),
     ['databases/log/branch.ts', 'stored.digest === undefined', 'true'],
   ),
+  'last-writer-wins': bug(
+    'a source that came back wins a restore without a warning',
+    after('hasLog', 'outlive'),
+    ['backup/select.ts', 'histories.twinsOf(latest)', '[]'],
+    ['backup/restore/find.ts', 'hasSeveral ? await', 'false ? await'],
+  ),
   'no-owner': bug('retention has no owner', /hasLog/, ['backup/retention/decide.ts', '!isOwn(older)', 'false']),
   'newest-by-name': bug('a restore takes the newest backup with the name', after('hasLog', 'namesake'), [
     'backup/select.ts',

@@ -1,19 +1,12 @@
 // Chooses the backup that a restore starts from, by its source and a time.
-import { parseTime } from '../../base/time.ts';
+import { parseTime, rfc3339 } from '../../base/time.ts';
 import { OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
 import { backupsIn } from './catalog.ts';
 import { describedIn } from './description.ts';
 import type { Backup } from './format.ts';
-import {
-  byHistory,
-  hasSameSource,
-  historyIdOf,
-  isUsable,
-  kindOf,
-  RECENT_PIECES,
-  readReaches,
-} from './history/histories.ts';
+import { hasSameSource, historyIdOf, isUsable, kindOf, RECENT_PIECES, readReaches } from './history/histories.ts';
+import { Histories } from './history/rivals.ts';
 import { isLater, type Reach } from './history/windows.ts';
 import { byAge, newestBefore } from './retention.ts';
 import type { BackupStore } from './stores/store.ts';
@@ -57,29 +50,30 @@ const newestOf = (backups: readonly Backup[], moment: string | undefined): Backu
 
 /** The history that was asked for, or else the one with the latest data. Those of this cluster come first. */
 async function historyFor(
-  all: readonly Backup[],
-  reaches: readonly Reach[],
-  moment: string | undefined,
-  id: string | undefined,
+  histories: Histories,
+  { history: id, test }: SourceChoice,
   clusterOf: ClusterOf,
 ): Promise<readonly Backup[]> {
-  const histories = byHistory(all, reaches);
-  const having = (holds: (backup: Backup) => boolean) => histories.find((own) => own.some(holds));
+  const { all } = histories;
   if (id !== undefined) {
-    const named = having((each) => historyIdOf(each) === id);
+    const named = histories.having((each) => historyIdOf(each) === id);
     if (named !== undefined) return named;
-    throw new OperationError(`there is no history ${id}, only ${listed(histories.map((own) => historyIdOf(own[0]!)))}`);
+    throw new OperationError(`there is no history ${id}, only ${listed(all.map((own) => historyIdOf(own[0]!)))}`);
   }
-  const cluster = histories.length > 1 ? await clusterOf(all[0]!.metadata.namespace) : undefined;
-  const isKnown = cluster !== undefined && all.some(({ spec }) => spec.cluster === cluster);
-  const local = histories.filter((own) => isKnown && own.some(({ spec }) => (spec.cluster ?? cluster) === cluster));
-  const endOf = (own: readonly Backup[]): number => {
-    const logged = reaches.filter(({ base, from }) => own.includes(base) && !isLater(from, moment));
-    return Math.max(...[newestOf(own, moment)!.status.holdsUntil, ...logged.map(({ until }) => until)].map(parseTime));
-  };
-  const latestOf = (some: typeof histories) =>
-    some.filter((own) => newestOf(own, moment)).sort((a, b) => endOf(b) - endOf(a))[0];
-  return latestOf(local) ?? latestOf(histories) ?? all;
+  const { metadata, spec } = all[0]![0]!;
+  const cluster = all.length > 1 ? await clusterOf(metadata.namespace) : undefined;
+  const latest = histories.latest(cluster);
+  if (latest === undefined) return byAge(all.flat());
+  const isLocal = cluster !== undefined && latest[0]!.spec.cluster === cluster;
+  const twins = test || isLocal ? [] : histories.twinsOf(latest);
+  if (twins.length === 0) return latest;
+  const choices = [latest, ...twins].map(
+    (own) =>
+      `  --history ${historyIdOf(own[0]!)}  newest backup ${own[0]!.metadata.name}, data until ${rfc3339(histories.endOf(own))}`,
+  );
+  throw new OperationError(
+    `${metadata.namespace}/${spec.statefulSet} ran in several clusters at once, as when a source comes back after a restore. The latest data may be from a database that no client used. Choose one:\n${choices.join('\n')}`,
+  );
 }
 
 /**
@@ -124,7 +118,7 @@ export async function nameOf(
   const backups = ofSource(byAge(namesakes), given, choice);
   if (typeof backups === 'string') throw new OperationError(`${store.address('')} has ${backups}`);
   const reaches = backups.length > 1 ? await readReaches(store, backups, RECENT_PIECES) : [];
-  const history = await historyFor(backups, reaches, moment, choice.history, clusterOf);
+  const history = await historyFor(new Histories(backups, reaches, moment), choice, clusterOf);
   const isGood = async (base: Backup): Promise<boolean> => choice.test === true || isUsable(store, base);
   const found = await baseFor(isGood, history, reaches, moment);
   if (found !== undefined) return isNamed ? given : found.metadata.name;

@@ -37,9 +37,7 @@ export function generateHistory(seed) {
       ? [step, draw({ command: 'backup' }), draw({ command: 'log' })]
       : step,
   );
-  return {
-    seed,
-    setup: { engine: 'postgresql', replicas: 1, hasLog: true, isCramped: below(2) === 0 },
-    steps: continued,
-  };
+  const setup = { engine: 'postgresql', replicas: 1, hasLog: true, isCramped: below(2) === 0 };
+  if (below(3) === 0) continued.push({ action: 'outlive', pick: below(120) });
+  return { seed, setup, steps: continued };
 }

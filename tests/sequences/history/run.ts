@@ -1,5 +1,5 @@
 // Runs one sequence of backups, log runs and restores, and holds the store to the windows that it reports.
-import { findBackup } from '../../../src/operations/backup/restore/find.ts';
+import { doubtsAbout, findBackup } from '../../../src/operations/backup/restore/find.ts';
 import { logAfter } from '../../../src/operations/backup/stored-log.ts';
 import * as perdure from '../../../src/operations/index.ts';
 import { commandOf } from '../commands.ts';
@@ -7,7 +7,7 @@ import { NAMESPACE as namespace } from '../database.ts';
 import { Process } from '../process.ts';
 import { Scene } from '../scene.ts';
 import { loadLog, replay, timeText } from './model.ts';
-import { addNamesake, damage, NAMESAKE, namesIn, viewOf } from './store.ts';
+import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, viewOf } from './store.ts';
 
 const RULES = [
   { owner: 'schedule/hourly', keep: 1 },
@@ -187,7 +187,26 @@ class HistorySequence {
   'in-place' = (step) => this.restore(step, true);
   'after-loss' = (step) => this.restore(step, false);
 
+  /** Another cluster replaces the database, which then comes back. A third cluster must not take its data in silence. */
+  async outlive({ pick }) {
+    const { scene, clock } = this;
+    const [source] = (await this.list()).backups;
+    if (source === undefined) return;
+    const replacement = addReplacement(scene.store, clock.now(), source);
+    await scene.pass(STEP_MS);
+    const command = pick % 4 ? 'log' : 'backup';
+    if ((await this[command]({ command, pick })).status === 'completed') {
+      const choice = { ...this.choiceFor(0), at: undefined };
+      const found = await findBackup(choice).catch(() => undefined);
+      const name = found?.stored.backup.metadata.name ?? replacement;
+      if (name !== replacement && !(await doubtsAbout(found, choice)).join().includes('--history'))
+        this.oracle.fail('wrong-history', `${name} is restored, and its replacement is not mentioned`);
+    }
+    await scene.store.remove(replacement, (await scene.store.list(replacement)).get(replacement));
+  }
+
   async act({ action, pick }) {
+    if (action === 'outlive') return this.outlive({ pick });
     const { scene, database } = this;
     const { data } = database.serving;
     if (action === 'failover') database.rewind(pick % 2 ? 0 : pick % 7, { isFailover: true });

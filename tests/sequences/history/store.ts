@@ -1,4 +1,5 @@
 // What can happen to a store: failing writes, damage, and the backups of namesakes.
+import { parse, stringify } from 'yaml';
 import { nameAt } from '../../../src/operations/backup/description.ts';
 import { timeText } from './model.ts';
 
@@ -59,5 +60,17 @@ export function addNamesake(store, now, isInOtherCluster) {
     field in fields ? `  ${field}: "${fields[field]}"` : old,
   );
   store.files.set(`${name}/backup.yaml`, Buffer.from(forged));
+  return name;
+}
+
+/** Adds the first backup of a workload that another cluster has just restored from `source`. */
+export function addReplacement(store, now, source) {
+  const name = addNamesake(store, now, true);
+  const backup = parse(String(store.files.get(`${name}/backup.yaml`)));
+  const origin = source.status.lineage?.origins[source.spec.uid] ?? source.spec.uid;
+  backup.metadata.namespace = source.metadata.namespace;
+  backup.spec.uid = `${NAMESAKE}2`;
+  backup.status.lineage = { restoredAt: backup.status.holdsUntil, origins: { [backup.spec.uid]: origin } };
+  store.files.set(`${name}/backup.yaml`, Buffer.from(stringify(backup)));
   return name;
 }

@@ -2,8 +2,10 @@ import { describe, expect, it, vi } from 'vitest';
 import { MemoryBackupStore } from '../../../simulator/backup/memory-store.ts';
 import { batchOf } from '../../databases/log/span.ts';
 import { historyOf, listStore } from '../list.ts';
+import { doubtsAbout } from '../restore/find.ts';
 import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
+import { historyIdOf } from './histories.ts';
 import { lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
 import { withManifestsAt } from './manifests.ts';
@@ -103,14 +105,41 @@ describe('after a restore', () => {
     expect(retention.backups.at(-1).reason).toBe(reason);
   });
 
-  it('a rehearsal does not hide the history of a source that still ships its log', async () => {
+  /** The source ships its log until minute 15, although it was restored in another cluster at minute 10. */
+  function forked() {
     const store = new Store();
-    const [source, rehearsal] = [store.base(0), store.base(11, { lineage }, { uid: 'b', cluster: 'two' })];
+    const [source, restored] = [store.base(0), store.base(12, { lineage }, { uid: 'b', cluster: 'two' })];
     store.log(0, 15);
-    for (const cluster of ['one', 'three'])
-      expect(await nameOf(store, 'db', undefined, {}, async () => cluster)).toBe(source.metadata.name);
-    const [{ id: history }] = (await listStore(store)).histories;
-    expect(await nameOf(store, 'db', undefined, { history }, async () => 'one')).toBe(rehearsal.metadata.name);
+    const chosen = (cluster, at?, choice = {}) => nameOf(store, 'db', at, choice, async () => cluster);
+    return { store, source, restored, chosen };
+  }
+
+  it("each cluster takes its own history, and warns of the other's", async () => {
+    const { store, source, restored, chosen } = forked();
+    for (const [cluster, backup, other] of [
+      ['one', source, restored],
+      ['two', restored, source],
+    ]) {
+      expect(await chosen(cluster)).toBe(backup.metadata.name);
+      const [doubt] = await doubtsAbout({ stored: { store, backup } }, {});
+      expect(doubt).toContain(`--history ${historyIdOf(other)}`);
+      expect(await chosen(cluster, undefined, { history: historyIdOf(other) })).toBe(other.metadata.name);
+    }
+  });
+
+  it('a third cluster must choose, for any time at which both databases ran', async () => {
+    const { source, restored, chosen } = forked();
+    const both = new RegExp(`--history ${historyIdOf(source)}.*\n.*--history ${historyIdOf(restored)}`);
+    for (const at of [undefined, time(11), time(14)]) await expect(chosen('three', at)).rejects.toThrow(both);
+    expect(await chosen('three', time(9))).toBe(source.metadata.name);
+    expect(await chosen('three', undefined, { test: true })).toBe(source.metadata.name);
+  });
+
+  it('a later restore settles the choice', async () => {
+    const { store, chosen } = forked();
+    const again = { restoredAt: time(20), origins: { c: 'a' } };
+    const { metadata } = store.base(21, { lineage: again }, { uid: 'c', cluster: 'three' });
+    expect(await chosen('four')).toBe(metadata.name);
   });
 
   it('a copied annotation gives another workload no lineage', () => {

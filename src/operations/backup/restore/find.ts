@@ -1,9 +1,8 @@
 import type { Context } from '../../base/context.ts';
 import { backupsIn } from '../catalog.ts';
-import type { Backup } from '../format.ts';
-import { byHistory, hasSameSource, historyIdOf } from '../history/histories.ts';
+import { hasSameSource, historyIdOf, RECENT_PIECES, readReaches } from '../history/histories.ts';
 import { clusterOf } from '../history/lineage.ts';
-import { isLater } from '../history/windows.ts';
+import { Histories } from '../history/rivals.ts';
 import { nameOf, type SourceChoice } from '../select.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
 import { type BackupStore, storeOf } from '../stores/index.ts';
@@ -50,17 +49,10 @@ export async function doubtsAbout(
   const all = await backupsIn(store, spec.statefulSet);
   const other = all.map((each) => each.backup.metadata.namespace).find((each) => each !== metadata.namespace);
   const namesakes = all.map((each) => each.backup).filter((each) => hasSameSource(each, backup));
-  const histories = byHistory(namesakes);
-  const own = histories.find((each) => each.some((one) => one.metadata.name === metadata.name));
-  // A history that ended before this one began, in the same cluster, is only an earlier installation.
-  const isRival = (each: Backup): boolean =>
-    !isLater(each.status.holdsUntil, at) &&
-    (isLater(each.status.holdsUntil, own?.at(-1)?.status.holdsUntil) ||
-      (each.spec.cluster ?? spec.cluster) !== spec.cluster);
-  const rival = histories
-    .filter((each) => each !== own)
-    .flat()
-    .find(isRival);
+  const hasSeveral = namesakes.some((each) => each.spec.uid !== spec.uid);
+  const histories = new Histories(namesakes, hasSeveral ? await readReaches(store, namesakes, RECENT_PIECES) : [], at);
+  const own = histories.having((each) => each.metadata.name === metadata.name);
+  const rival = own && histories.rivalsOf(own)[0]?.[0];
   return [
     rival &&
       history === undefined &&
