@@ -129,6 +129,7 @@ const GAPS: Readonly<Record<BackupHistory['gaps'][number]['reason'], string>> = 
   Unread: 'unknown, because the log was not read',
   Unreplayable: 'the log has something that a replay would not reproduce',
   TestFailed: 'the log failed its test',
+  Failover: 'a failover discarded writes',
 };
 
 /** A history is shown if it has a log, or if its ID is needed to tell it from a namesake. */

@@ -21,6 +21,11 @@ export const PLANTED = {
     ['backup/select.ts', 'histories.twinsOf(latest)', '[]'],
     ['backup/restore/find.ts', 'hasSeveral ? await', 'false ? await'],
   ),
+  'window-over-failover': bug(
+    'a window includes the time before a failover that discarded shipped writes',
+    after('hasLog', '"failover"'),
+    ['backup/history/windows.ts', 'of failoversIn(reaches)', 'of []'],
+  ),
   'no-owner': bug('retention has no owner', /hasLog/, ['backup/retention/decide.ts', '!isOwn(older)', 'false']),
   'newest-by-name': bug('a restore takes the newest backup with the name', after('hasLog', 'namesake'), [
     'backup/select.ts',

@@ -1,7 +1,8 @@
 import { parseTime } from '../../base/time.ts';
 import { OperationError } from '../base/context.ts';
 import { shellQuote } from '../base/text.ts';
-import { chainOf, isAfter, type LogPlace, type LogSpan, startOf } from '../databases/log/span.ts';
+import { chainOf, follows, isAfter, type LogPlace, type LogSpan, startOf } from '../databases/log/span.ts';
+import type { Backup } from './format.ts';
 import { piecesOfLog } from './log-pieces.ts';
 import { openBackup, type StoredBackup } from './stored.ts';
 
@@ -42,4 +43,20 @@ export async function logAfter(
   throw new OperationError(
     `the log of ${backup.spec.statefulSet} ${what}: nothing was changed. For the data until then: ${way}`,
   );
+}
+
+/**
+ * Why a replay of these pieces may lack writes that were committed by `moment`. After a failover, the log is the new
+ * leader's, and does not show what the old one had acknowledged since its last piece.
+ */
+export function whyMayLackWrites(base: Backup, pieces: readonly Backup[], moment?: string): string | undefined {
+  const [last, previous = base] = [pieces.at(-1), pieces.at(-2)];
+  const [before, after] = [previous.status.log, last?.status.log];
+  if (before === undefined || after === undefined || !(parseTime(moment) < parseTime(after.time))) return undefined;
+  // A log driver has no terms. A backup may be from a follower, but every piece is from the leader.
+  if (before.term === after.term && (previous === base || previous.spec.member === last!.spec.member)) return undefined;
+  const period = `between ${before.time} and ${after.time}`;
+  return follows(before, after)
+    ? `the leader changed ${period}. If that was a failover, the data lacks the writes that the new leader never received`
+    : `a failover ${period} discarded writes, and the data lacks them. For those that are in the store, pass --at ${before.time}`;
 }

@@ -28,6 +28,8 @@ export function replay(data, at) {
 class LoggedDatabase extends Database {
   /** The rows that clients could read, from each time on. */
   states = [];
+  /** When each failover took place. */
+  failovers = [];
 
   #record(data, record) {
     data.log = [...(data.log ?? []), { position: data.offset, time: this.world.clock.now(), ...record }];
@@ -64,6 +66,7 @@ class LoggedDatabase extends Database {
       ...(isFailover && { term: term + 1, termEnds: { ...termEnds, [term]: data.offset } }),
     });
     for (const state of this.states) state.lost = [...(state.lost ?? []), ...lost];
+    if (isFailover) this.failovers.push(this.world.clock.now());
     this.oracle.excuse();
     this.observe();
   }

@@ -7,7 +7,7 @@ import { NAMESPACE as namespace } from '../database.ts';
 import { Process } from '../process.ts';
 import { Scene } from '../scene.ts';
 import { loadLog, replay, timeText } from './model.ts';
-import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, viewOf } from './store.ts';
+import { addNamesake, addReplacement, damage, NAMESAKE, namesIn, rowsIn, viewOf } from './store.ts';
 
 const RULES = [
   { owner: 'schedule/hourly', keep: 1 },
@@ -37,17 +37,18 @@ class HistorySequence {
 
   async list() {
     const { backups, histories } = await perdure.listStore(this.scene.store);
-    const windows = histories.flatMap(({ windows: own }) =>
-      own.map(({ from, until }) => ({ from: Date.parse(from), until: Date.parse(until) })),
-    );
+    const parsed = ({ from, until }) => ({ from: Date.parse(from), until: Date.parse(until) });
+    const windows = histories.flatMap((each) => each.windows).map(parsed);
+    const failovers = histories.flatMap(({ gaps }) => gaps.filter(({ reason }) => reason === 'Failover')).map(parsed);
     this.scene.trace?.(`  listed: ${JSON.stringify(histories.map((each) => [each.backups, each.windows, each.gaps]))}`);
-    return { backups: backups.filter(({ spec }) => !spec.uid.startsWith(NAMESAKE)), windows };
+    return { backups: backups.filter(({ spec }) => !spec.uid.startsWith(NAMESAKE)), windows, failovers };
   }
 
-  /** A failover may have taken away some of the writes that were acknowledged by then. */
+  /** A failover may have taken away some of the writes that were acknowledged by then, unless they are in the store. */
   expectRows(rows, at) {
     const { rows: acknowledged, lost = [] } = this.database.states.findLast(({ time }) => time <= at);
-    const expected = acknowledged.filter((row) => rows.includes(row) || !lost.includes(row));
+    const stored = rowsIn(this.scene.store);
+    const expected = acknowledged.filter((row) => rows.includes(row) || stored.has(row) || !lost.includes(row));
     if (rows.join() !== expected.join())
       this.oracle.fail('wrong-data', `${timeText(at)} has …${rows.slice(-4)} instead of …${expected.slice(-4)}`);
   }
@@ -71,6 +72,7 @@ class HistorySequence {
   async probeWindows(pick) {
     const { backups, windows } = await this.list();
     const edges = backups.flatMap(({ status }) => [0, -1].map((more) => Date.parse(status.endedAt) + more));
+    edges.push(...this.database.failovers.map((time) => time - 1));
     for (const window of windows) {
       const { from, until } = window;
       for (const at of new Set([from, until, from + Math.floor(((until - from) * pick) / 120), ...edges]))
@@ -121,11 +123,11 @@ class HistorySequence {
 
   /** A schedule's backup keeps its log. */
   async expectWindowsKept(before) {
-    const { backups, windows } = await this.list();
+    const { backups, windows, failovers } = await this.list();
     for (const { metadata, spec, status, state } of backups) {
       const from = Date.parse(status.endedAt);
       const old = before.windows.find((each) => each.from === from);
-      if (old && spec.keepsLog && state === 'Stored' && !covers(windows, from))
+      if (old && spec.keepsLog && state === 'Stored' && !covers([...windows, ...failovers], from))
         this.oracle.fail('log-pruned', `${metadata.name} is kept, but its log is not`);
     }
   }
@@ -142,21 +144,23 @@ class HistorySequence {
     if (outcome.status !== 'completed') return outcome;
     this.isPasswordSaved = true;
     if (this.isCrowded) return outcome;
-    if (!covers((await this.list()).windows, began))
+    const { windows, failovers } = await this.list();
+    if (!covers([...windows, ...failovers], began))
       this.oracle.fail('false-success', 'the log was shipped, but its time is in no window');
     return outcome;
   }
 
   async restore(step, inPlace) {
     const { scene, database, oracle } = this;
-    const { windows } = await this.list();
+    const { windows, failovers } = await this.list();
     const window = windows[step.pick % windows.length];
     if (window === undefined) return { status: 'skipped' };
     // Some restores are to a moment ago, for which the source must first give the rest of its log.
     const isRecent = inPlace && step.pick % 3 === 0 && this.isShipping;
     const isLatest = step.pick % 3 === 1 && this.isShipping && this.isPasswordSaved;
     const within = window.until - Math.floor(((window.until - window.from) * step.pick) / 120);
-    const at = isRecent ? this.clock.now() - 1 : isLatest ? Math.max(...windows.map(({ until }) => until)) + 1 : within;
+    const end = Math.max(...[...windows, ...failovers].map(({ until }) => until));
+    const at = isRecent ? this.clock.now() - 1 : isLatest ? end + 1 : within;
     if (!inPlace) await scene.act({ action: 'lose-everything' });
     const options = {
       ...this.choiceFor(at),
@@ -192,6 +196,7 @@ class HistorySequence {
     const { scene, clock } = this;
     const [source] = (await this.list()).backups;
     if (source === undefined) return;
+    this.hasTwin = true;
     const replacement = addReplacement(scene.store, clock.now(), source);
     await scene.pass(STEP_MS);
     const command = pick % 4 ? 'log' : 'backup';

@@ -74,3 +74,12 @@ export function addReplacement(store, now, source) {
   store.files.set(`${name}/backup.yaml`, Buffer.from(stringify(backup)));
   return name;
 }
+
+/** The rows in the complete backups and log pieces. */
+export function rowsIn(store) {
+  const texts = namesIn(store, /^(db-\d|log\.)/)
+    .filter((name) => !String(store.files.get(`${name}/backup.yaml`)).includes(NAMESAKE))
+    .map((name) => String(store.files.get(`${name}/data`)));
+  const lists = [...texts.join().matchAll(/"rows?":\[?(\d+(?:,\d+)*)/g)];
+  return new Set(lists.flatMap(([, rows]) => rows.split(',').map(Number)));
+}

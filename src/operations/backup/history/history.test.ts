@@ -5,6 +5,7 @@ import { historyOf, listStore } from '../list.ts';
 import { doubtsAbout } from '../restore/find.ts';
 import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
+import { whyMayLackWrites } from '../stored-log.ts';
 import { historyIdOf } from './histories.ts';
 import { lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
@@ -83,6 +84,58 @@ describe('recovery windows', () => {
     store.log(0, 8);
     for (const at of [undefined, time(7)]) expect(await nameOf(store, 'db', at)).toBe(older.metadata.name);
     expect(await nameOf(store, 'db', undefined, { test: true })).toBe(newest.metadata.name);
+  });
+});
+
+describe('a failover', () => {
+  const promoted = (from, to, fork) => ({ ...span(from, to), term: 2, termEnds: { 1: fork } });
+
+  /** The old leader ships until minute 10. The new one has its log up to `fork`, and ships from minute 14 on. */
+  function failedOver(fork) {
+    const store = new Store();
+    const base = store.base(0);
+    store.log(0, 10);
+    let chain = JSON.parse(store.files.get('log.db.a.d.1-10-0000/backup.yaml')).status.chain;
+    for (let end = 14; end <= 100; end++) {
+      const name = `log.db.a.d.2-${end}-0000`;
+      chain = chainAfter(chain, name);
+      store.put(name, {
+        holdsUntil: time(end),
+        log: promoted(end === 14 ? Math.min(fork, 10) : end - 1, end, fork),
+        chain,
+      });
+    }
+    return { store, history: () => historyOf(store, base.spec) };
+  }
+  const gap = (from, until) => ({ ...window(from, until), reason: 'Failover' });
+
+  it('leaves no gap if the new leader has all that is in the store', async () => {
+    expect(await failedOver(11).history()).toMatchObject({ windows: [window(0, 100)], gaps: [] });
+  });
+
+  it('leaves a gap if it discards shipped writes, until a backup of the new leader', async () => {
+    const { store, history } = failedOver(8);
+    expect(await history()).toMatchObject({ windows: [window(0, 10), window(14, 100)], gaps: [gap(10, 14)] });
+    store.base(13, { log: promoted(13, 13, 8) });
+    expect(await history()).toMatchObject({ windows: [window(0, 10), window(13, 100)], gaps: [gap(10, 13)] });
+  });
+
+  it('leaves a gap if it discards writes that only a backup has', async () => {
+    const { store, history } = failedOver(11);
+    store.base(12);
+    expect((await history()).gaps).toEqual([gap(10, 14)]);
+  });
+
+  it.each([
+    ['that discarded shipped writes', promoted(8, 14, 8), 'db-1', 12, `--at ${time(10)}`],
+    ['that may have discarded others', promoted(10, 14, 11), 'db-1', 12, 'the leader changed'],
+    ['of a database without terms', span(10, 14), 'db-1', 12, 'the leader changed'],
+    ['only if there was one', span(10, 14), 'db-0', 12, undefined],
+    ['only if the time may be before it', promoted(8, 14, 8), 'db-1', 14, undefined],
+  ])('is named by a restore: %s', (_, last, leader, minute, wording) => {
+    const saved = (log, member = 'db-0') => ({ spec: { member }, status: { log } });
+    const said = whyMayLackWrites(saved(span(0, 0)), [saved(span(0, 10)), saved(last, leader)], time(minute));
+    expect(said).toEqual(wording && expect.stringContaining(wording));
   });
 });
 

@@ -53,7 +53,10 @@ export async function linksOf(store: BackupStore, bases: readonly Backup[], newe
   const pieces = (await piecesOfLog(store, bases[0]!)).filter((each) => places.some((place) => isAfter(each, place)));
   const firsts = places.map((place) => pieces.findIndex((each) => isAfter(each, place)));
   const recent = pieces.length - Math.min(newest, limits.newest);
-  let wanted = [...pieces.keys()].filter((index) => index >= recent || firsts.includes(index));
+  // A digest does not show whether a failover discarded writes.
+  const isAtFailover = (index: number): boolean =>
+    [index - 1, index + 1].some((next) => pieces[next] !== undefined && pieces[next].term !== pieces[index]!.term);
+  let wanted = [...pieces.keys()].filter((index) => index >= recent || firsts.includes(index) || isAtFailover(index));
   const most = wanted.length + limits.searched;
   const links = new Map<number, Link>();
   const read = async (index: number): Promise<void> => {

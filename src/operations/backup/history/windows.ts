@@ -1,12 +1,12 @@
 // Decides which times can be recovered. Listings, schedules and restores all take their answer from here.
 import { parseTime } from '../../../base/time.ts';
 import type { RecoveryWindow } from '../../base/backup-schedule.ts';
-import { continues, fits, isAfter, type LogPlace, startOf } from '../../databases/log/span.ts';
+import { continues, fits, follows, isAfter, type LogPlace, type LogSpan, startOf } from '../../databases/log/span.ts';
 import type { Backup } from '../format.ts';
 import type { Link } from './links.ts';
 
 /** Why the log does not continue. docs/point-in-time.md explains each reason. */
-type GapReason = 'NotShipped' | 'Missing' | 'Damaged' | 'Unread' | 'Unreplayable' | 'TestFailed';
+type GapReason = 'NotShipped' | 'Missing' | 'Damaged' | 'Unread' | 'Unreplayable' | 'TestFailed' | 'Failover';
 
 /** The times that the log can recover from one backup. There are none if `until` is not after `from`. */
 export interface Reach extends RecoveryWindow {
@@ -14,6 +14,11 @@ export interface Reach extends RecoveryWindow {
   readonly reason: GapReason;
   /** The first piece that cannot be used. */
   readonly piece?: Link;
+  /**
+   * The periods with a failover that discarded writes which the store has. A replay gets past them, but a time inside
+   * one would lack those writes. Each runs from the old leader's last piece to the new leader's first.
+   */
+  readonly failovers?: readonly RecoveryWindow[];
 }
 
 export interface Gap {
@@ -30,33 +35,55 @@ export const hasLength = ({ from, until }: RecoveryWindow): boolean => isLater(u
 export const unreplayableFrom = (base: Backup, { unreplayable }: Backup['status']): readonly string[] =>
   unreplayable !== undefined && (base.status.log?.from ?? 0) < unreplayable.before ? unreplayable.reasons : [];
 
-function reachOf(base: Backup, links: readonly Link[]): Reach {
+/** Whether `piece` is the first since `reached` to leave behind writes that one of `stored` has. */
+const discards = (piece: LogSpan, reached: LogPlace, stored: readonly LogPlace[]): boolean =>
+  stored.some((each) => reached.term <= each.term && each.term < piece.term && !follows(each, piece));
+
+function reachOf(base: Backup, links: readonly Link[], backups: readonly LogPlace[]): Reach {
   const { log: span, holdsUntil, endedAt: from = holdsUntil } = base.status;
   let until = holdsUntil;
   let reached: LogPlace | undefined;
+  const failovers: RecoveryWindow[] = [];
   for (const piece of links.filter((each) => span && isAfter(each, startOf(span)))) {
     const { status } = piece;
-    const ends = (reason: GapReason): Reach => ({ base, from, until, reason, piece });
+    const ends = (reason: GapReason): Reach => ({ base, from, until, reason, piece, failovers });
     if (typeof status === 'string') return ends(status === 'damaged' ? 'Damaged' : 'Unread');
     const [own, log] = [span!, status.log!];
     if (!(reached && piece.isChained) && !continues(reached ?? startOf(own), log)) return ends('Missing');
     if (isAfter(log, own) && !fits(own, log)) return ends('Missing');
     if (unreplayableFrom(base, status).length > 0) return ends('Unreplayable');
+    if (discards(log, reached ?? own, [reached ?? own, ...backups])) failovers.push({ from: until, until: log.time });
     if (isAfter(log, own)) until = log.time;
     reached = log;
   }
-  return { base, from, until, reason: 'NotShipped' };
+  return { base, from, until, reason: 'NotShipped', failovers };
 }
 
 /** @param bases the backups that share this log, newest first */
 export function reachesOf(bases: readonly Backup[], links: readonly Link[]): readonly Reach[] {
   // A log that failed its test on one backup would fail on the older ones too.
   let limit: string | undefined;
+  const ends = bases.flatMap(({ status }) => status.log ?? []);
   return bases.map((base) => {
-    const reach = reachOf(base, links);
+    const reach = reachOf(base, links, ends);
+    const { failovers = [] } = reach;
     const { logTestFailedAt, logVerifiedUntil = reach.from } = base.status;
     if (logTestFailedAt !== undefined && !isLater(logVerifiedUntil, limit)) limit = logVerifiedUntil;
-    return isLater(reach.until, limit) ? { base, from: reach.from, until: limit!, reason: 'TestFailed' } : reach;
+    return isLater(reach.until, limit)
+      ? { base, from: reach.from, until: limit!, reason: 'TestFailed', failovers }
+      : reach;
+  });
+}
+
+const earliest = (...times: readonly string[]): string => times.reduce((a, b) => (isLater(a, b) ? b : a));
+
+/** The periods around failovers that cannot be recovered, oldest first. A backup of the new leader ends one early. */
+function failoversIn(reaches: readonly Reach[]): readonly RecoveryWindow[] {
+  const all = reaches.flatMap(({ failovers = [] }) => failovers).sort((a, b) => parseTime(a.from) - parseTime(b.from));
+  return all.map(({ from, until }) => {
+    const isPast = (reach: Reach): boolean =>
+      hasLength(reach) && isLater(reach.from, from) && !reach.failovers?.some((each) => each.until === until);
+    return { from, until: earliest(until, ...reaches.filter(isPast).map((each) => each.from)) };
   });
 }
 
@@ -70,11 +97,20 @@ export function windowsOf(reaches: readonly Reach[]): { windows: RecoveryWindow[
     if (last === undefined || isLater(reach.from, last.until)) joined.push(reach);
     else joined[joined.length - 1] = { ...reach, from: last.from };
   }
-  return {
-    windows: joined.filter(hasLength).map(({ from, until }) => ({ from, until })),
-    gaps: joined.flatMap(({ until: from, reason }, index): Gap[] => {
-      const until = joined[index + 1]?.from;
-      return until === undefined && reason === 'NotShipped' ? [] : [{ from, ...(until && { until }), reason }];
-    }),
-  };
+  let windows = joined.filter(hasLength).map(({ from, until }) => ({ from, until }));
+  const gaps = joined.flatMap(({ until: from, reason }, index): Gap[] => {
+    const until = joined[index + 1]?.from;
+    return until === undefined && reason === 'NotShipped' ? [] : [{ from, ...(until && { until }), reason }];
+  });
+  for (const { from, until } of failoversIn(reaches)) {
+    const cut = windows.find((each) => isLater(each.until, from) && isLater(until, each.from));
+    if (cut === undefined) continue;
+    const rest = [
+      { from: cut.from, until: from },
+      { from: until, until: cut.until },
+    ];
+    windows = windows.flatMap((each) => (each === cut ? rest.filter(hasLength) : each));
+    gaps.push({ from, until, reason: 'Failover' });
+  }
+  return { windows, gaps: gaps.sort((a, b) => parseTime(a.from) - parseTime(b.from)) };
 }

@@ -13,7 +13,7 @@ import { piecesOfLog } from '../log-pieces.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn } from '../pods/claims.ts';
 import { isFromFuture } from '../retention.ts';
-import { logAfter } from '../stored-log.ts';
+import { logAfter, whyMayLackWrites } from '../stored-log.ts';
 import { newSetId } from '../swap/swap.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
@@ -240,6 +240,12 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   const isAlone = isNamed && at === undefined;
   const pieces = isAlone ? [] : await logAfter(base, options.keyFile, savesLog ? undefined : at, lastPiece);
   const stored = pieces.length === 0 || options.logManifests === false ? base : withManifestsAt(base, pieces, at);
+  const lack = whyMayLackWrites(
+    backup,
+    pieces.map((each) => each.backup),
+    at,
+  );
+  if (lack !== undefined) context.warn(lack);
   if (pieces.length > 0 && backup.status.logTestFailedAt !== undefined)
     context.warn(`the log after ${address} failed its test at ${backup.status.logTestFailedAt}`);
   for (const piece of pieces.filter((each) => each.isEdited))
