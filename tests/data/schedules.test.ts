@@ -74,6 +74,20 @@ it('is not Ready from the deletion of its claim until a new one has a backup', a
 
 const jobPods = async () => (await db.settle(db.world.client.list(OWN_PODS, { labelSelector: 'job-name' }))).items;
 
+it('replaces a run of the log whose pod cannot start, and is not Ready until the log is shipped', async () => {
+  const edit = (spec) => db.settle(db.world.client.patch(SCHEDULES, 'db', 'merge', { spec }));
+  await firstBackup();
+  await edit({ log: { schedule: '* * * * *' }, resources: { requests: { cpu: '10000' } } });
+  await db.pass(70_000);
+  const { job } = (await status()).tasks.log.active;
+  expect(await readiness()).toBe('False RunFailed');
+  expect((await status()).conditions).toContainEqual(expect.objectContaining({ type: 'Current', reason: 'LogLate' }));
+  expect((await jobPods()).map(({ metadata }) => metadata.labels['job-name'])).not.toContain(job);
+  await edit({ resources: null });
+  await db.pass(120_000);
+  expect(await readiness()).toBe('True OnTime');
+});
+
 async function admitting(policies: object[]): Promise<void> {
   for (const each of policies) await db.apply(each);
   await db.pass(5000);

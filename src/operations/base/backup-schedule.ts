@@ -109,11 +109,12 @@ export interface ScheduleStatus {
    * - `rollout` is the revision of the last rollout that waited for a backup.
    *
    * `scope` is the backup target and store that this status describes, and `scopeChangedAt` is when either last
-   * changed. These two fields are inside `handled` because every release's CRD preserves unknown fields here.
+   * changed. `logSince` is when the log could first be shipped. These fields are inside `handled` because every release's CRD preserves unknown fields here.
    */
   readonly handled?: {
     readonly annotation?: string;
     readonly brokenLogAt?: string;
+    readonly logSince?: string | undefined;
     readonly rollout?: string;
     readonly scope?: string;
     readonly scopeChangedAt?: string;

@@ -23,9 +23,15 @@ const startOf = ({ metadata }: BackupSchedule, { handled }: ScheduleStatus): str
  * Returns when a task becomes late: at the second scheduled time after its last success. For example, a nightly backup
  * that last succeeded on Monday night becomes late on Wednesday night.
  */
-function lateAt({ spec }: BackupSchedule, task: Task, since: string | undefined): number {
+export function lateAt({ spec }: BackupSchedule, task: Task, since: string | undefined): number {
   const next = timeAfter(spec, task, parseTime(since));
   return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;
+}
+
+/** A backup does not count as a run of the log, because the times between backups still cannot be recovered. */
+function logLateAt(schedule: BackupSchedule, { tasks, handled }: ScheduleStatus): number {
+  const [shipped, since] = [tasks?.log?.lastSuccessTime, handled?.logSince];
+  return since === undefined ? NEVER : lateAt(schedule, 'log', parseTime(shipped) > parseTime(since) ? shipped : since);
 }
 
 function dueTimeOf(schedule: BackupSchedule, status: ScheduleStatus): number {
@@ -33,7 +39,7 @@ function dueTimeOf(schedule: BackupSchedule, status: ScheduleStatus): number {
   const start = startOf(schedule, status);
   const { rpo } = schedule.spec.objectives ?? {};
   const byRpo = rpo === undefined ? NEVER : parseTime(holdsUntil ?? start) + durationMs(rpo);
-  return Math.min(byRpo, lateAt(schedule, 'backup', lastBackup?.holdsUntil ?? start));
+  return Math.min(byRpo, lateAt(schedule, 'backup', lastBackup?.holdsUntil ?? start), logLateAt(schedule, status));
 }
 
 function current(schedule: BackupSchedule, status: ScheduleStatus, dependencies: Dependencies, now: number): Verdict {
@@ -51,14 +57,12 @@ function current(schedule: BackupSchedule, status: ScheduleStatus, dependencies:
   const onTime = { status: 'True', reason: 'OnTime', message: `the store has data until ${holdsUntil}` } as const;
   if (now < dueAt) return { type, ...(whyNotCurrent(schedule, status, dependencies) ?? onTime), dueAt };
   const { rpo } = schedule.spec.objectives ?? {};
-  return rpo !== undefined && now >= parseTime(holdsUntil) + durationMs(rpo)
-    ? {
-        type,
-        status: 'False',
-        reason: 'RpoExceeded',
-        message: `the store has data until ${holdsUntil}, and the RPO is ${rpo}`,
-      }
-    : { type, status: 'False', reason: 'BackupLate', message: `the newest backup is from ${lastBackup.holdsUntil}` };
+  const no = (reason: string, message: string): Verdict => ({ type, status: 'False', reason, message });
+  if (rpo !== undefined && now >= parseTime(holdsUntil) + durationMs(rpo))
+    return no('RpoExceeded', `the store has data until ${holdsUntil}, and the RPO is ${rpo}`);
+  if (now >= lateAt(schedule, 'backup', lastBackup.holdsUntil))
+    return no('BackupLate', `the newest backup is from ${lastBackup.holdsUntil}`);
+  return no('LogLate', `the log is not being shipped, and the store has data until ${holdsUntil}`);
 }
 
 function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus): Verdict {

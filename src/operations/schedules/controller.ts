@@ -195,7 +195,7 @@ export class BackupSchedules {
       const state = await this.#jobOf(schedule, task);
       if (state !== undefined) jobs[task] = state;
     }
-    const { status, events, requeueMs } = decideSchedule({
+    const { status, events, abandoned, requeueMs } = decideSchedule({
       schedule,
       jobs,
       isUnserved,
@@ -206,9 +206,11 @@ export class BackupSchedules {
     if (deepEqual(status, schedule.status)) return requeueMs;
     const stored = await client.update<BackupSchedule>(target, { ...schedule, status }, 'status');
     for (const { type, reason, message } of events) this.#recorder.event(stored, type, reason, message);
-    for (const job of Object.values(jobs))
-      if ('heldOpen' in job)
-        await client.delete({ ...JOBS, namespace }, job.heldOpen, { propagationPolicy: 'Background' });
+    for (const job of [
+      ...abandoned,
+      ...Object.values(jobs).flatMap((each) => ('heldOpen' in each ? each.heldOpen : [])),
+    ])
+      await client.delete({ ...JOBS, namespace }, job, { propagationPolicy: 'Background' });
     if (Object.values(jobs).some(({ is }) => is === 'succeeded' || is === 'failed'))
       await this.#deleteOldJobs(stored).catch((error: unknown) => onError?.(key, error));
     return Object.values(status.tasks ?? {}).some(({ active }) => active && !active.created) ? 1 : requeueMs;

@@ -97,6 +97,33 @@ it('takes a backup when the log cannot go on without one', () => {
   expect(task().active).toBeUndefined();
 });
 
+it.each([
+  ['a run never ends', { log: { is: 'running' } }, false],
+  ['the schedule is suspended', {}, true],
+])('is late after two times of the log without an RPO, if %s', (_, jobs, suspend) => {
+  const { schedule, decide, end, reason } = scheduleWith({ log: { schedule: '*/3 * * * *' } });
+  decide(0);
+  // The log is not late for the time that the first backup took.
+  end(20 * MINUTE, 'backup', 'succeeded');
+  end(22 * MINUTE, 'log', 'succeeded');
+  schedule.spec.suspend = suspend;
+  decide(26 * MINUTE, jobs);
+  expect(reason('Current')).toBe('OnTime');
+  expect(decide(27 * MINUTE, jobs).events).toMatchObject([{ type: 'Warning', reason: 'LogLate' }]);
+  expect([reason('Current'), reason('Ready')]).toEqual(['LogLate', 'LogLate']);
+});
+
+it('gives a log that is added later two times for its first run', () => {
+  const { schedule, decide, end, reason } = scheduleWith();
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  schedule.spec.log = { schedule: '*/3 * * * *' };
+  const reasons = [20, 23, 24].map(
+    (minute) => decide(minute * MINUTE, { log: { is: 'running' } }) && reason('Current'),
+  );
+  expect(reasons).toEqual(['OnTime', 'OnTime', 'LogLate']);
+});
+
 it('shows the windows that its latest run found', () => {
   const { schedule, decide, end } = scheduleWith();
   const windows = [1, 3].map((at) => ({ from: rfc3339(at * 1000), until: rfc3339((at + 1) * 1000) }));

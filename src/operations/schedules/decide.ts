@@ -10,7 +10,7 @@ import {
   type TaskStatus,
 } from '../base/backup-schedule.ts';
 import { counted } from '../base/text.ts';
-import { conditionsOf, type Verdict, verdictsOf } from './conditions.ts';
+import { conditionsOf, lateAt, type Verdict, verdictsOf } from './conditions.ts';
 import type { Dependencies } from './dependencies.ts';
 import { jobName } from './job.ts';
 import { hasScopeChanged, scopeOf } from './scope.ts';
@@ -18,7 +18,8 @@ import { specError, timeAfter, timesDue } from './times.ts';
 
 /** What became of the Job of an active run. */
 export type JobState =
-  | { readonly is: 'missing' | 'running' }
+  | { readonly is: 'missing' }
+  | { readonly is: 'running'; readonly stuck?: string | undefined }
   | { readonly is: 'rejected'; readonly error: string }
   | {
       readonly is: 'succeeded' | 'failed';
@@ -49,6 +50,8 @@ interface ScheduleDecision {
   /** The controller stores this status, and then creates the Job of each active run that has no Job yet. */
   readonly status: ScheduleStatus;
   readonly events: readonly ScheduleEvent[];
+  /** The Jobs that the controller deletes once the status is stored. */
+  readonly abandoned: readonly string[];
   readonly requeueMs: number;
 }
 
@@ -66,6 +69,7 @@ const EVENT_NAMES: Readonly<Record<Task, string>> = { backup: 'Backup', log: 'Lo
 class Draft {
   status: ScheduleStatus;
   readonly events: ScheduleEvent[] = [];
+  readonly abandoned: string[] = [];
 
   constructor(status: ScheduleStatus) {
     this.status = status;
@@ -130,9 +134,22 @@ function requestNext(draft: Draft, task: Task, { is }: JobState, { spec }: Backu
   else draft.change('test', { requested: 'Run' });
 }
 
+/**
+ * Gives up on a run of the log that is still stuck at the second scheduled time after its own. Runs of the log may
+ * overlap, so the next one need not wait for proof that the pod has ended.
+ */
+function unlessStuck(draft: Draft, task: Task, { jobs, schedule, now }: ScheduleSnapshot): JobState | undefined {
+  const [job, { active }] = [jobs[task], draft.task(task)];
+  if (task !== 'log' || job?.is !== 'running' || job.stuck === undefined || active === undefined) return job;
+  if (now < lateAt(schedule, task, active.dueAt)) return job;
+  draft.abandoned.push(active.job);
+  return { is: 'rejected', error: `Job ${active.job} was replaced, because ${job.stuck}` };
+}
+
 /** Records the end of an active run. */
-function settle(draft: Draft, task: Task, { jobs, schedule, now }: ScheduleSnapshot): void {
-  const job = jobs[task];
+function settle(draft: Draft, task: Task, snapshot: ScheduleSnapshot): void {
+  const { schedule, now } = snapshot;
+  const job = unlessStuck(draft, task, snapshot);
   const { active } = draft.task(task);
   if (active === undefined || job === undefined || (job.is === 'missing' && !active.created)) return;
   const hasEnded = job.is !== 'running';
@@ -253,6 +270,8 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
   if (hasScopeChanged(schedule)) startOver(draft, now);
   draft.set({ handled: { ...draft.status.handled, scope: scopeOf(schedule) } });
   for (const task of TASKS) settle(draft, task, snapshot);
+  const { handled, lastBackup } = draft.status;
+  draft.set({ handled: { ...handled, logSince: spec.log && lastBackup && (handled?.logSince ?? rfc3339(now)) } });
   const obstacle = obstacleOf(snapshot);
   if (obstacle === null) {
     takeRequests(draft, snapshot);
@@ -276,5 +295,10 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
   ];
   const idleMs = spec.storeClaim === undefined ? IDLE_MS : CLAIM_POLL_MS;
   const requeueMs = Math.min(idleMs, ...wakeUps.flatMap((at) => (at != null && at > now ? at - now : [])));
-  return { status: JSON.parse(JSON.stringify(draft.status)), events: draft.events, requeueMs };
+  return {
+    status: JSON.parse(JSON.stringify(draft.status)),
+    events: draft.events,
+    abandoned: draft.abandoned,
+    requeueMs,
+  };
 }

@@ -4,6 +4,7 @@ import { JOBS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { JOB_CONTAINER } from '../backup/pods/helper-pod.ts';
+import { isLost } from '../backup/pods/lost.ts';
 import type { RunReport } from '../base/backup-schedule.ts';
 import type { Condition, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
@@ -33,6 +34,15 @@ function reportOf(pods: readonly Pod[], hasSucceeded: boolean): RunReport {
   return parsedObject<RunReport>(text) ?? (hasSucceeded || text === '' ? {} : { error: text.slice(-MAX_ERROR_LENGTH) });
 }
 
+/** Why the only pod of an unfinished Job is doing no work. A pod on a node that stopped responding is not Ready. */
+function whyStuck(pod: Pod | undefined): string | undefined {
+  if (pod === undefined) return 'it has no pod';
+  const { metadata, spec, status } = pod;
+  const isReady = status.conditions?.some((each) => each.type === 'Ready' && each.status === 'True');
+  if (exitOf(pod) !== undefined || (isReady && !isLost(pod))) return undefined;
+  return `pod ${metadata.name} ${spec.nodeName ? `is not running on node ${spec.nodeName}` : 'has no node'}`;
+}
+
 export async function jobStateOf(client: Client, namespace: string, name: string): Promise<JobState> {
   const job = await client.get<KubeObject>({ ...JOBS, namespace }, name).catch((error: unknown) => {
     if (!isStatus(error, 'NotFound')) throw error;
@@ -44,7 +54,7 @@ export async function jobStateOf(client: Client, namespace: string, name: string
   const pods = (await client.list({ ...PODS, namespace }, { labelSelector })).items as unknown as readonly Pod[];
   const [exit] = end === undefined ? pods.filter(isHeldOpen).map(exitOf) : [];
   const endedAt = end?.lastTransitionTime ?? exit?.finishedAt;
-  if (!endedAt) return { is: 'running' };
+  if (!endedAt) return { is: 'running', stuck: whyStuck(pods.at(-1)) };
   const ended = { startedAt: job.metadata.creationTimestamp ?? '', endedAt, ...(exit && { heldOpen: name }) };
   const hasSucceeded = end?.type === 'Complete' || exit?.exitCode === 0;
   const report = reportOf(pods, hasSucceeded);
