@@ -68,6 +68,8 @@ export function addReplacement(store, now, source) {
   const name = addNamesake(store, now, true);
   const backup = parse(String(store.files.get(`${name}/backup.yaml`)));
   const origin = source.status.lineage?.origins[source.spec.uid] ?? source.spec.uid;
+  // The copied backup may have lost its data.
+  store.files.set(`${name}/data`, Buffer.from('{}'));
   backup.metadata.namespace = source.metadata.namespace;
   backup.spec.uid = `${NAMESAKE}2`;
   backup.status.lineage = { restoredAt: backup.status.holdsUntil, origins: { [backup.spec.uid]: origin } };
