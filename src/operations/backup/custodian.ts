@@ -15,7 +15,6 @@ import {
   identifiesData,
   type Observation,
   type Reading,
-  withOmissions,
   witnessesIn,
 } from '../custody/decide.ts';
 import { type FileSample, sampleCommand, sampleIn, statCommand } from '../custody/file-sample.ts';
@@ -137,9 +136,14 @@ export async function advance(context: Context, subject: Subject, isWatched: boo
  * Call this while the workload still runs on the data that a restore or swap replaces. The workload gets a new UID,
  * which restarts a DataPolicy's history, so this also attaches that history's losses to the present volumes.
  */
-export async function recordReplacing(context: Context, subject: Subject, outgoing: readonly string[]): Promise<void> {
+export async function recordReplacing(
+  context: Context,
+  subject: Subject,
+  outgoing: readonly string[],
+  { areReplicas = false } = {},
+): Promise<void> {
   const { history } = await record(context, subject, (ledger, now) => {
-    const replacing = beforeReplacing(ledger, now, outgoing);
+    const replacing = beforeReplacing(ledger, now, outgoing, { areReplicas });
     if (typeof now.history === 'string') return replacing;
     return { ...withHistoryOf(replacing, Object.values(now.volumes), now.history), history: [] };
   });
@@ -150,17 +154,13 @@ export async function recordReplacing(context: Context, subject: Subject, outgoi
 }
 
 /** Records that the data which the user chose is serving. With `endsLosses`, it has replaced the data that had any. */
-export async function recordReplaced(
-  context: Context,
-  subject: Subject,
-  { endsLosses = false, omitsData = false } = {},
-): Promise<void> {
-  const failure = await record(context, subject, (found, now) => {
-    const ledger = omitsData ? withOmissions(found, now) : found;
-    return confirmed(endsLosses ? withHistoryOf(ledger, Object.values(now.volumes), []) : ledger, now);
-  }).then(
-    async ({ reading }) =>
-      typeof reading === 'string' && hasProofs(await readLedger(context, placeOf(subject))) && reading,
+export async function recordReplaced(context: Context, subject: Subject, { endsLosses = false } = {}): Promise<void> {
+  const keepsVolumes = async (): Promise<boolean> =>
+    Object.keys((await readLedger(context, placeOf(subject))).volumes).length > 0;
+  const failure = await record(context, subject, (ledger, now) =>
+    confirmed(endsLosses ? withHistoryOf(ledger, Object.values(now.volumes), []) : ledger, now),
+  ).then(
+    async ({ reading }) => typeof reading === 'string' && (await keepsVolumes()) && reading,
     // Without this record the kept volumes have no proof, so a failure endangers nothing.
     ({ message }: Error) => message,
   );

@@ -4,12 +4,13 @@
 import { PODS } from '../../client/resources.ts';
 import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
-import { mayDestroy, withRewindNoted } from '../custody/decide.ts';
+import { mayDestroy, upholdsProofs, withoutSupport, withRewindNoted } from '../custody/decide.ts';
 import { deleteObject, type Permit } from '../custody/effects.ts';
 import { readLedger, updateLedger } from '../custody/ledger.ts';
 import { type Acceptance, accepting, accepts, flagFor } from '../custody/risks.ts';
 import { uidsOf } from './claims.ts';
 import { observe, placeOf } from './custodian.ts';
+import { relatedSets } from './database.ts';
 import { abandonedJournal } from './journal.ts';
 import { unlessForbidden } from './manifests.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
@@ -190,6 +191,10 @@ async function permitFor(
     throw new OperationError(
       `${options.name} may have data that ${workload} lacks. Either its replacement was never proved to have all of it, or the database has since lost data or changed its identity. To delete it anyway, ${override}`,
     );
+  if (verdict.kind === 'unsaved')
+    throw new OperationError(
+      `${options.name} may have data that ${workload} lacks, because older data took its place and no safety copy was made. To delete it anyway, ${override}`,
+    );
   const current = await liveVersionOf(context, set.namespace, set.workload);
   const doubt =
     (abandoned?.reached ?? abandoned?.replaced) !== undefined
@@ -201,6 +206,14 @@ async function permitFor(
   throw new OperationError(
     `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
   );
+}
+
+/** Withdraws the proofs that rest on this set, also those of the database's replicas in other StatefulSets. */
+async function withdrawSupport(context: Context, set: VolumeSet): Promise<void> {
+  const place = placeOf(set);
+  if (!upholdsProofs(await readLedger(context, place), volumeNames(set))) return;
+  const related = await relatedSets(context, place.namespace, place.name);
+  for (const name of [place.name, ...related.map(nameOf)]) await updateLedger(context, { ...place, name }, withoutSupport);
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
@@ -217,6 +230,7 @@ export function releaseVolumes(
       );
     const permit = await permitFor(context, set, options, abandoned);
     await unmount(context, set);
+    await withdrawSupport(context, set);
     return { deleted: await releaseSet(context, set, permit), warnings: context.warnings };
   });
 }

@@ -132,11 +132,14 @@ export type Verdict =
   | { readonly kind: 'proved' }
   /** The volumes may have data that the database lacks, whatever its present state. */
   | { readonly kind: 'unique' }
+  /** The volumes left service for older data, and no safety copy has their writes. */
+  | { readonly kind: 'unsaved' }
   | { readonly kind: 'unproved'; readonly why: string };
 
 /** Whether these kept volumes may be deleted without the user's consent to a loss. */
 export function mayDestroy(volumes: readonly string[], ledger: Ledger, now: Observation): Verdict {
-  if (volumes.some((name) => ledger.volumes[name] !== 'superseded')) return { kind: 'unique' };
+  const unproved = volumes.map((name) => ledger.volumes[name]).filter((state) => state !== 'superseded');
+  if (unproved.length > 0) return { kind: unproved.every((state) => state === 'partial') ? 'unsaved' : 'unique' };
   const why = whyBroken(ledger.successor, now) ?? whyDivided((now.reading as Reading).data);
   return why === undefined ? { kind: 'proved' } : { kind: 'unproved', why };
 }
@@ -226,7 +229,8 @@ export function withReturning(ledger: Ledger, names: readonly string[]): Ledger 
 /** Whether the data in service has replaced the successor, but was never confirmed, as after a restore that failed. */
 function isUnconfirmed({ successor, volumes: states }: Ledger, { volumes }: Observation): boolean {
   const former = Object.values(successor?.volumes ?? {}).flat();
-  const hasLeft = (name: string): boolean => states[name] === 'superseded' && !Object.values(volumes).includes(name);
+  const hasLeft = (name: string): boolean =>
+    (states[name] === 'superseded' || states[name] === 'partial') && !Object.values(volumes).includes(name);
   return former.length > 0 && former.every(hasLeft);
 }
 
@@ -243,34 +247,43 @@ function mayHoldLostData({ history, reading }: Observation): boolean {
 }
 
 /**
- * Before the data in service is replaced, at the user's request. Earlier proofs carry over only if they hold now. The
- * `outgoing` volumes are superseded by the user's choice, which takes effect once `confirmed` records the new data.
- * Unconfirmed data is not superseded by leaving it, because its writes were never meant to be given up.
+ * Before the data in service is replaced, at the user's request. Asking for older data is not consent to delete the
+ * newer, so the `outgoing` volumes have no proof until `afterSafetyCopy`. Earlier proofs carry over if they hold now,
+ * because the outgoing volumes have those writes. So do the volumes of a primary for those of its replicas.
  */
-export function beforeReplacing(earlier: Ledger, now: Observation, outgoing: readonly string[]): Ledger {
-  // The next safety copy will not have what an earlier restore omitted.
-  const ledger = withStates(earlier, inState(earlier, 'partial'), 'unique');
+export function beforeReplacing(
+  ledger: Ledger,
+  now: Observation,
+  outgoing: readonly string[],
+  { areReplicas = false } = {},
+): Ledger {
   if (isUnconfirmed(ledger, now)) return ledger;
-  const checked = whyBroken(ledger.successor, now) === undefined ? ledger : withoutProofs(ledger, now);
-  const given = outgoing.filter((name) => checked.volumes[name] !== 'unique');
-  return { ...withStates(checked, given, mayHoldLostData(now) ? 'unique' : 'superseded'), successor: successorIn(now) };
+  const given = outgoing.filter((name) => ledger.volumes[name] !== 'unique');
+  const isDoubtful = mayHoldLostData(now);
+  const carriesOver =
+    whyBroken(ledger.successor, now) === undefined &&
+    given.length === outgoing.length &&
+    !(isDoubtful && outgoing.length > 0);
+  const state = isDoubtful ? 'unique' : areReplicas ? 'superseded' : 'partial';
+  return { ...withStates(carriesOver ? ledger : withoutProofs(ledger, now), given, state), successor: successorIn(now) };
 }
 
 /** After the data that the user chose has been seen to serve. */
 export const confirmed = (ledger: Ledger, now: Observation): Ledger => ({ ...ledger, successor: successorIn(now) });
 
-/**
- * Before `confirmed`, if the restored backup omitted some data. A restore supersedes the writes since its backup, but
- * not that data, which any of the kept volumes may have.
- */
-export const withOmissions = (ledger: Ledger, now: Observation): Ledger =>
-  claimWithOtherVolume(ledger.successor, now) ? withStates(ledger, inState(ledger, 'superseded'), 'partial') : ledger;
+const partialAmong = ({ volumes }: Ledger, names: readonly string[]): readonly string[] =>
+  names.filter((name) => volumes[name] === 'partial');
 
 /** After a backup of all the files on these volumes, which a restore has replaced. */
 export const afterSafetyCopy = (ledger: Ledger, names: readonly string[]): Ledger =>
-  names.length > 0 && names.every((name) => ledger.volumes[name] === 'partial')
-    ? withStates(ledger, inState(ledger, 'partial'), 'superseded')
-    : ledger;
+  withStates(ledger, partialAmong(ledger, names), 'superseded');
+
+/** Whether the proofs of other kept volumes may depend on these, which have writes that the database lacks. */
+export const upholdsProofs = (ledger: Ledger, names: readonly string[]): boolean =>
+  partialAmong(ledger, names).length > 0;
+
+/** Before volumes that uphold proofs are deleted. The other kept volumes may then have the last copy of some writes. */
+export const withoutSupport = (ledger: Ledger): Ledger => withStates(ledger, inState(ledger, 'superseded'), 'unique');
 
 /** Converted data has a new identity and starts on the first timeline, but continues the position of its source. */
 export function converted(ledger: Ledger, identity: string | undefined): Ledger {

@@ -29,8 +29,8 @@ export interface Successor {
 }
 
 /**
- * - `superseded`: the successor has everything on the volume that the user still wants.
- * - `partial`: the successor was restored from a backup that omitted some data, and that data has no other copy yet.
+ * - `superseded`: every write on the volume is also in the successor, in a safety copy or on a `partial` volume.
+ * - `partial`: it left service for older data, and its later writes have no other copy yet.
  * - `unique`: the volume may hold data that the database lacked. It stays so, even if it returns to service.
  * - `returned`: it was superseded, and has been put back into service.
  *

@@ -15,7 +15,7 @@ import { CheckFailed, LOG_CONTENTS } from './checks.ts';
 import { explainKill } from './killed.ts';
 import { checkStillStopped } from './overwrite.ts';
 import { journalKey, type Plan } from './plan.ts';
-import { warnOfOmitted } from './record.ts';
+import { warnOfUnsaved } from './record.ts';
 import { type RestoreResult, resultOf } from './result.ts';
 import { rollBack, watchAbandonedTests } from './roll-back.ts';
 import type { Run } from './run.ts';
@@ -107,7 +107,7 @@ export class Execution {
         throw error;
       });
       if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: [...found.checks] });
-      if (this.#steps.length === 0 && this.#run.swaps?.savesCopy === false) warnOfOmitted(this.#run);
+      if (this.#steps.length === 0 && this.#run.swaps?.savesCopy === false) warnOfUnsaved(this.#run);
     }
   }
 

@@ -1,7 +1,6 @@
 import { rfc3339 } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { LINEAGE_ANNOTATION, lastingUid } from '../../base/set-identity.ts';
-import { listed } from '../../base/text.ts';
 import { afterSafetyCopy, withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { withHistoryOf } from '../../custody/losses.ts';
@@ -9,7 +8,6 @@ import { flagFor } from '../../custody/risks.ts';
 import { claimUidsOf } from '../claims.ts';
 import { placeOf as ledgerOf, recordReplaced, returnLosses, volumesInService } from '../custodian.ts';
 import { originIn } from '../history/lineage.ts';
-import { omittedData } from '../proof/inventory.ts';
 import { claimsIn } from '../swap/rebind.ts';
 import { setsIn, type VolumeSet, volumeNames } from '../swap/volume-set.ts';
 import { resourceOf } from '../workload.ts';
@@ -24,8 +22,7 @@ export async function recordRestored({ context, target, stored, journal, undoes 
   const subject = placeOf(target);
   const { safetyCopy, replaced } = journal.state;
   const isReturn = undoes !== undefined || stored.address === (safetyCopy ?? replaced?.databaseCopy);
-  const omitsData = omittedData(stored.backup.status.inventory).length > 0;
-  await recordReplaced(context, subject, { endsLosses: !isReturn, omitsData });
+  await recordReplaced(context, subject, { endsLosses: !isReturn });
   if (!isReturn) return;
   const { losses = [] } = replaced ?? {};
   const volumes = Object.values(await volumesInService(context, subject));
@@ -49,12 +46,8 @@ export async function recordSafetyCopy({ context }: Run, kept: VolumeSet): Promi
 }
 
 /** Call it if the replaced volumes have no safety copy. */
-export function warnOfOmitted({ context, stored }: Run): void {
-  const omitted = omittedData(stored.backup.status.inventory);
-  if (omitted.length === 0) return;
-  context.warn(
-    `the backup does not have all of ${listed(omitted)}, so releasing the previous volumes will need ${flagFor('only-copy')}`,
-  );
+export function warnOfUnsaved({ context }: Run): void {
+  context.warn(`no backup has the replaced data, so releasing the previous volumes will need ${flagFor('only-copy')}`);
 }
 
 /** Marks a workload that has taken its source's place, so that its backups continue the same history. */

@@ -29,7 +29,7 @@ import { objectsOf, parkedName, setsIn, type VolumeSet } from '../swap/volume-se
 import { memberOf } from '../transfer/member.ts';
 import { referenceTo, runningPods } from '../workload.ts';
 import { currentOf } from './in-place.ts';
-import { recordSafetyCopy, warnOfOmitted } from './record.ts';
+import { recordSafetyCopy, warnOfUnsaved } from './record.ts';
 import type { Run } from './run.ts';
 import type { Replaced } from './state.ts';
 
@@ -250,7 +250,7 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
     else context.warn(`the files of the previous volumes are in ${files}`);
     await recordSafetyCopy(run, kept);
   } catch (error) {
-    warnOfOmitted(run);
+    warnOfUnsaved(run);
     context.warn(
       `the replaced data is only on the kept volumes, because its safety copy failed: ${(error as Error).message}`,
     );

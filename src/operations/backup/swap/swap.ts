@@ -64,7 +64,7 @@ export async function recordOutgoing(
     bindings.map(({ claim }) => nameOf(claim)),
     isLeftOver,
   );
-  await recordReplacing(context, incoming, volumeNames({ bindings }));
+  await recordReplacing(context, incoming, volumeNames({ bindings }), { areReplicas: incoming.primary !== undefined });
   const outgoing = {
     namespace,
     createdAt: rfc3339Micro(context.clock.now()),
@@ -103,7 +103,8 @@ async function recordAgain(
   });
   const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
   const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
-  if (current.spec.replicas !== 0) await recordReplacing(context, outgoing, volumeNames(outgoing));
+  if (current.spec.replicas !== 0)
+    await recordReplacing(context, outgoing, volumeNames(outgoing), { areReplicas: incoming.primary !== undefined });
   const set = { ...outgoing, workload, objects: [...latest.values()] };
   // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
   const secret = secretOf(set);
