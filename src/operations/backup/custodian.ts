@@ -19,7 +19,16 @@ import {
 } from '../custody/decide.ts';
 import { type FileSample, sampleCommand, sampleIn, statCommand } from '../custody/file-sample.ts';
 import { type Ledger, ledgerName, type Place, readLedger, updateLedger } from '../custody/ledger.ts';
-import { historyIn, lossesOn, merged, recordsLoss, withDelegated, withHistoryOf } from '../custody/losses.ts';
+import {
+  type Holdings,
+  historyIn,
+  lossesOn,
+  merged,
+  recordsLoss,
+  withDelegated,
+  withHistoryOf,
+  withoutInherited,
+} from '../custody/losses.ts';
 import { memberTransport } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { queryWhole } from './database.ts';
@@ -40,11 +49,31 @@ export interface Subject {
 
 export const placeOf = ({ namespace, workload }: Subject): Place => ({ namespace, name: nameOf(workload) });
 
+const areBound = (claims: readonly KubeObject[]): readonly KubeObject[] =>
+  claims.filter(({ metadata, spec }) => spec.volumeName && !metadata.deletionTimestamp);
+
 /** For each claim of the workload, the name of its volume. */
 export async function volumesInService(context: Context, { namespace, workload }: Subject) {
-  const claims = claimsOfWorkload(typed(workload), await claimsIn(context, namespace));
-  const bound = claims.filter(({ metadata, spec }) => spec.volumeName && !metadata.deletionTimestamp);
-  return Object.fromEntries(bound.map((each): [string, string] => [nameOf(each), each.spec.volumeName]));
+  const claims = areBound(claimsOfWorkload(typed(workload), await claimsIn(context, namespace)));
+  return Object.fromEntries(claims.map((each): [string, string] => [nameOf(each), each.spec.volumeName]));
+}
+
+export async function holdingsOf(context: Context, { namespace, workload }: Subject): Promise<Holdings> {
+  const claims = areBound(await claimsIn(context, namespace));
+  const volumesOf = (some: readonly KubeObject[]): string[] => some.map(({ spec }) => spec.volumeName);
+  return { volumes: volumesOf(claimsOfWorkload(typed(workload), claims)), existing: volumesOf(claims) };
+}
+
+/** Ends the losses of volumes that no longer exist. Call it once a restore has brought the data back. */
+export async function endInheritedLosses(context: Context, subject: Subject): Promise<void> {
+  try {
+    if ((await readLedger(context, placeOf(subject))).losses.length === 0) return;
+    const holdings = await holdingsOf(context, subject);
+    await updateLedger(context, placeOf(subject), (ledger) => withoutInherited(ledger, holdings));
+  } catch (error) {
+    // The loss stays on record, and the next change asks the user to accept it.
+    if (!isStatus(error, 'Forbidden')) throw error;
+  }
 }
 
 /** Runs a command in each container that mounts a claim, and parses the files that it prints. */

@@ -213,7 +213,8 @@ async function withdrawSupport(context: Context, set: VolumeSet): Promise<void> 
   const place = placeOf(set);
   if (!upholdsProofs(await readLedger(context, place), volumeNames(set))) return;
   const related = await relatedSets(context, place.namespace, place.name);
-  for (const name of [place.name, ...related.map(nameOf)]) await updateLedger(context, { ...place, name }, withoutSupport);
+  for (const name of [place.name, ...related.map(nameOf)])
+    await updateLedger(context, { ...place, name }, withoutSupport);
 }
 
 /** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */

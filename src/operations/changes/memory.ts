@@ -2,7 +2,7 @@
 // fails, the ledger keeps that history for the next change.
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { volumesInService } from '../backup/custodian.ts';
+import { holdingsOf } from '../backup/custodian.ts';
 import { relatedSets } from '../backup/database.ts';
 import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
 import { nameOf } from '../backup/swap/objects.ts';
@@ -11,7 +11,15 @@ import { setNameOf } from '../base/facts/owner.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { ledgerName, readLedger, updateLedger } from '../custody/ledger.ts';
-import { historyIn, LOSS_ADVICE, merged, recordsLoss, withDelegated, withHistoryOf } from '../custody/losses.ts';
+import {
+  historyIn,
+  LOSS_ADVICE,
+  merged,
+  recordsLoss,
+  withDelegated,
+  withHistoryOf,
+  withInherited,
+} from '../custody/losses.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { readPolicyOf } from '../policy/reader.ts';
 import { type Run, refuse } from './change.ts';
@@ -25,11 +33,10 @@ type Scope = Pick<Run, 'context' | 'options'>;
 const ACCEPT_MS = 60_000;
 
 /** The StatefulSet's lasting UID and the names of its volumes. Null if it does not exist. */
-async function holdingsOf({ context, options: { namespace, name } }: Scope) {
+async function holdingsIn({ context, options: { namespace, name } }: Scope) {
   const workload = await context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch(nullIfMissing);
   if (workload === null) return null;
-  const volumes = Object.values(await volumesInService(context, { namespace, workload }));
-  return { uid: lastingUid(workload) ?? '', volumes };
+  return { uid: lastingUid(workload) ?? '', ...(await holdingsOf(context, { namespace, workload })) };
 }
 
 const inSet = ({ context, options }: Scope, name: string): Scope => ({ context, options: { ...options, name } });
@@ -45,8 +52,8 @@ async function historyOf(scope: Scope): Promise<History> {
     refuse(
       `ConfigMap ${ledgerName(options)} is damaged, so it is not known whether data was lost. To go on without it, pass ${flagFor('data-loss')}`,
     );
-  const holdings = ledger && ledger.history.length + ledger.losses.length > 0 ? await holdingsOf(scope) : null;
-  return ledger && holdings ? historyIn(ledger, holdings.volumes, holdings.uid) : [];
+  const holdings = ledger && ledger.history.length + ledger.losses.length > 0 ? await holdingsIn(scope) : null;
+  return ledger && holdings ? historyIn(withInherited(ledger, holdings), holdings.volumes, holdings.uid) : [];
 }
 
 /** The history in the ledger. @throws OperationError if the ledger is damaged, unless the user accepts any loss in it */
@@ -62,9 +69,11 @@ async function store(run: Run, history: History, write = withHistoryOf): Promise
   const seen = run.journal.state.memory?.history ?? [];
   for (const name of new Set([run.options.name, ...[...seen, ...history].map(homeOf)])) {
     const scope = inSet(run, name);
-    const { volumes = [] } = (await holdingsOf(scope)) ?? {};
+    const holdings = (await holdingsIn(scope)) ?? { volumes: [], existing: [] };
     const own = history.filter((each) => homeOf(each) === name);
-    await updateLedger(run.context, scope.options, (ledger) => write(ledger, volumes, own));
+    await updateLedger(run.context, scope.options, (ledger) =>
+      write(withInherited(ledger, holdings), holdings.volumes, own),
+    );
   }
 }
 
@@ -109,7 +118,7 @@ export async function acceptLoss(run: Run): Promise<void> {
  */
 export async function expectOlderData(run: Run, name: string, held: History = []): Promise<void> {
   const { memory } = run.journal.state;
-  const { uid: setUid = '' } = (await holdingsOf(run)) ?? {};
+  const { uid: setUid = '' } = (await holdingsIn(run)) ?? {};
   const expected = held.map((each) => ({ ...each, setUid }));
   const others = (memory?.history ?? []).filter(({ member }) => member !== name);
   await run.journal.save({ memory: { ...memory, history: merged(others, expected) } });

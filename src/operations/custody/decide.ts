@@ -265,7 +265,10 @@ export function beforeReplacing(
     given.length === outgoing.length &&
     !(isDoubtful && outgoing.length > 0);
   const state = isDoubtful ? 'unique' : areReplicas ? 'superseded' : 'partial';
-  return { ...withStates(carriesOver ? ledger : withoutProofs(ledger, now), given, state), successor: successorIn(now) };
+  return {
+    ...withStates(carriesOver ? ledger : withoutProofs(ledger, now), given, state),
+    successor: successorIn(now),
+  };
 }
 
 /** After the data that the user chose has been seen to serve. */

@@ -21,6 +21,27 @@ export const lossesOn = ({ losses }: Ledger, volumes: readonly string[], setUid:
     .filter((loss) => appliesTo(volumes)(loss) && loss.delegatedTo !== setUid)
     .flatMap(({ history }) => history.map((each) => ({ ...each, setUid })));
 
+/** The names of a workload's volumes, and of all volumes that have a claim in its namespace. */
+export interface Holdings {
+  readonly volumes: readonly string[];
+  readonly existing: readonly string[];
+}
+
+/**
+ * Passes the losses whose volumes have all been deleted to the volumes in service. Starting again on empty volumes
+ * neither recovers nor accepts a loss.
+ */
+export function withInherited(ledger: Ledger, { volumes, existing }: Holdings): Ledger {
+  const isOrphan = (loss: Loss): boolean => !appliesTo(existing)(loss);
+  if (volumes.length === 0 || !ledger.losses.some(isOrphan)) return ledger;
+  return { ...ledger, losses: ledger.losses.map((loss) => (isOrphan(loss) ? { ...loss, volumes } : loss)) };
+}
+
+export const withoutInherited = (ledger: Ledger, { existing }: Holdings): Ledger => ({
+  ...ledger,
+  losses: ledger.losses.filter(appliesTo(existing)),
+});
+
 /**
  * Merges two histories. For each shard, the entry of `first` wins unless only `second` has a loss. A loss in `first` does
  * not count if it names another StatefulSet, as in a DataPolicy that has not seen the recreated one yet.

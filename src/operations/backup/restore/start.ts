@@ -12,6 +12,7 @@ import { JoinedOtherCluster } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
 import { setOf } from '../cluster-access.ts';
 import { create } from '../created.ts';
+import { endInheritedLosses } from '../custodian.ts';
 import { isPartner } from '../joint.ts';
 import { findLeader } from '../leader.ts';
 import { nullIfMissing } from '../manifests.ts';
@@ -194,6 +195,7 @@ export async function startOthers(run: Run): Promise<void> {
   const live = await client.get<KubeObject>(sets, name);
   const workload = { set: typed(live), profile: target.profile };
   if (target.inPlace) await recordRestored(run);
+  if (!target.test) await endInheritedLosses(context, { namespace, workload: live });
   warnOfBlockedCommits(run, replicas);
   if (replicas > 0) await warnOfRejectedPasswords(context, workload);
   // A user may have scaled the StatefulSet since an earlier run of this restore, so scale up only if the replica count
