@@ -1,7 +1,7 @@
 import { uidsOf } from '../backup/claims.ts';
 import { deleteIfMarked, isMarked } from '../backup/created.ts';
 import type { Created } from '../backup/journal.ts';
-import { untilGone } from '../backup/pods/wait.ts';
+import { untilCleanedUp } from '../backup/pods/wait.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { claimsIn } from '../backup/swap/rebind.ts';
 import { OperationError } from '../base/context.ts';
@@ -47,7 +47,7 @@ export async function settle(run: Run): Promise<void> {
     if (why !== undefined)
       context.warn(`claim ${each.name} is kept, because ${why}. It may be incomplete. Delete it if you do not need it`);
     else if (await deleteIfMarked(context, each, journal.state.token))
-      await untilGone(context, each.target, each.name).catch((error: Error) => context.warn(error.message));
+      await untilCleanedUp(context, each.target, each.name).catch((error: Error) => context.warn(error.message));
   }
   await endDisruption(run);
 }

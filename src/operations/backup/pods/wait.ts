@@ -1,13 +1,14 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
 import type { Target } from '../../../client/client.ts';
 import type { ExecRequest } from '../../../client/exec.ts';
-import { EVENTS, PODS } from '../../../client/resources.ts';
+import { EVENTS, NODES, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
-import type { Pod } from '../../base/observed.ts';
+import { isNodeReady } from '../../base/facts/node-facts.ts';
+import type { Node, Pod } from '../../base/observed.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { nullIfMissing } from '../manifests.ts';
-import { claimIn } from './claims.ts';
+import { claimIn, podsIn } from './claims.ts';
 import { HelperLost, isLost } from './lost.ts';
 import { awaitsContainers, type PodEvent, type PodState, stateOf } from './stuck.ts';
 
@@ -19,6 +20,8 @@ const [FIRST_POLL_MS, POLL_MS] = [25, 500];
 /** The timeout for work that the control plane does by itself. */
 const SOON_MS = 5 * 60_000;
 const MOUNT_POLL_MS = 20_000;
+/** A node is looked at once a deletion has taken this much longer than its grace period. */
+const OVERDUE_MS = 5000;
 const LOG_LINES = 5;
 /**
  * A pod's claims are created before the pod, so their events can be slightly older than the pod. Events up to this much
@@ -54,13 +57,45 @@ export async function until(
   }
 }
 
-export const untilGone = (context: Context, target: Target, name: string, withinMs?: number): Promise<void> =>
-  until(
-    context,
-    `${target.resource}/${name} in ${target.namespace} is gone`,
-    async () => (await context.client.get(target, name).catch(nullIfMissing)) === null,
-    withinMs,
-  );
+/** Only a dead node could confirm that an object is gone. */
+class NodeDown extends Hopeless {}
+
+/** The pods that must end before this pod or claim is gone. */
+async function podsHolding(context: Context, { resource, namespace = '' }: Target, object: KubeObject) {
+  if (resource === 'pods') return [object as unknown as Pod];
+  if (resource !== 'persistentvolumeclaims') return [];
+  return (await podsIn(context, namespace)).filter((pod) => claimsOf(pod).includes(object.metadata.name ?? ''));
+}
+
+/** @throws NodeDown if one of these pods has outlived its grace period on a node that is not Ready */
+async function checkNodesOf({ client, clock }: Context, pods: readonly Pod[]): Promise<void> {
+  for (const { metadata, spec } of pods) {
+    if (!spec.nodeName || !(clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS)) continue;
+    if (!isNodeReady((await client.get(NODES, spec.nodeName)) as unknown as Node))
+      throw new NodeDown(
+        `node ${spec.nodeName} is not Ready, so it cannot confirm that pod ${metadata.name} has stopped`,
+      );
+  }
+}
+
+/** Waits until a deleted object is gone. @throws OperationError at once if it waits for a node that is not Ready */
+export function untilGone(context: Context, target: Target, name: string, withinMs?: number): Promise<void> {
+  const isGone = async (): Promise<boolean> => {
+    const object = await context.client.get<KubeObject>(target, name).catch(nullIfMissing);
+    if (object === null) return true;
+    if (context.clock.now() > parseTime(object.metadata.deletionTimestamp) + OVERDUE_MS)
+      await checkNodesOf(context, await podsHolding(context, target, object));
+    return false;
+  };
+  return until(context, `${target.resource}/${name} in ${target.namespace} is gone`, isGone, withinMs);
+}
+
+/** Like `untilGone`, for clean-up that no later step depends on. What a dead node holds is left for Kubernetes. */
+export const untilCleanedUp = (context: Context, target: Target, name: string): Promise<void> =>
+  untilGone(context, target, name).catch((error: unknown) => {
+    if (!(error instanceof NodeDown)) throw error;
+    context.warn(`${error.message}. ${target.resource}/${name} goes when that node returns or is deleted`);
+  });
 
 /** Waits for a pod's IP address. */
 export async function addressOf(context: Context, namespace: string, name: string): Promise<string> {

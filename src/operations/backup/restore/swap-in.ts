@@ -9,7 +9,7 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { deleteIfMarked } from '../created.ts';
 import { unlessForbidden } from '../manifests.ts';
 import { claimIn, podsIn } from '../pods/claims.ts';
-import { untilGone } from '../pods/wait.ts';
+import { untilCleanedUp, untilGone } from '../pods/wait.ts';
 import { bindingOf } from '../swap/bindings.ts';
 import { nameOf } from '../swap/objects.ts';
 import { volumeOf } from '../swap/rebind.ts';
@@ -40,6 +40,7 @@ async function deleteTemporary(
   context: Context,
   { token, created, swap }: Leftovers,
   resources: readonly string[],
+  wait = untilGone,
 ): Promise<void> {
   for (const resource of ['pods', ...resources])
     for (const each of created.filter(({ target }) => target.resource === resource))
@@ -47,7 +48,7 @@ async function deleteTemporary(
         (resource === 'pods' || each.name.endsWith(`-${swap?.staged}`)) &&
         (await deleteIfMarked(context, each, token))
       )
-        await untilGone(context, each.target, each.name);
+        await wait(context, each.target, each.name);
 }
 
 async function recordSwap(run: Run): Promise<Swap> {
@@ -137,7 +138,7 @@ export async function discardStaged(
   workload: string,
   state: Leftovers,
 ): Promise<void> {
-  await deleteTemporary(context, state, ['persistentvolumeclaims', 'configmaps', 'secrets']);
+  await deleteTemporary(context, state, ['persistentvolumeclaims', 'configmaps', 'secrets'], untilCleanedUp);
   const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
   for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set, 'never-served');
   const id = state.swap?.kept;

@@ -11,7 +11,7 @@ import { withReturning, withStates } from '../../custody/decide.ts';
 import { deleteClaim, type Permit } from '../../custody/effects.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
-import { untilGone } from '../pods/wait.ts';
+import { untilCleanedUp } from '../pods/wait.ts';
 import { parkedBindings, sortNewcomers } from './bindings.ts';
 import { withLossesOf } from './format-1.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
@@ -135,7 +135,7 @@ async function deleteClaims(
   const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
   const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
   for (const claim of items) await deleteClaim(context, claim, permit);
-  for (const claim of items) await untilGone(context, claims, nameOf(claim));
+  for (const claim of items) await untilCleanedUp(context, claims, nameOf(claim));
   return items.map(nameOf);
 }
 

@@ -4,7 +4,6 @@ import { deepEqual } from '../../../../base/json.ts';
 import { rfc3339Micro } from '../../../../base/time.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
-import { untilGone } from '../../../backup/pods/wait.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
 import { bindingOf, exchangesOf } from '../../../backup/swap/bindings.ts';
 import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../../backup/swap/objects.ts';
@@ -186,8 +185,9 @@ export async function settleCutOver(run: Run): Promise<boolean> {
   const outgoing = sets.find(({ replacedBy }) => replacedBy === state.id);
   let isForward = state.isCommitted === true;
   if (incoming !== undefined && !isForward) {
+    // These pods only read the old volumes, so the database need not wait until their nodes have stopped them.
     for (const pod of created.filter(({ target }) => target.resource === 'pods'))
-      if (await deleteIfMarked(context, pod, token)) await untilGone(context, pod.target, pod.name);
+      await deleteIfMarked(context, pod, token);
     if (outgoing !== undefined && incoming.isUnused && (await isCommitted(context, incoming)))
       isForward = await goForward(run, { incoming, outgoing }, state);
     if (!isForward) await undo(run, incoming, outgoing);
