@@ -50,6 +50,7 @@ const ONLY_READ_ONLY_FIXES = [
 /** Causes that cannot be set up here, with the reason. */
 const NOT_SIMULATED = {
   'held-by-policy': 'needs members that report their data; tests/data covers it',
+  'unfinished-operation': 'needs a killed command; tests/sequences follows its advice',
   'no-operator': 'Perdure always runs its own policy controller; tests/cluster/why.test.ts covers it',
   'claim-blocks-creation': 'lasts for a moment only',
   'claim-provisioning': 'its fix restarts Perdure',

@@ -5,6 +5,7 @@ import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus, StatusError } from '../../schema/status.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
+import { SILENCE_MS } from '../base/facts/operations.ts';
 import { deleteUnchanged } from '../custody/effects.ts';
 import { relatedSets } from './database.ts';
 import { nullIfMissing } from './manifests.ts';
@@ -35,11 +36,6 @@ export interface JournalKey {
 const HEARTBEAT_MS = 3000;
 /** A renewal can itself be slow or paused, so it is repeated. This limit lets work continue on a slow API server. */
 const RENEWALS = 2;
-/**
- * An operation counts as dead if its journal has not changed for this long. The process that watches the journal
- * measures this time on its own clock.
- */
-export const SILENCE_MS = 12_000;
 
 export const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
 

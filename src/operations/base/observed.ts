@@ -177,7 +177,9 @@ export interface Observed extends Objects {
   readonly secretValues?: readonly string[];
   readonly referenced?: readonly Referenced[];
   readonly unseen: Readonly<
-    Partial<Record<ObjectList | 'volumeUsage' | 'secretValues' | 'referenced' | 'backups' | 'members', string>>
+    Partial<
+      Record<ObjectList | 'volumeUsage' | 'secretValues' | 'referenced' | 'backups' | 'journals' | 'members', string>
+    >
   >;
 }
 

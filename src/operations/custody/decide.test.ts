@@ -1,12 +1,15 @@
 import { describe, expect, it } from 'vitest';
 import {
   advanced,
+  afterSafetyCopy,
   beforeCopying,
   beforeReplacing,
   confirmed,
   converted,
   evidenceIn,
   mayDestroy,
+  upholdsProofs,
+  withoutSupport,
   withReturning,
   withRewindNoted,
   witnessesIn,
@@ -117,9 +120,17 @@ describe('a replaced volume', () => {
   const [before, after] = [seen(DATA, 'old'), seen({ id: 'b', position: 1 }, 'new')];
   const replaced = beforeReplacing(EMPTY, before, ['old']);
 
-  it('has a proof only once the new data is confirmed', () => {
-    expect(verdict(replaced, after)).toContain('no longer has the volume');
-    expect(verdict(confirmed(replaced, after), after)).toBe('proved');
+  it('has a proof only once the new data is confirmed, and its own has a safety copy', () => {
+    expect(verdict(afterSafetyCopy(replaced, ['old']), after)).toContain('no longer has the volume');
+    expect(verdict(confirmed(replaced, after), after)).toBe('unsaved');
+    expect(verdict(afterSafetyCopy(confirmed(replaced, after), ['old']), after)).toBe('proved');
+  });
+
+  it('upholds the proofs of older volumes until it is deleted', () => {
+    const ledger = confirmed({ ...replaced, volumes: { ...replaced.volumes, oldest: 'superseded' } }, after);
+    expect(verdict(ledger, after, 'oldest')).toBe('proved');
+    expect([upholdsProofs(ledger, ['old']), upholdsProofs(ledger, ['oldest'])]).toEqual([true, false]);
+    expect(verdict(withoutSupport(ledger), after, 'oldest')).toBe('unique');
   });
 
   it('has none if it was never confirmed itself, and going back from it keeps earlier proofs', () => {

@@ -41,6 +41,7 @@ const LIST_NAMES: Readonly<Record<keyof Observed['unseen'], string>> = {
   secretValues: 'Secrets, so only well-known patterns are masked',
   referenced: 'what the pods need to start',
   backups: 'BackupSchedules and CronJobs',
+  journals: 'ConfigMaps, which record unfinished restores and changes',
   members: 'the state of the members',
 };
 

@@ -5,6 +5,7 @@ import { CAUSES, SUBJECT_CAUSES } from './causes/index.ts';
 import { explain } from './explain.ts';
 import { at } from './testing/cases.ts';
 import { KUBELET_CASES } from './testing/kubelet-cases.ts';
+import { OPERATION_CASES } from './testing/operation-cases.ts';
 import { OPERATOR_CASES } from './testing/operator-cases.ts';
 import { BUDGET_CASES, CLAIM_CASES, NODE_CASES, SERVICE_CASES } from './testing/other-cases.ts';
 import { POD_CASES } from './testing/pod-cases.ts';
@@ -36,6 +37,7 @@ const GROUPS = {
   'data of sets': SET_DATA_CASES,
   pods: POD_CASES,
   kubelets: KUBELET_CASES,
+  operations: OPERATION_CASES,
   operator: OPERATOR_CASES,
   scheduling: SCHEDULING_CASES,
   claims: CLAIM_CASES,

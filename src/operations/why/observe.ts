@@ -155,7 +155,7 @@ const inNamespace = (client: Client, namespace: string): Promise<Listing>[] =>
   NAMESPACED.map(([list, resource]) => tryList(client, list, { ...resource, namespace }));
 
 const VELERO_SCHEDULES: ResourceId = { group: 'velero.io', version: 'v1', resource: 'schedules' };
-const FOR_CHECKS: readonly ResourceId[] = [CONFIG_MAPS, NETWORK_POLICIES, HORIZONTAL_POD_AUTOSCALERS];
+const FOR_CHECKS: readonly ResourceId[] = [NETWORK_POLICIES, HORIZONTAL_POD_AUTOSCALERS];
 
 /** Lists DataPolicies. A failure is not reported, because few clusters have the DataPolicy CRD. */
 const policiesOf = async (client: Client, target: Target): Promise<readonly KubeObject[]> =>
@@ -175,21 +175,22 @@ async function observeOperator(client: Client): Promise<Pick<Observed, 'operator
 
 /**
  * Lists extra objects, such as CronJobs and ConfigMaps, in which `check` looks for backups and settings. A failed list
- * request is reported only for CronJobs and BackupSchedules.
+ * request is reported only for CronJobs, BackupSchedules and ConfigMaps.
  */
 export async function listForChecks(client: Client, namespace: string): Promise<Pick<Observed, 'beside' | 'unseen'>> {
   const list = (resource: ResourceId) =>
     tryList(client, 'statefulSets', namespace === '' ? resource : { ...resource, namespace });
-  const [backups, ...others] = await Promise.all([
+  const [backups, configMaps, ...others] = await Promise.all([
     Promise.all([CRON_JOBS, BACKUP_SCHEDULES].map(list)),
+    list(CONFIG_MAPS),
     ...FOR_CHECKS.map(list),
     tryList(client, 'statefulSets', DATA_PROFILES),
     tryList(client, 'statefulSets', VELERO_SCHEDULES),
   ]);
   const error = backups.find(({ unseen }) => unseen !== undefined && unseen !== NOT_SERVED)?.unseen;
   return {
-    beside: [...backups, ...others].flatMap(({ items }) => items),
-    unseen: error === undefined ? {} : { backups: error },
+    beside: [...backups, configMaps, ...others].flatMap(({ items }) => items),
+    unseen: { ...(error && { backups: error }), ...(configMaps.unseen && { journals: configMaps.unseen }) },
   };
 }
 

@@ -1,10 +1,11 @@
 import { NAMESPACES, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, pause } from '../../base/context.ts';
+import { SILENCE_MS } from '../../base/facts/operations.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { deleteObject, deleteOwn } from '../../custody/effects.ts';
 import { deleteIfMarked } from '../created.ts';
-import { type Created, findJournal, SILENCE_MS } from '../journal.ts';
+import { type Created, findJournal } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
 import { until, untilGone } from '../pods/wait.ts';
 import { ISOLATION } from './isolation.ts';

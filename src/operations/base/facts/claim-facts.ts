@@ -2,6 +2,7 @@ import { parseTime } from '../../../base/time.ts';
 import type { PersistentVolume, PersistentVolumeClaim, Pod, StatefulSet } from '../observed.ts';
 import { FORMER_UIDS_ANNOTATION } from '../set-identity.ts';
 import type { World } from '../world.ts';
+import { operationsIn } from './operations.ts';
 import { ordinalIn } from './owner.ts';
 import { graceSeconds, revisionLabel } from './pod-facts.ts';
 import { revisionNamed } from './rollout.ts';
@@ -202,10 +203,11 @@ export function recreatedClaims(facts: SetFacts, world: World): readonly Recreat
   return found;
 }
 
-/** Claims for ordinals that the StatefulSet no longer has. */
+/** Claims for ordinals that the StatefulSet no longer has, unless a restore or change may have scaled it down. */
 export function orphanedClaims(facts: SetFacts, world: World): readonly PersistentVolumeClaim[] {
   const { set, namespace, members, name } = facts;
   const ordinals = new Set(members.map(({ ordinal }) => ordinal));
+  if (operationsIn(namespace, world).some(({ workload }) => workload === name)) return [];
   return world.observed.claims
     .filter((claim) => claim.metadata.namespace === namespace)
     .filter((claim) => {

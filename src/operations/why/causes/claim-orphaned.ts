@@ -2,6 +2,7 @@ import { cause, type Found } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
 import { claimSummary, orphanedClaims } from '../../base/facts/claim-facts.ts';
 import { usersOf } from '../../base/facts/claim-gates.ts';
+import { operationsOnClaim, seesOperations } from '../../base/facts/operations.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { replicasFor, setFacts } from '../../base/facts/set-facts.ts';
 import { type Fix, fix, losesData } from '../../base/finding.ts';
@@ -35,14 +36,17 @@ export const claimOrphaned = cause({
           : [
               fix('scale up to use the claim again', kubectl(namespace, 'scale', 'sts', set, `--replicas=${replicas}`)),
             ]),
-        deletion(namespace, name),
+        // The claims of a StatefulSet at 0 replicas are all of its data.
+        ...(member.set.spec.replicas === 0 ? [] : deletion(namespace, name, world)),
       ],
     };
   },
 });
 
-const deletion = (namespace: string, name: string): Fix =>
-  fix('delete the claim', kubectl(namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`));
+const deletion = (namespace: string, name: string, world: World): readonly Fix[] =>
+  seesOperations(world)
+    ? [fix('delete the claim', kubectl(namespace, 'delete', 'pvc', name), losesData(`pvc ${name}`))]
+    : [];
 
 /**
  * Detects a claim left behind by a deleted StatefulSet. Such a claim is bound but unused, and its name ends in an
@@ -52,6 +56,7 @@ function withoutSet(claim: PersistentVolumeClaim, world: World): Found | null {
   const { namespace = '', name = '' } = claim.metadata;
   if (!/.-\d+$/.test(name) || claim.status.phase !== 'Bound') return null;
   if (!world.sees('statefulSets') || !world.sees('pods') || usersOf(claim, world).length > 0) return null;
+  if (operationsOnClaim(claim, world).length > 0) return null;
   return {
     severity: 'note',
     says: reason(
@@ -60,6 +65,6 @@ function withoutSet(claim: PersistentVolumeClaim, world: World): Found | null {
       (p) => `the claim is unused (${sizeAndAge(p)}): no pod mounts it and no StatefulSet has a matching template`,
     ),
     rule: RETENTION_RULE,
-    ways: [deletion(namespace, name)],
+    ways: deletion(namespace, name, world),
   };
 }

@@ -106,6 +106,7 @@ import { startupKills } from './startup-kills.ts';
 import { stateDiffers } from './state-differs.ts';
 import { stuckRollout } from './stuck-rollout.ts';
 import { stuckRolloutTrap } from './stuck-rollout-trap.ts';
+import { unfinishedOperation } from './unfinished-operation.ts';
 import { unreadyPods } from './unready-pods.ts';
 import { unschedulable } from './unschedulable.ts';
 import { unschedulableAffinity } from './unschedulable-affinity.ts';
@@ -129,6 +130,7 @@ import { workloadPods } from './workload-pods.ts';
  * a finding points to. They run in this order, and findings of equal severity keep this order.
  */
 export const CAUSES: readonly Cause[] = [
+  ...unfinishedOperation,
   setTerminating,
   evictedRepeatedly,
   stuckRolloutTrap,

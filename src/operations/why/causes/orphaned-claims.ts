@@ -1,6 +1,7 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl, perdure } from '../../base/commands.ts';
 import { claimSummary, orphanedClaims } from '../../base/facts/claim-facts.ts';
+import { seesOperations } from '../../base/facts/operations.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
 import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
@@ -19,6 +20,8 @@ export const orphanedClaimsOfSet = cause({
     const names = namesOf(orphans);
     // Do not suggest deletion while the database has problems: an orphaned claim may hold the best copy of its data.
     const isTroubled = (dataHealthOf(set, world)?.problems ?? []).some(({ severity }) => severity !== 'risk');
+    // The claims of a StatefulSet at 0 replicas are all of its data.
+    const mayBeNeeded = isTroubled || facts.members.length === 0 || !seesOperations(world);
     return {
       severity: 'note',
       says: reason(
@@ -33,7 +36,7 @@ export const orphanedClaimsOfSet = cause({
       rule: RETENTION_RULE,
       ways: [
         fix('list the claims', perdure(facts.namespace, 'volumes')),
-        ...(isTroubled
+        ...(mayBeNeeded
           ? []
           : [
               fix(

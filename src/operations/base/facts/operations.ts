@@ -1,0 +1,61 @@
+// The restores and changes that are at work in a namespace, or were interrupted there. Each has a journal, a ConfigMap.
+import { parsedObject } from '../../../base/json.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { World } from '../world.ts';
+
+/**
+ * An operation counts as dead if its journal has not changed for this long. A process that takes the journal over
+ * measures this time on its own clock.
+ */
+export const SILENCE_MS = 12_000;
+
+const JOURNAL = /^perdure-(change|restore)-(.+)$/;
+/** A command line of words that `shellQuote` has quoted. Other users may write a journal, so nothing else is suggested. */
+const COMMAND = /^perdure(?: (?:[\w@%+=:,./-]|'[^'\p{Cc}]*'|\\')+)+$/u;
+
+export interface Operation {
+  readonly kind: 'change' | 'restore';
+  readonly workload: string;
+  /** The name of the ConfigMap. */
+  readonly journal: string;
+  /** The command that finishes or undoes it. A restore records none. */
+  readonly command: string | undefined;
+  /** The backup that a restore loads. */
+  readonly backup: string | undefined;
+  readonly isRunning: boolean;
+  /** It may have stopped members, or exchanged their volumes. */
+  readonly isDisruptive: boolean;
+}
+
+const DISRUPTIONS = ['cutOver', 'disruption', 'reached', 'replaced', 'replacing', 'swap'];
+
+function operationIn({ kind, metadata, data }: KubeObject, now: number): Operation | undefined {
+  const [journal = '', operation, workload = ''] = JOURNAL.exec(metadata.name ?? '') ?? [];
+  const { state: text, holder, updatedAt } = (data ?? {}) as Readonly<Record<string, string>>;
+  if (kind !== 'ConfigMap' || operation === undefined || text === undefined) return undefined;
+  const state = parsedObject<Readonly<Record<string, unknown>>>(text) ?? {};
+  const { command, path } = state;
+  return {
+    kind: operation === 'change' ? 'change' : 'restore',
+    workload,
+    journal,
+    command: typeof command === 'string' && COMMAND.test(command) ? command : undefined,
+    backup: typeof path === 'string' && path !== '' ? path : undefined,
+    isRunning: Boolean(holder) && now - Number(updatedAt) <= SILENCE_MS,
+    isDisruptive: DISRUPTIONS.some((field) => state[field] !== undefined),
+  };
+}
+
+export const operationsIn = (namespace: string | undefined, world: World): readonly Operation[] =>
+  (world.observed.beside ?? []).flatMap((object) =>
+    object.metadata.namespace === namespace && !world.observed.written ? (operationIn(object, world.now) ?? []) : [],
+  );
+
+/** The operations on the StatefulSet that a claim's name points to. That StatefulSet need not exist now. */
+export const operationsOnClaim = ({ metadata }: Pick<KubeObject, 'metadata'>, world: World): readonly Operation[] =>
+  operationsIn(metadata.namespace, world).filter(({ workload }) =>
+    metadata.name?.replace(/-\d+$/, '').endsWith(`-${workload}`),
+  );
+
+/** Whether the journals were read. If not, an unused claim may belong to an operation that has not finished. */
+export const seesOperations = ({ observed }: World): boolean => observed.unseen.journals === undefined;

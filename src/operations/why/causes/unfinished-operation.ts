@@ -1,0 +1,64 @@
+import { cause, type Found } from '../../base/cause.ts';
+import { kubectl, perdure } from '../../base/commands.ts';
+import { usersOf } from '../../base/facts/claim-gates.ts';
+import { type Operation, operationsIn, operationsOnClaim } from '../../base/facts/operations.ts';
+import { type Fix, fix } from '../../base/finding.ts';
+import { reason } from '../../base/reason.ts';
+import type { World } from '../../base/world.ts';
+
+const RULE = {
+  text: 'An interrupted command may leave members stopped, and their claims unused. Running it again finishes or undoes its last step.',
+  source: 'docs/changes.md',
+};
+
+const fixesFor = ({ kind, journal, command }: Operation, namespace: string): readonly Fix[] =>
+  command !== undefined
+    ? [fix('run it again', command)]
+    : [
+        kind === 'restore'
+          ? fix(
+              'run the same perdure restore command again, or go back to the kept volumes with perdure volumes use',
+              perdure(namespace, 'volumes', 'kept'),
+            )
+          : fix(
+              'look the command up, and run it again',
+              kubectl(namespace, 'get', 'configmap', journal, '-o', 'jsonpath={.data.state}'),
+            ),
+      ];
+
+function foundFor(operation: Operation, namespace: string, world: World): Found {
+  const { kind, workload, command, backup, isRunning, isDisruptive } = operation;
+  const what = world.quoteInline(command ? `"${command}"` : backup ? `a ${kind} of ${backup}` : `a ${kind}`);
+  if (isRunning)
+    return {
+      severity: isDisruptive ? 'waits' : 'note',
+      says: reason('OperationRunning', { what, workload }, (p) => `${p.what} is at work on ${p.workload}`),
+      rule: RULE,
+    };
+  return {
+    severity: isDisruptive ? 'blocks' : 'warning',
+    says: reason('OperationUnfinished', { what, workload }, (p) => `${p.what} has not finished on ${p.workload}`),
+    rule: RULE,
+    ways: fixesFor(operation, namespace),
+  };
+}
+
+/** A restore or change has begun and not ended. Its claims may be unused, and still hold the only copy of the data. */
+export const unfinishedOperation = [
+  cause({
+    id: 'unfinished-operation',
+    kind: 'StatefulSet',
+    applies: ({ metadata: { namespace = '', name } }, world) =>
+      operationsIn(namespace, world)
+        .filter(({ workload }) => workload === name)
+        .map((each) => foundFor(each, namespace, world)),
+  }),
+  cause({
+    id: 'unfinished-operation',
+    kind: 'PersistentVolumeClaim',
+    applies: (claim, world) =>
+      usersOf(claim, world).length > 0
+        ? null
+        : operationsOnClaim(claim, world).map((each) => foundFor(each, claim.metadata.namespace ?? '', world)),
+  }),
+];
