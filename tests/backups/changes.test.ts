@@ -61,7 +61,7 @@ describe.skipIf(!canRun || !hasPostgres)('a change', { timeout: 3_600_000 }, () 
     const logged = await shop.write();
     await shop.run(['backup', 'sts/db', shop.store, '--log']);
     await shop.write();
-    await shop.restore(['--no-safety-copy']);
+    await shop.restore();
     expect(await shop.digest()).toBe(logged);
     await shop.expectTidy();
   });

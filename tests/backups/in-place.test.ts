@@ -133,7 +133,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
   it('keeps the old volumes if the restored database is later reinitialized', async (test) => {
     const shop = await install('emptied', test);
     await shop.save();
-    const { keptVolumes } = await shop.restore(['--no-safety-copy']);
+    const { keptVolumes } = await shop.restore();
     await shop.kube.ok(['set', 'env', 'sts/db', 'PGDATA=/data/other']);
     await shop.kube.ok(['rollout', 'status', 'sts/db']);
     await retry('the new database answers', () => shop.sql('select 1'));
@@ -143,7 +143,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
   it('releases the old volumes of a recreated workload only if it has kept its data', async (test) => {
     const shop = await install('recreated', test);
     await shop.save();
-    const restore = async () => (await shop.restore(['--no-safety-copy'])).keptVolumes;
+    const restore = async () => (await shop.restore()).keptVolumes;
     const release = (name) =>
       retry('the database answers', () => shop.sql('select 1')).then(() => shop.run(['volumes', 'release', name]));
     const [first, second] = [await restore(), await restore()];

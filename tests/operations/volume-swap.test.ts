@@ -1,10 +1,10 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parseDocuments } from '../../src/operations/backup/documents.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
-import { readLedger } from '../../src/operations/custody/ledger.ts';
+import { afterSafetyCopy } from '../../src/operations/custody/decide.ts';
+import { readLedger, updateLedger } from '../../src/operations/custody/ledger.ts';
 import { historyIn } from '../../src/operations/custody/losses.ts';
 import {
   backup,
@@ -108,6 +108,16 @@ const save = (options = {}) => run(backup, { name: 'db', store: cluster.store, w
 const inPlace = () => ({ backup: { store: cluster.store, name: 'db' }, inPlace: true, safetyCopy: false });
 const kept = () => run(listKeptVolumes, {});
 
+/** Restores in place, and records a safety copy of the replaced volumes as that step would. */
+async function restoreWithCopy(change = undefined) {
+  const result = await run(restore, inPlace(), change);
+  const volumes = (await kept()).find(({ name }) => name === result.keptVolumes).claims.map(({ volume }) => volume);
+  await run((place, context) => updateLedger(context, place, (ledger) => afterSafetyCopy(ledger, volumes)), {
+    name: 'db',
+  });
+  return result;
+}
+
 async function newNamespace() {
   await cluster.client.delete(NAMESPACES, namespace ?? 'none').catch(() => {});
   cluster.store.files.clear();
@@ -135,8 +145,7 @@ async function inService() {
 
 /** Once the kept volumes are released, nothing else remains, and no volume is retained. */
 async function expectTidy() {
-  for (const { name, reason } of await kept())
-    await run(releaseVolumes, { name, force: name.endsWith('-new') || reason.endsWith('undone') });
+  for (const { name } of await kept()) await run(releaseVolumes, { name, force: true });
   await cluster.advance(5000);
   const volumes = (await cluster.client.list(VOLUMES)).items.filter(
     ({ spec }) => spec.claimRef.namespace === namespace,
@@ -454,7 +463,7 @@ describe('kept volumes', () => {
   let name: string;
   beforeEach(async () => {
     await install();
-    name = (await run(restore, inPlace())).keptVolumes;
+    name = (await restoreWithCopy()).keptVolumes;
     await ready();
   });
 
@@ -701,7 +710,7 @@ it('finishes a restore, with a warning, if the new data cannot be recorded', asy
       ? Promise.reject(new Error('planted'))
       : call(),
   );
-  const { warnings, keptVolumes: name } = await run(restore, inPlace(), (context) =>
+  const { warnings, keptVolumes: name } = await restoreWithCopy((context) =>
     failing(onStep('finish', () => (isFinishing = true))(context)),
   );
   expect(warnings.join()).toContain('could not be recorded (planted)');
@@ -711,10 +720,10 @@ it('finishes a restore, with a warning, if the new data cannot be recorded', asy
 
 it('protects all kept volumes when it replaces a database that has lost data', async () => {
   await install();
-  await run(restore, inPlace());
+  await restoreWithCopy();
   await ready();
   await recordLoss();
-  await run(restore, inPlace());
+  await restoreWithCopy();
   await ready();
   const sets = await kept();
   expect(sets).toHaveLength(2);
@@ -734,7 +743,7 @@ it('does not take an unreadable DataPolicy as evidence that no data was lost', a
     target.resource === 'datapolicies' ? Promise.reject(forbidden(target, 'db', 'denied')) : call(),
   );
   await install();
-  const { keptVolumes: name } = await run(restore, inPlace());
+  const { keptVolumes: name } = await restoreWithCopy();
   await ready();
   await expect(run(releaseVolumes, { name }, denied)).rejects.toThrow(/may not read DataPolicies.*--force/);
   const back = await run(useVolumes, { name }, denied);
@@ -848,19 +857,29 @@ it('warns beforehand about changed Secrets, and about the backup of another work
   expect(await warnings()).toContain(`a backup of ${source}/db, but it replaces the data of default/db`);
 });
 
-it.for([
-  ['the history of table s.h', false],
-  ['volume data (volumeClaimTemplate)', false],
-  ['volume event (emptyDir)', true],
-  ['Secret db', true],
-])('after restoring a backup without %s, the old volumes can be released: %s', async ([name, isReleased]) => {
-  await install();
-  const [path, bytes] = [...cluster.store.files].find(([each]) => each.endsWith('/backup.yaml'));
-  const [description] = parseDocuments(String(bytes));
-  description.status.inventory.notSaved = [{ name, reason: 'omitted' }];
-  cluster.store.files.set(path, Buffer.from(JSON.stringify(description)));
-  const release = run(releaseVolumes, { name: (await run(restore, inPlace())).keptVolumes });
-  await (isReleased ? expect(release).resolves.toBeDefined() : expect(release).rejects.toThrow('only-copy'));
+describe('the writes that older data has replaced', () => {
+  it('are released only with a safety copy or an override', async () => {
+    await install();
+    const { keptVolumes: name, warnings } = await run(restore, inPlace());
+    await ready();
+    expect(warnings.join()).toContain('--accept only-copy');
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('no safety copy was made');
+    const { keptVolumes: copied } = await restoreWithCopy();
+    await ready();
+    expect((await run(releaseVolumes, { name: copied })).deleted).toHaveLength(2);
+  });
+
+  it('need an override after going back, and so do older volumes once it was given', async () => {
+    await install();
+    const { keptVolumes: first } = await restoreWithCopy();
+    await ready();
+    const { keptVolumes: second } = await restoreWithCopy();
+    await ready();
+    const { kept: name } = await run(useVolumes, { name: first });
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('no safety copy was made');
+    await run(releaseVolumes, { name, force: true });
+    await expect(run(releaseVolumes, { name: second })).rejects.toThrow('may have data');
+  });
 });
 
 it('reports each check once after it was resumed', async () => {
