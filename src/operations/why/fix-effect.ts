@@ -1,4 +1,5 @@
 import { kubectl } from '../base/commands.ts';
+import { operationsOnClaim } from '../base/facts/operations.ts';
 import { memberOfClaim, setOf } from '../base/facts/owner.ts';
 import { claimNames } from '../base/facts/pod-facts.ts';
 import { setFacts } from '../base/facts/set-facts.ts';
@@ -89,12 +90,18 @@ const LOOK_FIRST = 'before you risk data, see which pods and claims there are, a
 /** Whether a fix is the read-only step (`LOOK_FIRST`) that `withDataEffects` puts before fixes that can lose data. */
 export const isPrecaution = ({ does }: Fix): boolean => does === LOOK_FIRST;
 
+/** While volumes are exchanged, a claim may look lost or unused, and hold the only copy of the data. */
+const deletesBusyClaim = ({ commands }: Fix, world: World): boolean =>
+  targetsOf(commands, world).claims.some((claim) => operationsOnClaim(claim, world).length > 0);
+
 /**
- * Labels each fix with its effect on data, and moves the fixes that can lose data to the end. If all of them can, and
- * the objects come from a live cluster, a read-only step (`LOOK_FIRST`) is added at the front.
+ * Drops the fixes that delete a claim of an unfinished operation. Labels each other fix with its effect on data, and
+ * moves the fixes that can lose data to the end. If all of them can, and the objects come from a live cluster, a
+ * read-only step (`LOOK_FIRST`) is added at the front.
  */
 export function withDataEffects(ways: readonly Fix[], namespace: string, world: World): readonly Fix[] {
   const ranked = ways
+    .filter((way) => !deletesBusyClaim(way, world))
     .map((way) => {
       const data = effectOf(way, world);
       const mayLose = data !== way.data || data === SPLIT_BRAIN_RISK || data === OVERRIDE_RISK;

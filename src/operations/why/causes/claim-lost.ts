@@ -1,5 +1,6 @@
 import { cause } from '../../base/cause.ts';
 import { kubectl } from '../../base/commands.ts';
+import { operationsOnClaim } from '../../base/facts/operations.ts';
 import { memberOfClaim } from '../../base/facts/owner.ts';
 import { fix, losesData } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
@@ -15,6 +16,8 @@ export const claimLost = cause({
     const volume = claim.spec.volumeName ?? '';
     const gone = volume !== '' && world.sees('volumes') && world.volume(volume) === undefined && phase === 'Bound';
     if (phase !== 'Lost' && !gone) return null;
+    // A swap reserves the volume for another claim before it deletes this one.
+    if (world.volume(volume) !== undefined && operationsOnClaim(claim, world).length > 0) return null;
     const member = memberOfClaim(namespace, name, world);
     return {
       severity: 'blocks',

@@ -57,7 +57,7 @@ export const unfinishedOperation = [
     id: 'unfinished-operation',
     kind: 'PersistentVolumeClaim',
     applies: (claim, world) =>
-      usersOf(claim, world).length > 0
+      claim.status.phase === 'Bound' && usersOf(claim, world).length > 0
         ? null
         : operationsOnClaim(claim, world).map((each) => foundFor(each, claim.metadata.namespace ?? '', world)),
   }),
