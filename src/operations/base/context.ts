@@ -2,6 +2,7 @@ import { type Clock, foregroundClock } from '../../base/clock.ts';
 import { type Random, systemRandom } from '../../base/random.ts';
 import type { Client } from '../../client/client.ts';
 import type { PodExec, PodLogs } from '../../client/exec.ts';
+import type { Reason } from './reason.ts';
 
 /** What an operation reports while it runs. */
 export type Progress =
@@ -11,7 +12,8 @@ export type Progress =
   | { readonly kind: 'bytes'; readonly bytes: number; readonly totalBytes?: number }
   /** What the current step is waiting for. */
   | { readonly kind: 'waiting'; readonly reason: string }
-  | { readonly kind: 'warning'; readonly message: string };
+  /** `reason` is a stable code. Only warnings about the fate of data have one. */
+  | { readonly kind: 'warning'; readonly message: string; readonly reason?: string };
 
 /** An operation has passed its last check, and still holds these journals. */
 export interface Completion {
@@ -88,7 +90,7 @@ export interface Context extends TransferOptions {
   /** Whether this call may add an ephemeral container to a member that has no shell (members/lent-shell). */
   readonly lendsShell?: boolean | undefined;
   report(progress: Progress): void;
-  warn(message: string): void;
+  warn(warning: string | Reason): void;
 }
 
 export function contextOf(
@@ -108,10 +110,11 @@ export function contextOf(
     job,
     warnings,
     report,
-    warn(message) {
+    warn(warning) {
+      const { message, reason } = typeof warning === 'string' ? { message: warning, reason: undefined } : warning;
       if (warnings.includes(message)) return;
       warnings.push(message);
-      report({ kind: 'warning', message });
+      report({ kind: 'warning', message, ...(reason && { reason }) });
     },
   };
 }

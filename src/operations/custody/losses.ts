@@ -1,12 +1,18 @@
 // A recorded loss of data belongs to the volumes on which it was seen. It ends only by recovery or acceptance, and not
 // because the workload was recreated or a DataPolicy was added.
 import type { KnownData } from '../base/member-facts.ts';
+import { type Reason, reason } from '../base/reason.ts';
 import type { Ledger, Loss } from './ledger.ts';
 import { flagFor } from './risks.ts';
 
 type History = readonly KnownData[];
 
-export const LOSS_ADVICE = `copy the members' files before any of them restarts, because they may still hold the lost data. To go on without it, pass ${flagFor('data-loss')}`;
+export const LOSS_ADVICE: Reason = reason(
+  'DataLost',
+  {},
+  () =>
+    `copy the members' files before any of them restarts, because they may still hold the lost data. To go on without it, pass ${flagFor('data-loss')}`,
+);
 
 export const recordsLoss = (history: History = []): boolean => history.some(({ lost }) => lost !== undefined);
 

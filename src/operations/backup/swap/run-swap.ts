@@ -1,6 +1,7 @@
 // Carries out the steps of custody/swap.ts. No volume is deleted or written to.
 import { deepEqual } from '../../../base/json.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import { reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import { hasIncoming, nextStep, type Slot, type SwapState } from '../../custody/swap.ts';
 import { bindingOf, displaces, inheritingRetain, parkedBindings, sortNewcomers, successorOf } from './bindings.ts';
@@ -42,10 +43,10 @@ export async function displacedBy(context: Context, incoming: VolumeSet): Promis
 
 export async function checkWhole(context: Context, set: VolumeSet): Promise<void> {
   for (const binding of set.bindings) {
-    const reason = await whyLost(context, set, binding);
-    if (reason !== null)
+    const why = await whyLost(context, set, binding);
+    if (why !== null)
       throw new OperationError(
-        `volume set ${setName(set)} is incomplete: PersistentVolume ${binding.volume?.name}, for claim ${nameOf(binding.claim)}, ${reason}`,
+        `volume set ${setName(set)} is incomplete: PersistentVolume ${binding.volume?.name}, for claim ${nameOf(binding.claim)}, ${why}`,
       );
   }
 }
@@ -162,7 +163,12 @@ export async function runSwap(context: Context, swap: Swap, scope: Scope): Promi
       case 'rebind':
         if (strays.length > 0)
           context.warn(
-            `${outgoing.member ?? nameOf(outgoing.workload)} got empty volumes during an unfinished swap. Any writes to those are kept as ${listed(strays.map(setName))}`,
+            reason(
+              'StrayWritesKept',
+              { subject: outgoing.member ?? nameOf(outgoing.workload), kept: strays.map(setName) },
+              (p) =>
+                `${p.subject} got empty volumes during an unfinished swap. Any writes to those are kept as ${listed(p.kept)}`,
+            ),
           );
         await rebind(context, incoming.namespace, bindings, scope.freeClaims);
         return { step, outgoing, strays };

@@ -82,7 +82,8 @@ export async function stopWorkload(
   await disownClaims(context, namespace, workload);
   const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
   const losses: string[] = [];
-  const followStop = await saveMembers(context, set, needsData ? (loss) => losses.push(loss) : context.warn);
+  const onLoss: (loss: string) => void = needsData ? (loss) => losses.push(loss) : context.warn;
+  const followStop = await saveMembers(context, set, onLoss);
   const stopped = await scaleToZero(context, addressOf(workload, namespace), workload, policy || {}).catch(
     failedTo(context, `${referenceTo(set)} could not be stopped`),
   );

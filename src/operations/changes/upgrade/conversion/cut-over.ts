@@ -26,6 +26,7 @@ import { Movers } from '../../../backup/volumes/mover.ts';
 import { VOLUMES } from '../../../backup/volumes/mover-pod.ts';
 import { OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
+import { reason } from '../../../base/reason.ts';
 import { beforeCopying, converted, withStates } from '../../../custody/decide.ts';
 import { updateLedger } from '../../../custody/ledger.ts';
 import { leadersOf } from '../../../policy/snapshot.ts';
@@ -103,11 +104,11 @@ export async function cutOver(
     };
     await journal.save({ cutOver: { id } });
     await createSet(context, incoming);
-    const reason = `${conversion.product} ${conversion.from}, before its upgrade to ${conversion.to}`;
+    const why = `${conversion.product} ${conversion.from}, before its upgrade to ${conversion.to}`;
     const outgoing = await recordOutgoing(
       context,
       incoming,
-      { id: newSetId(context, 'old'), reason, objects: [] },
+      { id: newSetId(context, 'old'), reason: why, objects: [] },
       (pod) => isMarked(pod, journal.state.token),
     );
     await retain(context, outgoing.bindings);
@@ -168,10 +169,16 @@ async function undo(
   if (outgoing !== undefined) kept = await undoSwap(context, outgoing, incoming.reason);
   else if (incoming.isUnused) await releaseSet(context, incoming, 'never-served');
   else kept = incoming;
-  const hint = kept
-    ? `. The converted volumes are kept as ${setName(kept)}, because a pod may have written to them. To delete them: ${commandFor('release', kept)} --force`
-    : '';
-  context.warn(`the upgrade is undone: sts/${options.name} has its former image and volumes${hint}`);
+  const undone = `the upgrade is undone: sts/${options.name} has its former image and volumes`;
+  if (kept === undefined) return context.warn(undone);
+  context.warn(
+    reason(
+      'StrayWritesKept',
+      { undone, kept: setName(kept), release: commandFor('release', kept) },
+      (p) =>
+        `${p.undone}. The converted volumes are kept as ${p.kept}, because a pod may have written to them. To delete them: ${p.release} --force`,
+    ),
+  );
 }
 
 /** Finishes or undoes the cut-over that the journal records, and returns whether the new version has been started. */
