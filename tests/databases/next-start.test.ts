@@ -3,6 +3,7 @@
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { restartOf } from '../../src/operations/databases/day-two.ts';
+import { PROFILES } from '../../src/operations/databases/index.ts';
 import { has } from '../rig/process.ts';
 import { until } from '../rig/waiting.ts';
 import { postgresql } from './values/postgresql.ts';
@@ -98,6 +99,29 @@ describe.skipIf(!has('redis-server'))('Redis', () => {
     await reports(first, /master_link_status:up/);
     for (const member of [first, second]) await accepts(member);
     expect(sentinel.check()).toEqual(CLEAN);
+  });
+
+  it('switches over through a Sentinel that runs elsewhere', async () => {
+    const first = await plain(`./r.conf ${APPENDS}`, {}, 'touch r.conf');
+    const address = `127.0.0.1 ${first.server.ports[0]}`;
+    const second = await plain(`${APPENDS} --replicaof ${address}`);
+    await reports(second, /master_link_status:up/);
+    const { observe, derive, handOver } = PROFILES.find(({ name }) => name === 'redis');
+    const isManaged = () => {
+      const peer = { name: 'db-0', pod: { spec: { containers: [] } }, container: { name: 'db' } };
+      const responses = { peer, answers: [String(first.server.run(observe[0].exec.command))] };
+      return derive(responses, [responses]).managed;
+    };
+    expect(isManaged()).toBeUndefined();
+    const settings = `printf '%s\\n' 'requirepass other' 'sentinel monitor m ${address} 1' >s.conf`;
+    const sentinel = await plain('./s.conf --sentinel', {}, settings);
+    await reports(sentinel, /^flags\nslave$/m, 'AUTH other\nSENTINEL REPLICAS m');
+    await until('the Sentinel has subscribed', isManaged);
+    expect(() => first.server.run(handOver.exec.command)).toThrow('REDIS_SENTINEL_PASSWORD');
+    expect(first.server.ask('SET a 1\n')).toContain('OK');
+    first.server.run(['env', 'REDIS_SENTINEL_PASSWORD=other', ...handOver.exec.command]);
+    expect(first.server.ask('SET b 1\n')).toContain('READONLY');
+    expect(second.server.ask('GET a\nSET b 1\n')).toBe('1\nOK\n');
   });
 
   it('accepts both members after a Redis Cluster failover', async () => {

@@ -1250,6 +1250,50 @@ describe('after a run that failed', () => {
     await expect(run(useVolumes, { name: 'db-x-old' }, paused)).rejects.toThrow(/paused on db-1.*--discard/);
   });
 
+  it.each([[[]], [['role-reset']]])('two leaders fail a change even if one steps down, given %j', async (accept) => {
+    await install(POSTGRES);
+    let claims = 3;
+    const split = asPostgres((output, { metadata }) =>
+      metadata.annotations?.leads && output.includes('"follower"') && claims-- > 0
+        ? output.replace('"follower"', '"leader"')
+        : output,
+    );
+    const manifest = workload({ ...POSTGRES, annotations: { leads: 'true' }, podManagementPolicy: 'Parallel' });
+    const outcome = await run(recreate, { manifest, accept }, split).then(({ warnings }) => warnings.join(), String);
+    expect(outcome).toContain('db-1 started as a leader while another member led');
+    expect(outcome.includes('--accept role-reset')).toBe(accept.length === 0);
+  });
+
+  it.each([
+    ['its manager has replaced it', 20_000, 20_000],
+    ['it is clear that nothing replaces it', Number.POSITIVE_INFINITY, 90_000],
+  ])('a leader without a switchover stays down until %s', async (_, failoverMs, downMs) => {
+    const settings = { image: 'bitnami/postgresql-repmgr:17', mounts: POSTGRES.mounts, replicas: 2 };
+    await install({ ...settings, annotations: {} });
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', {
+      metadata: { annotations: { 'perdure.dev/data-profile': 'postgresql' } },
+    });
+    const times = {};
+    const managed = (context) => {
+      const members = asPostgres((output, { metadata }) => {
+        const isReplaced = context.clock.now() - times.evicted > failoverMs;
+        if (!isReplaced || !output.includes('"role"')) return output;
+        const other = metadata.name === 'db-0' ? 'db-1' : 'db-0';
+        return outputOf(other, END_OF_OUTPUT).replaceAll(metadata.name, other);
+      })(context);
+      return intercepted(async (call, _verb, args) => {
+        if (args[2] === 'eviction' && !args.at(-1)?.dryRun) times.evicted ??= context.clock.now();
+        if (JSON.stringify(args[3] ?? '').includes('deleteFromPrimitiveList')) times.released ??= context.clock.now();
+        return call();
+      })(members);
+    };
+    const steps = [{ name: 'restart', description: 'restart db-0', run: (within) => restart(within, 'db-0') }];
+    const change = { operation: 'test', command: 'perdure test', plan: async () => ({ steps }) };
+    await run((options, context) => runChange(context, options, change), {}, managed);
+    expect(times.released - times.evicted).toBeGreaterThan(downMs);
+    expect(times.released - times.evicted).toBeLessThan(downMs + 15_000);
+  });
+
   it('a recreation that left two leaders says how to undo it', async () => {
     await install(POSTGRES);
     const split = asPostgres((output, { metadata }) =>

@@ -166,6 +166,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly id?: string | null;
   /** True if the member copies the log but has no vote. Absent if the profile does not report it. */
   readonly learner?: boolean;
+  /** True if a failover manager outside the pod watches the member, and may replace it as the leader. */
+  readonly managed?: boolean;
   /** Whether the member writes its data to disk. Absent if the profile does not report it. */
   readonly persistent?: boolean | null;
   /** For Redis: whether the member keeps an append-only file. Absent if the profile does not report it. */

@@ -147,6 +147,8 @@ type Restart = ChangeResult['restarts'][number] & {
   readonly uid: string | undefined;
   /** How often the new pod had crashed by `healthyAt`. */
   readonly crashes: number;
+  /** The new pod was seen as the leader. */
+  readonly hasLed: boolean;
   /** The time at which a crash after `healthyAt` was first seen. */
   crashedAt?: number;
 };

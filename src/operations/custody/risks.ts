@@ -33,7 +33,7 @@ export const RISKS = {
     option: 'acceptRisks',
   },
   'role-reset': {
-    harm: 'A restart may undo a manual failover, and leave two leaders.',
+    harm: 'A restart may undo a manual failover, or leave two leaders for a while.',
     commands: RESTARTS,
     option: 'trustRoles',
   },

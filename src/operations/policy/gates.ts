@@ -27,11 +27,13 @@ const MAX_SWITCHOVERS = 3;
 
 /**
  * Whether a switchover can be requested from this leader. The profile must have a switchover command, and the leader
- * must report a term. A leader without a term was not elected (Redis without Sentinel), so the other members would not
- * follow a new leader.
+ * must report a term or a failover manager. Otherwise it was not elected (Redis without Sentinel), so the other members
+ * would not follow a new leader.
  */
-export const canSwitchOver = (leader: string, snapshot: PolicySnapshot): boolean =>
-  snapshot.profile?.handOver !== undefined && (reportOf(leader, snapshot)?.term ?? null) !== null;
+export function canSwitchOver(leader: string, snapshot: PolicySnapshot): boolean {
+  const { term = null, managed = false } = reportOf(leader, snapshot) ?? {};
+  return snapshot.profile?.handOver !== undefined && (term !== null || managed);
+}
 
 /** Whether a member may be updated now. The member itself need not be healthy: the update may be the fix. */
 export function updateGate(next: Member, snapshot: PolicySnapshot): GateResult {

@@ -19,6 +19,7 @@ import { reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
+import { startsFailover, untilReplaced } from './failover.ts';
 import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
@@ -207,7 +208,8 @@ async function prepareLeader(run: Run, view: View, name: string): Promise<Member
 
 /**
  * Waits until a member may safely stop, and evicts it. If `holds` is true, or a crash could lose writes, this waits
- * until it has stopped, and a finalizer keeps its pod from being replaced until the caller calls `release`.
+ * until it has stopped, and a finalizer keeps its pod from being replaced until the caller calls `release`. A leader
+ * that a failover manager will replace is held in the same way, until another member leads.
  * @returns the time of the eviction, on the monotonic clock
  * @throws OperationError if it may have lost writes as it stopped
  */
@@ -215,6 +217,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
   const { judge = usualJudge(run) } = gate;
   const answers = answersOf(run, gate);
   let stop: MemberStop | undefined;
+  let failsOver = false;
   const isRepair = gate.judge !== undefined;
   const { journal } = run;
   let switchovers = 0;
@@ -257,7 +260,8 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       await annotatePolicy(run, overrides, name);
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
     stop = await prepareLeader(run, view, name);
-    if (holds || stop?.mayLoseWrites) await hold(run, pod);
+    failsOver = !isRepair && startsFailover(name, view.snapshot);
+    if (holds || failsOver || stop?.mayLoseWrites) await hold(run, pod);
     const refusal = await evict(run, pod, false);
     await withdrawOverride(run);
     return refusal?.message ?? null;
@@ -265,7 +269,8 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
   const evictedAt = run.context.clock.monotonic();
   const whyRunning = async (): Promise<string | null> => ((await stop!.follow()) ? null : `${name} is shutting down`);
   if (stop !== undefined) await waitUntil(run, `${name} has stopped`, whyRunning);
-  if (holds || stop?.mayLoseWrites) await untilStopped(run, name);
+  if (holds || failsOver || stop?.mayLoseWrites) await untilStopped(run, name);
+  if (failsOver) await untilReplaced(run, name);
   if (stop?.loss) failOnLoss(run.context, stop.loss);
   return evictedAt;
 }

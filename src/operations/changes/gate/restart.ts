@@ -9,12 +9,11 @@ import { OperationError } from '../../base/context.ts';
 import { conditionOf, containersOf, isReady, startFailureOf } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
-import { whySplit } from '../../members/health.ts';
-import { leadersOf } from '../../policy/snapshot.ts';
 import type { Disruption, Run, Step } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
 import { evictMember, type Gate, withdrawOverride } from './evict.ts';
+import { RoleWatch } from './failover.ts';
 import { podNamed, release } from './hold.ts';
 import { whyNotBack } from './judge.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
@@ -23,14 +22,9 @@ import { UNSCHEDULABLE_MS } from './stuck.ts';
 import { look, memberIn } from './view.ts';
 
 const MAX_CRASHES = 4;
-/** How long a second leader is tolerated. Some replicas start as leaders until a sidecar or Sentinel demotes them. */
-const SECOND_LEADER_MS = 30_000;
 
 /** The member's new pod fits on no node, so it has not touched its volumes. */
 export class Unschedulable extends OperationError {}
-
-/** The member has come back as a second leader. */
-export class SecondLeader extends OperationError {}
 
 async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): Promise<void> {
   const advice = `See: perdure why pod/${name} -n ${run.options.namespace}`;
@@ -55,9 +49,7 @@ async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): P
  * Waits until a member is healthy. Then marks any old volumes kept from a swap as outdated, because they will miss the
  * member's new writes.
  */
-export async function untilHealthy(run: Run, name: string): Promise<void> {
-  const { clock } = run.context;
-  let splitAt: number | undefined;
+export async function untilHealthy(run: Run, name: string, roles = new RoleWatch(run, name)): Promise<void> {
   await waitUntil(run, `${name} is healthy`, async () => {
     await untilPodIs(run, name, 'Ready');
     const view = await look(run);
@@ -65,14 +57,12 @@ export async function untilHealthy(run: Run, name: string): Promise<void> {
     const { data } = view.snapshot;
     // The next write may destroy the lost data, so the advice cannot wait for the timeout.
     if (recordsLoss(data?.history)) run.context.warn(LOSS_ADVICE);
-    splitAt =
-      data && whySplit(data) && leadersOf(view.snapshot).includes(name) ? (splitAt ?? clock.monotonic()) : undefined;
-    if (splitAt !== undefined && clock.monotonic() - splitAt > SECOND_LEADER_MS)
-      throw new SecondLeader(`${name} has started as a second leader`);
+    roles.note(view.snapshot);
     return why?.message ?? null;
   });
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
     if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
+  roles.conclude();
 }
 
 /** Keeps the proof of the kept volumes up to date. `isWatched` means that this run has just restarted a member. */
@@ -103,9 +93,10 @@ export const steadyCheck = ({ name }: Member): Step => ({
  */
 export async function confirmRestarts(run: Run, soakMs: number): Promise<void> {
   if (!(await soak(run, soakMs))) return;
-  const { member } = run.restarts.at(-1)!;
+  const { member, hasLed } = run.restarts.at(-1)!;
   const { snapshot } = await look(run, { query: false });
-  if (snapshot.facts.members.some(({ name }) => name === member)) await untilHealthy(run, member);
+  if (snapshot.facts.members.some(({ name }) => name === member))
+    await untilHealthy(run, member, new RoleWatch(run, member, hasLed));
 }
 
 /** Undoes the preparations for stopping a member. The journal records which member was prepared, and how. */
@@ -154,11 +145,19 @@ export async function restart(
   await untilPodIs(run, member, 'running');
   const disruption = run.journal.state.disruption!;
   if (disruption.action !== undefined) await complete(run, 'afterStart');
-  await untilHealthy(run, member);
+  const roles = new RoleWatch(run, member);
+  await untilHealthy(run, member, roles);
   await advanceLedger(run, true);
   await run.journal.save({ disruption: undefined });
   const healthyAt = clock.monotonic();
   const pod = await podNamed(run, member);
   const seconds = Math.round((healthyAt - stoppedAt) / 100) / 10;
-  run.restarts.push({ member, healthyAt, seconds, uid: pod?.metadata.uid, crashes: crashesOf(pod) });
+  run.restarts.push({
+    member,
+    healthyAt,
+    seconds,
+    uid: pod?.metadata.uid,
+    crashes: crashesOf(pod),
+    hasLed: roles.hasLed,
+  });
 }

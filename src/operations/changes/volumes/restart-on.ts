@@ -6,9 +6,10 @@ import { readLedger } from '../../custody/ledger.ts';
 import { health } from '../../policy/reasons.ts';
 import type { Run } from '../change.ts';
 import type { Gate } from '../gate/evict.ts';
+import { SecondLeader } from '../gate/failover.ts';
 import { heldPod } from '../gate/hold.ts';
 import { verdictFrom } from '../gate/judge.ts';
-import { restart, SecondLeader, Unschedulable } from '../gate/restart.ts';
+import { restart, Unschedulable } from '../gate/restart.ts';
 import { recordUnreadyPod } from './first-start.ts';
 import { type Incoming, swapMember } from './swap.ts';
 

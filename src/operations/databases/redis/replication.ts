@@ -147,6 +147,14 @@ const hasSentinel = ({ pod, container }: Peer): boolean =>
       each.name !== container.name && /-sentinel\b/.test(commandLine(each)) && !/exporter/.test(each.image ?? ''),
   );
 
+/** Whether Sentinels in other pods watch this server, or one with the same data. Each subscribes to its servers. */
+const hasExternalSentinels = ({ peer, info }: Server, servers: readonly Server[]): boolean =>
+  !hasSentinel(peer) &&
+  !info.has('master0') &&
+  servers.some(
+    (each) => each.info.get('master_replid') === info.get('master_replid') && Number(each.info.get('watchers')) > 0,
+  );
+
 /**
  * Returns the verdicts for a pod whose Sentinel sidecar reports no master, for example because the sidecar is down. If
  * the pod is the master, it may not stop: a switchover needs its Sentinel, and the other Sentinels may lack the
@@ -201,7 +209,7 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
     appends: appendsIn(info),
     memory: memoryIn(info),
     service: serviceIn(info),
-    ...roleFacts(own, servers),
+    ...(hasExternalSentinels(own, servers) ? { managed: true } : roleFacts(own, servers)),
     ...sentinelFacts(own, servers),
   };
   if (info.get('role') === 'master') {
