@@ -1294,6 +1294,30 @@ describe('after a run that failed', () => {
     expect(times.released - times.evicted).toBeLessThan(downMs + 15_000);
   });
 
+  it('the leader keeps its log while a follower is down, and no longer', async () => {
+    await install({ ...POSTGRES, replicas: 2 });
+    const events = [];
+    const members = (context) =>
+      intercepted(async (call, verb, args) => {
+        if (args[2] === 'eviction' && !args.at(-1)?.dryRun) events.push(`evict ${args[1]}`);
+        if (verb !== 'exec' || args[0].command.at(-1) !== 'perdure') return call();
+        const [{ pod }, { input, output }] = args;
+        for await (const text of input) {
+          if (`${text}` === 'end\n') break;
+          if (!`${text}`.includes('pg_create_physical_replication_slot')) continue;
+          events.push(`keep on ${pod}`);
+          output.write('begun\n');
+        }
+        const { status } = await context.client.get(here(STATEFUL_SETS), 'db');
+        events.push(`release with ${status.readyReplicas} Ready`);
+        output.write('ended\nintact\n');
+      })(asPostgres((output) => output)(context));
+    const manifest = workload({ ...POSTGRES, replicas: 2, annotations: { a: 'b' }, podManagementPolicy: 'Parallel' });
+    const { warnings } = await run(recreate, { manifest }, members);
+    expect(events).toEqual(['keep on db-0', 'evict db-1', 'release with 2 Ready', 'evict db-0']);
+    expect(warnings.join()).not.toContain('its log');
+  });
+
   it('a recreation that left two leaders says how to undo it', async () => {
     await install(POSTGRES);
     const split = asPostgres((output, { metadata }) =>

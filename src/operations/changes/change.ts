@@ -158,6 +158,8 @@ export interface Run {
   readonly options: ChangeOptions;
   readonly journal: Journal<ChangeState>;
   readonly restarts: Restart[];
+  /** By follower: the member that keeps its log for it. The hold ends with this process, so the journal has no record. */
+  readonly keptLogs: Map<string, { readonly source: string; release(): Promise<void> }>;
   /** The history that the ledger had when the run began. */
   readonly recalled: readonly KnownData[];
 }

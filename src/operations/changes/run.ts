@@ -29,6 +29,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
+import { releaseLogs } from './gate/keep-log.ts';
 import { confirmOutcome, confirmUnchanged, keepShortfall, recordOutcome, standingIn } from './gate/outcome.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
 import { advanceLedger, awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
@@ -72,7 +73,7 @@ const keyOf = ({ namespace, name }: ChangeOptions): JournalKey => ({
 
 function runOf(given: Context, options: ChangeOptions, state: ChangeState, recalled: Run['recalled'] = []): Run {
   const journal = new Journal(given, keyOf(options), state);
-  return { context: journal.fence(given), options, journal, restarts: [], recalled };
+  return { context: journal.fence(given), options, journal, restarts: [], keptLogs: new Map(), recalled };
 }
 
 /** Records an event for `kubectl describe` and the timeline of `perdure ui`. A failure does not stop the change. */
@@ -173,6 +174,7 @@ async function carryOut(run: Run, { steps }: Work, planned: View, change: Change
     if (journal.isHeld) await cleanUp({ ...run, context: uncancellable(context) }, error as Error, change);
     throw error;
   } finally {
+    await releaseLogs(run);
     await journal.release(true);
   }
 }

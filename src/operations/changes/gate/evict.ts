@@ -22,6 +22,7 @@ import { advance, requestSwitchover } from './actions.ts';
 import { startsFailover, untilReplaced } from './failover.ts';
 import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
+import { keepLogFor } from './keep-log.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
 import { whyStuck } from './stuck.ts';
@@ -259,6 +260,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
       await annotatePolicy(run, overrides, name);
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
+    if (report?.role === 'follower' && !isRepair) await keepLogFor(run, name, view.snapshot);
     stop = await prepareLeader(run, view, name);
     failsOver = !isRepair && startsFailover(name, view.snapshot);
     if (holds || failsOver || stop?.mayLoseWrites) await hold(run, pod);
@@ -270,7 +272,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
   const whyRunning = async (): Promise<string | null> => ((await stop!.follow()) ? null : `${name} is shutting down`);
   if (stop !== undefined) await waitUntil(run, `${name} has stopped`, whyRunning);
   if (holds || failsOver || stop?.mayLoseWrites) await untilStopped(run, name);
-  if (failsOver) await untilReplaced(run, name);
+  if (failsOver) await keepLogFor(run, name, await untilReplaced(run, name));
   if (stop?.loss) failOnLoss(run.context, stop.loss);
   return evictedAt;
 }

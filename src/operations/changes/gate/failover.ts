@@ -27,17 +27,23 @@ export function startsFailover(name: string, snapshot: PolicySnapshot): boolean 
   return report.managed === true || electsLeader(facts.set, profile?.name);
 }
 
-/** Call it while a former leader is kept down. If no member takes over in time, it returns, because service comes first. */
-export async function untilReplaced(run: Run, name: string): Promise<void> {
+/**
+ * Call it while a former leader is kept down. Returns the last state of the database, also if no member takes over in
+ * time, because service comes first.
+ */
+export async function untilReplaced(run: Run, name: string): Promise<PolicySnapshot> {
   const { clock } = run.context;
+  let snapshot: PolicySnapshot | undefined;
   const deadline = clock.monotonic() + FAILOVER_MS;
   const obstacle = async (): Promise<string | null> => {
-    if (leadersOf((await look(run)).snapshot).some((leader) => leader !== name)) return null;
+    snapshot = (await look(run)).snapshot;
+    if (leadersOf(snapshot).some((leader) => leader !== name)) return null;
     if (clock.monotonic() < deadline) return `the failover manager has not replaced ${name} yet`;
     run.context.warn(`no member has taken over from ${name}, so it starts again without a failover`);
     return null;
   };
   await waitUntil(run, `another member has taken over from ${name}`, obstacle, 2 * FAILOVER_MS);
+  return snapshot!;
 }
 
 /** Watches the role of a member that has just started. */

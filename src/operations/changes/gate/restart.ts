@@ -16,6 +16,7 @@ import { evictMember, type Gate, withdrawOverride } from './evict.ts';
 import { RoleWatch } from './failover.ts';
 import { podNamed, release } from './hold.ts';
 import { whyNotBack } from './judge.ts';
+import { releaseLog } from './keep-log.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
 import { crashesOf, soak, whyUnsteady } from './soak.ts';
 import { UNSCHEDULABLE_MS } from './stuck.ts';
@@ -147,6 +148,7 @@ export async function restart(
   if (disruption.action !== undefined) await complete(run, 'afterStart');
   const roles = new RoleWatch(run, member);
   await untilHealthy(run, member, roles);
+  await releaseLog(run, member);
   await advanceLedger(run, true);
   await run.journal.save({ disruption: undefined });
   const healthyAt = clock.monotonic();

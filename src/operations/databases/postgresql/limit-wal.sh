@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
-# Keeps the backup's replication slot from filling the volume. The limit is enforced in the container, so it also holds
-# if the store or Perdure itself hangs.
-slot=perdure_backup_$$_$(date +%s)
+# Keeps the replication slot of a backup, or of another $wal_user, from filling the volume. The limit is enforced in the
+# container, so it also holds if the store or Perdure itself hangs.
+slot=perdure_${wal_user:=backup}_$$_$(date +%s)
 segment_bytes=$(sql -d postgres -c "select pg_size_bytes(current_setting('wal_segment_size'))")
 wal_bytes() { set -- pg_wal/????????????????????????; echo $(($# * segment_bytes)); }
 
@@ -22,7 +22,8 @@ watch_wal() {
     [ "$ended" = t ] || continue
     while [ "$(sql -d postgres -c "select 1 from pg_replication_slots where slot_name = '$slot'")" = 1 ]; do sleep 1; done
     sql -d postgres -c checkpoint
-    echo 'the backup released its WAL, which was about to fill the volume. Check the store, or enlarge the volume' >&2
+    case $wal_user in backup) advice='Check the store, or enlarge' ;; *) advice=Enlarge ;; esac
+    echo "the $wal_user released its WAL, which was about to fill the volume. $advice the volume" >&2
     break
   done
   exit 0

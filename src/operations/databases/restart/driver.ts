@@ -6,6 +6,11 @@ export interface RestartDriver {
   readonly settings?: SettingsCheck;
   /** Asks a server what it would load at its next start. */
   readonly nextStart?: StartCheck;
+  /**
+   * Builds a command that keeps a server's log for a stopped follower, within the room that the server has. It runs the
+   * shell code `lease` on its input, prints "intact" if it has kept the log until then, and releases the log as it ends.
+   */
+  readonly keepLog?: (lease: string) => readonly string[];
   /** The profile's `beforeStop` only makes the leader step down, so it can serve as a switchover. */
   readonly stepsDown?: true;
   /** The program to suggest if the profile has no switchover. */

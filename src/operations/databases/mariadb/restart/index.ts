@@ -1,4 +1,5 @@
 import type { Restarts } from '../../database.ts';
+import { keepLogFor } from '../../mysql/restart/keep-log.ts';
 import { nextStartFor } from '../../mysql/restart/next-start.ts';
 import { settingsFor } from '../../mysql/restart/settings.ts';
 
@@ -6,6 +7,11 @@ export const mariadbRestarts: Restarts = {
   configNamesData: true,
   aheadReasons: ['GaleraLeftOut'],
   restart: {
-    mariadb: { settings: settingsFor('mariadb'), nextStart: nextStartFor('mariadb'), resyncsFromLog: true },
+    mariadb: {
+      settings: settingsFor('mariadb'),
+      nextStart: nextStartFor('mariadb'),
+      keepLog: keepLogFor('mariadb'),
+      resyncsFromLog: true,
+    },
   },
 };

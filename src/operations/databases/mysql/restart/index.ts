@@ -1,4 +1,5 @@
 import type { Restarts } from '../../database.ts';
+import { keepLogFor } from './keep-log.ts';
 import { nextStartFor } from './next-start.ts';
 import { settingsFor } from './settings.ts';
 
@@ -9,6 +10,7 @@ export const mysqlRestarts: Restarts = {
     mysql: {
       settings: settingsFor('mysql'),
       nextStart: nextStartFor('mysql'),
+      keepLog: keepLogFor('mysql'),
       resyncsFromLog: true,
       failoverManager: 'Group Replication',
     },

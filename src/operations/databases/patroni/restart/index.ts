@@ -1,4 +1,5 @@
 import type { Restarts } from '../../database.ts';
+import { keepLog } from '../../postgresql/restart/keep-log.ts';
 import { nextStart } from '../../postgresql/restart/next-start.ts';
 import { settings } from '../../postgresql/restart/settings.ts';
 import { runsPatroni } from '../index.ts';
@@ -15,6 +16,7 @@ export const patroniRestarts: Restarts = {
     patroni: {
       settings: { ...settings, command: withPodLogin(settings.command) },
       nextStart: { ...nextStart, command: (restart) => withPodLogin(nextStart.command(restart)) },
+      keepLog: (lease) => withPodLogin(keepLog(lease)),
     },
   },
 };

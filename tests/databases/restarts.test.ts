@@ -1,0 +1,102 @@
+// The scripts that protect a restart, on single servers without a cluster.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync } from 'node:fs';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { leaseScript } from '../../src/operations/backup/transfer/lease.ts';
+import { restartOf } from '../../src/operations/databases/day-two.ts';
+import { has } from '../rig/process.ts';
+import { until } from '../rig/waiting.ts';
+import { postgresql } from './values/postgresql.ts';
+import { Server } from './values/server.ts';
+
+const POSTGRES = '/usr/lib/postgresql/15/bin/postgres';
+
+async function started(subject) {
+  const server = await Server.create({ programs: () => [], env: () => ({}), ...subject });
+  onTestFinished(() => server.remove());
+  await server.initialize();
+  return server;
+}
+
+/** Starts a profile's `keepLog`. `printed` has both of its outputs. */
+function keeping(server, profile, seconds = undefined) {
+  const [program, ...args] = restartOf(profile).keepLog(leaseScript(seconds));
+  const child = spawn(program, args, server.options);
+  onTestFinished(() => void child.stdin.end());
+  const hold = { child, printed: '', ended: once(child, 'close'), prints: undefined };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (hold.printed += text));
+  hold.prints = (word) => until(`it prints ${word}`, () => hold.printed.includes(word), 60_000);
+  return hold;
+}
+
+describe.skipIf(!existsSync(POSTGRES))("PostgreSQL's log for a stopped standby", () => {
+  const primary = (options = '') =>
+    started({
+      ...postgresql,
+      programs: () => [POSTGRES],
+      shell: {
+        ...postgresql.shell,
+        initialize: `${postgresql.shell.initialize} --wal-segsize=1`,
+        serve: `${postgresql.shell.serve} ${options}`,
+      },
+    });
+  const WRITE = 'create table if not exists t (n int); insert into t values (1); select pg_switch_wal(); checkpoint;';
+  const slotsOf = (server) => Number(server.ask('select count(*) from pg_replication_slots'));
+
+  it.each([
+    ['the lease ends', ({ stdin }) => stdin.write('end\n'), 'ended\nintact'],
+    ['the client is killed', ({ stdin }) => stdin.end(), 'begun'],
+  ])('is kept until %s', async (_, end, printed) => {
+    const server = await primary();
+    const hold = keeping(server, 'postgresql');
+    await hold.prints('begun');
+    const segment = `${server.data}/pg_wal/${server.ask('select pg_walfile_name(pg_current_wal_lsn())').trim()}`;
+    server.ask(WRITE.repeat(4));
+    expect(existsSync(segment)).toBe(true);
+    end(hold.child);
+    await hold.ended;
+    expect(hold.printed).toContain(printed);
+    await until('the slot is gone', () => slotsOf(server) === 0);
+    server.ask(WRITE);
+    expect(existsSync(segment)).toBe(false);
+  });
+
+  it('is released if the client freezes', async () => {
+    const server = await primary();
+    const hold = keeping(server, 'patroni', 1);
+    await hold.ended;
+    expect(hold.printed.match(/begun|ended/g)).toEqual(['begun']);
+    await until('the slot is gone', () => slotsOf(server) === 0);
+  });
+
+  it('is not claimed to be kept without a free slot', async () => {
+    const hold = keeping(await primary('-c max_replication_slots=0'), 'postgresql');
+    await hold.ended;
+    expect(hold.printed).toContain('max_replication_slots');
+    expect(hold.printed).not.toContain('begun');
+  });
+});
+
+it.skipIf(!has('mariadb-install-db'))("MariaDB's short-lived log is kept until the client is killed", async () => {
+  const server = await started({
+    isUnprivileged: true,
+    ping: 'select 1',
+    env: ({ folder }) => ({ MYSQL_UNIX_PORT: `${folder}/s` }),
+    shell: {
+      initialize:
+        'mariadb-install-db --no-defaults --datadir="$DATA" --innodb-log-file-size=8M --auth-root-authentication-method=normal',
+      serve: `mariadbd --no-defaults --datadir="$DATA" --innodb-log-file-size=8M --bind-address=127.0.0.1 --port=$PERDURE_PORT \
+        --socket="$HOME/s" --tmpdir="$DATA" --log-bin=log --binlog-expire-logs-seconds=60`,
+      client: 'mariadb --no-defaults -NB -u root -S "$HOME/s"',
+    },
+  });
+  const expiry = () => Number(server.ask('select @@binlog_expire_logs_seconds'));
+  const hold = keeping(server, 'mariadb');
+  await hold.prints('begun');
+  expect(expiry()).toBe(86_400);
+  hold.child.stdin.end();
+  await hold.ended;
+  expect(expiry()).toBe(60);
+});
