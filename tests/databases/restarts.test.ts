@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { leaseScript } from '../../src/operations/backup/transfer/lease.ts';
 import { restartOf } from '../../src/operations/databases/day-two.ts';
@@ -99,4 +99,37 @@ it.skipIf(!has('mariadb-install-db'))("MariaDB's short-lived log is kept until t
   hold.child.stdin.end();
   await hold.ended;
   expect(expiry()).toBe(60);
+});
+
+describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
+  const [SAVES, APPENDS] = ['save 3600 1', 'appendonly yes'];
+
+  it.each([
+    [SAVES, APPENDS],
+    [SAVES, `${SAVES}\ndbfilename other.rdb`],
+    [SAVES, `${SAVES}\ndir elsewhere`],
+    [`${APPENDS}\nappendfilename my.aof\nsave ""`, 'save ""'],
+    [APPENDS, `${APPENDS}\nappenddirname other`],
+  ])('survives a restart from %j to %j, and is put back', async (before, after) => {
+    const server = await started({
+      ping: 'PING\n',
+      shell: {
+        initialize: `mkdir elsewhere; printf '%s\\n' '${before}' >redis.conf`,
+        serve: 'redis-server "$HOME/redis.conf" --bind 127.0.0.1 --port $PERDURE_PORT',
+        client: 'redis-cli -p $PERDURE_PORT | grep .',
+      },
+    });
+    const { copies } = restartOf('redis');
+    server.ask(`SET former 1\n${before === SAVES ? 'SAVE\n' : ''}`);
+    const [path, source] = String(server.run(copies.keep('copy'))).split('\n');
+    await server.stop();
+    writeFileSync(`${server.folder}/redis.conf`, after);
+    await server.start();
+    expect(server.ask('SET between 1\nSAVE\nKEYS *\n')).toBe('OK\nOK\nbetween\n');
+    expect(String(server.run(copies.source)).trim()).not.toBe(source);
+    server.run(copies.putBack(path));
+    await server.start();
+    expect(server.ask('KEYS *\n')).toBe('former\n');
+    expect(String(server.run(['grep', '-rl', 'between', `${path}/replaced`]))).not.toBe('');
+  });
 });

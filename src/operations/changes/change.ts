@@ -88,6 +88,15 @@ export interface Disruption {
   readonly action?: ActionStatus | undefined;
   /** Set if the change overrode a DataPolicy's refusal to evict the member. Names the policy that was annotated. */
   readonly overrides?: string | undefined;
+  readonly copy?: DataCopy | undefined;
+}
+
+/** A copy of a leader's data on its own volume (see gate/data-copy.ts). */
+export interface DataCopy {
+  readonly path: string;
+  /** The files that it was made from. */
+  readonly source: string;
+  readonly items: number;
 }
 
 /**

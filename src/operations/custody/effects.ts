@@ -99,3 +99,7 @@ const WIPE = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec
 /** Empties the volume that a mover has mounted at `path`. Its content must be in a backup that was read back. */
 export const wipe = (mover: { run(command: readonly string[]): Promise<unknown> }, path: string): Promise<unknown> =>
   mover.run(['sh', '-c', WIPE, 'sh', path]);
+
+/** Deletes a copy that was made in a member before its restart. The member must be seen to have that data. */
+export const deleteCopy = (exec: (command: readonly string[]) => Promise<unknown>, path: string): Promise<unknown> =>
+  exec(['sh', '-c', 'rm -rf "$2"', 'sh', 'delete-copy', path]);

@@ -19,6 +19,7 @@ import { reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
+import { keepCopy } from './data-copy.ts';
 import { startsFailover, untilReplaced } from './failover.ts';
 import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
@@ -185,9 +186,10 @@ export async function withdrawOverride(run: Run): Promise<void> {
 async function recordDisruption(run: Run, member: Member, { snapshot }: View): Promise<void> {
   const { disruption } = run.journal.state;
   const { uid = '' } = member.pod!.metadata;
+  const wasHealthy = whyNotBack(member, snapshot) === null;
   if (disruption?.uid !== uid)
     await run.journal.save({
-      disruption: { ...disruption, member: member.name, uid, wasHealthy: whyNotBack(member, snapshot) === null },
+      disruption: { ...disruption, member: member.name, uid, wasHealthy, copy: undefined },
     });
 }
 
@@ -262,6 +264,8 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
     if (report?.role === 'follower' && !isRepair) await keepLogFor(run, name, view.snapshot);
     stop = await prepareLeader(run, view, name);
+    // A member that is held gets other volumes, and its present ones are kept.
+    if (!holds) await keepCopy(run, view, name);
     failsOver = !isRepair && startsFailover(name, view.snapshot);
     if (holds || failsOver || stop?.mayLoseWrites) await hold(run, pod);
     const refusal = await evict(run, pod, false);

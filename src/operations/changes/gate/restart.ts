@@ -1,50 +1,25 @@
 // Takes one member down, and waits until it is healthy again.
 
-import { parseTime } from '../../../base/time.ts';
 import { STATEFUL_SETS } from '../../../client/resources.ts';
 import { advance } from '../../backup/custodian.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';
 import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
-import { conditionOf, containersOf, isReady, startFailureOf } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
-import type { Disruption, Run, Step } from '../change.ts';
+import type { DataCopy, Disruption, Run, Step } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
+import { discardIfProved, discardIfUnused, putBackIfLost, whereKept } from './data-copy.ts';
 import { evictMember, type Gate, withdrawOverride } from './evict.ts';
 import { RoleWatch } from './failover.ts';
 import { podNamed, release } from './hold.ts';
 import { whyNotBack } from './judge.ts';
 import { releaseLog } from './keep-log.ts';
+import { untilPodIs } from './pod-start.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
 import { crashesOf, soak, whyUnsteady } from './soak.ts';
-import { UNSCHEDULABLE_MS } from './stuck.ts';
 import { look, memberIn } from './view.ts';
-
-const MAX_CRASHES = 4;
-
-/** The member's new pod fits on no node, so it has not touched its volumes. */
-export class Unschedulable extends OperationError {}
-
-async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): Promise<void> {
-  const advice = `See: perdure why pod/${name} -n ${run.options.namespace}`;
-  await waitUntil(run, `${name} is ${state}`, async () => {
-    const pod = await podNamed(run, name);
-    if (pod === null) memberIn(await look(run, { query: false }), name);
-    if (pod === null || pod.metadata.deletionTimestamp) return `${name} has not been recreated yet`;
-    if (state === 'Ready' ? isReady(pod) : pod.status.phase === 'Running') return null;
-    if (containersOf(pod).some(({ status }) => !status?.ready && (status?.restartCount ?? 0) >= MAX_CRASHES))
-      throw new OperationError(`${name} keeps crashing. ${advice}`);
-    const { status, message } = conditionOf(pod, 'PodScheduled') ?? {};
-    const failure = startFailureOf(pod);
-    if (status !== 'False') return failure ? `${name} is in ${failure}. ${advice}` : `${name} is starting`;
-    const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
-    if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
-      return `${name} has no node yet: ${message}`;
-    throw new Unschedulable(`${name} cannot be scheduled: ${message}`);
-  });
-}
 
 /**
  * Waits until a member is healthy. Then marks any old volumes kept from a swap as outdated, because they will miss the
@@ -105,6 +80,7 @@ export async function endDisruption(run: Run): Promise<void> {
   const { disruption } = run.journal.state;
   if (disruption === undefined) return;
   await withdrawOverride(run);
+  await discardIfUnused(run, disruption);
   // If the undo fails, for example because the member stays down, only warn. Throwing would leave this change holding
   // its lock on the StatefulSet. That lock would block the command that repairs the member.
   if (disruption.action !== undefined)
@@ -119,12 +95,40 @@ export async function endDisruption(run: Run): Promise<void> {
  * Waits for a member that an interrupted change may have stopped. If the member was healthy before, it must become
  * healthy again. Otherwise it is enough that its pod exists.
  */
-export async function awaitReturn(run: Run, { member, wasHealthy }: Disruption): Promise<void> {
+export async function awaitReturn(run: Run, { member, uid, wasHealthy, copy }: Disruption): Promise<void> {
   const exists = async (): Promise<string | null> => {
     const { pod } = memberIn(await look(run, { query: false }), member);
     return pod === null || pod.metadata.deletionTimestamp ? `${member} has not been recreated yet` : null;
   };
-  await (wasHealthy ? untilHealthy(run, member) : waitUntil(run, `${member} exists`, exists));
+  const pod = await podNamed(run, member);
+  const kept = pod?.metadata.uid !== uid || pod.metadata.deletionTimestamp ? copy : undefined;
+  await namingCopy(run, member, kept, () =>
+    wasHealthy ? untilHealthy(run, member) : waitUntil(run, `${member} exists`, exists),
+  );
+  if (kept !== undefined) await discardIfProved(run, member, kept);
+}
+
+/** If `work` fails, says where the copy of the member's data is. */
+const namingCopy = <T>(run: Run, member: string, copy: DataCopy | undefined, work: () => Promise<T>): Promise<T> =>
+  work().catch((error: unknown) => {
+    if (copy !== undefined) run.context.warn(whereKept(member, copy));
+    throw error;
+  });
+
+/** Waits until a restarted member is healthy. @throws OperationError if it has started with other data than `copy` */
+async function untilBack(run: Run, member: string, roles: RoleWatch, copy: DataCopy | undefined): Promise<void> {
+  const isPutBack = await namingCopy(run, member, copy, async () => {
+    await untilPodIs(run, member, 'running');
+    if (run.journal.state.disruption!.action !== undefined) await complete(run, 'afterStart');
+    const isLost = copy !== undefined && (await putBackIfLost(run, member, copy));
+    await untilHealthy(run, member, roles);
+    return isLost;
+  });
+  if (copy === undefined) return;
+  if (!isPutBack) return discardIfProved(run, member, copy);
+  throw new OperationError(
+    `${member} started with other data than it had. Its former data is in service again, with the new settings. Any writes that it took in between are only in its directory ${copy.path}/replaced. Check the data, delete ${copy.path}, and run the command again`,
+  );
 }
 
 /**
@@ -143,11 +147,8 @@ export async function restart(
   await whileDown?.();
   await release(run);
   if (gate.staysBroken) return;
-  await untilPodIs(run, member, 'running');
-  const disruption = run.journal.state.disruption!;
-  if (disruption.action !== undefined) await complete(run, 'afterStart');
   const roles = new RoleWatch(run, member);
-  await untilHealthy(run, member, roles);
+  await untilBack(run, member, roles, run.journal.state.disruption!.copy);
   await releaseLog(run, member);
   await advanceLedger(run, true);
   await run.journal.save({ disruption: undefined });

@@ -9,7 +9,8 @@ import type { Gate } from '../gate/evict.ts';
 import { SecondLeader } from '../gate/failover.ts';
 import { heldPod } from '../gate/hold.ts';
 import { verdictFrom } from '../gate/judge.ts';
-import { restart, Unschedulable } from '../gate/restart.ts';
+import { Unschedulable } from '../gate/pod-start.ts';
+import { restart } from '../gate/restart.ts';
 import { recordUnreadyPod } from './first-start.ts';
 import { type Incoming, swapMember } from './swap.ts';
 

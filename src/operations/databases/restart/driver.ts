@@ -11,6 +11,8 @@ export interface RestartDriver {
    * shell code `lease` on its input, prints "intact" if it has kept the log until then, and releases the log as it ends.
    */
   readonly keepLog?: (lease: string) => readonly string[];
+  /** For a server that may start with other data, and then overwrite the data that it had. */
+  readonly copies?: DataCopies;
   /** The profile's `beforeStop` only makes the leader step down, so it can serve as a switchover. */
   readonly stepsDown?: true;
   /** The program to suggest if the profile has no switchover. */
@@ -19,6 +21,16 @@ export interface RestartDriver {
   readonly rejoinsEmpty?: true;
   /** An empty replica replays the leader's log instead of copying its data. */
   readonly resyncsFromLog?: true;
+}
+
+/** The commands that keep a copy of a server's data on its volume, out of the reach of its next start. */
+export interface DataCopies {
+  /** Makes the copy under this name. Prints its path and then the output of `source`, or nothing if there is no data. */
+  keep(name: string): readonly string[];
+  /** Prints one line that names the files from which a server with the running settings loads its data. */
+  readonly source: readonly string[];
+  /** Sets the server's data aside below `path`, puts the copy in its place, and ends the server's container. */
+  putBack(path: string): readonly string[];
 }
 
 export interface SideEffects {

@@ -1,5 +1,6 @@
 import type { Restarts } from '../../database.ts';
 import { redisBackup } from '../backup.ts';
+import { copies } from './copies.ts';
 import { nextStart } from './next-start.ts';
 import { settings } from './settings.ts';
 
@@ -7,7 +8,7 @@ export const redisRestarts: Restarts = {
   configNamesData: true,
   memoryBackup: redisBackup,
   restart: {
-    redis: { settings, nextStart, failoverManager: 'Sentinel' },
-    'redis-cluster': { settings, nextStart },
+    redis: { settings, nextStart, copies, failoverManager: 'Sentinel' },
+    'redis-cluster': { settings, nextStart, copies },
   },
 };
