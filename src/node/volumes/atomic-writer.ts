@@ -5,10 +5,17 @@ const DATA = '..data';
 const DATA_NEW = '..data_tmp';
 const firstPart = (path: string): string => path.split('/')[0] ?? path;
 
-async function unchanged(files: FileSystem, root: string, payload: Payload): Promise<boolean> {
+async function unchanged(
+  files: FileSystem,
+  root: string,
+  payload: Payload,
+  kept: ReadonlySet<string>,
+): Promise<boolean> {
   if ((await files.info(`${root}/${DATA}`)) === null) return false;
-  const names = (await files.list(root)).filter((name) => !name.startsWith('..'));
   const wanted = new Set([...payload.keys()].map(firstPart));
+  const names = (await files.list(root)).filter(
+    (name) => !name.startsWith('..') && (wanted.has(name) || !kept.has(name)),
+  );
   if (names.length !== wanted.size || names.some((name) => !wanted.has(name))) return false;
   for (const [path, { content }] of payload) {
     const now = await files.read(`${root}/${path}`).catch(() => null);
@@ -20,7 +27,8 @@ async function unchanged(files: FileSystem, root: string, payload: Payload): Pro
 /**
  * Writes a volume's files so that readers see either all old or all new content (pkg/volume/util/atomic_writer.go).
  * Each visible entry is a symlink, such as `token -> ..data/token`. The files are written to a new directory, and then
- * the `..data` symlink is switched to that directory. `root` must exist. Returns false if nothing changed.
+ * the `..data` symlink is switched to that directory. `root` must exist, and its `mountPoints` are left alone. Returns
+ * false if nothing changed.
  */
 export async function writeAtomically(
   files: FileSystem,
@@ -28,8 +36,10 @@ export async function writeAtomically(
   payload: Payload,
   version: string,
   owner: { readonly gid: number } | null,
+  mountPoints: readonly string[] = [],
 ): Promise<boolean> {
-  if (await unchanged(files, root, payload)) return false;
+  const kept = new Set(mountPoints.map(firstPart));
+  if (await unchanged(files, root, payload, kept)) return false;
   const directory = `..${version}`;
   await files.makeDirectory(`${root}/${directory}`, 0o755);
   for (const [path, { content, mode, uid }] of payload) {
@@ -48,7 +58,7 @@ export async function writeAtomically(
     if (!before.includes(name)) await files.link(`${DATA}/${name}`, `${root}/${name}`);
   }
   for (const name of before) {
-    const stale = name.startsWith('..') ? name !== DATA && name !== directory : !wanted.has(name);
+    const stale = name.startsWith('..') ? name !== DATA && name !== directory : !wanted.has(name) && !kept.has(name);
     if (stale) await files.remove(`${root}/${name}`);
   }
   return true;

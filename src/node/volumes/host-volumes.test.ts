@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, readlink, rm, stat } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, readFile, readlink, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -95,6 +95,23 @@ describe('volumes on the host', () => {
     const next = { ...p, metadata: { ...p.metadata, uid: 'next' } };
     await start({ files, canChangeOwner: true }).prepare(next, [claim]);
     expect(given).toHaveLength(4);
+  });
+
+  it('have the mount points of the volumes inside a configMap, also after it has changed', async () => {
+    configMap({ one: '1' });
+    const paths = ['/v/', '/v/a/b', '/v/a/b/deeper', '/v/one', '/vv'];
+    const mounts = paths.map((mountPath, at) => ({ name: at === 0 ? 'v' : 'other', mountPath }));
+    const { pod: p } = pod({ configMap: { name: 'c' } }, mounts);
+    await volumes.prepare(p);
+    const { ino } = await stat(join(root(), 'a/b'));
+    const version = await readlink(join(root(), '..data'));
+    await start().prepare(p);
+    expect(await readlink(join(root(), '..data'))).toBe(version);
+    configMap({ one: 'changed' });
+    await start().prepare(p);
+    expect(await readFile(join(root(), 'one'), 'utf8')).toBe('changed');
+    expect((await stat(join(root(), 'a/b'))).ino).toBe(ino);
+    expect(await readdir(join(root(), 'a/b'))).toEqual([]);
   });
 
   it('makes a configMap volume through ..data and follows changes', async () => {

@@ -15,6 +15,7 @@ import { checkReferences, referencesOf } from './checked-volumes.ts';
 import { prepareHostPath } from './host-path.ts';
 import { kubeletPath, linkVolume, onHost } from './kubelet-directory.ts';
 import { type MemoryVolumes, memorySize } from './memory-volumes.ts';
+import { nestedMountPoints } from './nested-mounts.ts';
 import { applyFsGroup } from './ownership.ts';
 import { isPayloadVolume, volumePayload } from './payload.ts';
 import { PodTokens } from './tokens.ts';
@@ -225,7 +226,10 @@ class HostVolumes implements VolumeManager {
       await files.makeDirectory(root, (volume.configMap ? 0o777 : 0o1777) | (owner === null ? 0 : 0o2000));
       if (owner !== null) await files.setOwner(root, -1, owner.gid);
     }
-    await writeAtomically(files, root, payload, `${stamp}.${nameSuffix(random, 9)}`, owner);
+    const mountPoints = nestedMountPoints(pod, volume.name);
+    await writeAtomically(files, root, payload, `${stamp}.${nameSuffix(random, 9)}`, owner, mountPoints);
+    for (const path of mountPoints)
+      if ((await files.info(`${root}/${path}`)) === null) await files.makeDirectory(`${root}/${path}`, 0o755);
   }
 
   async mounts(pod: KubeObject, template: ContainerTemplate, env: Environment): Promise<readonly MountSpec[]> {
