@@ -85,6 +85,8 @@ class Source {
       `pods/${name}-0`,
       `persistentvolumeclaims/data-${name}-0`,
       `services/${name}`,
+      // It keeps the copy from its source, for as long as the copy exists.
+      `networkpolicies/perdure-copy-${name}`,
     ];
     const isExpected = (found) =>
       found.name === `namespaces/${target}` ||
