@@ -44,15 +44,17 @@ const CI_PARTS: [name: string, suite: keyof typeof REAL, files: string][] = [
   ['recorded', 'e2e', 'recorded'],
   ['install', 'e2e', 'install'],
   ['policies', 'e2e', 'data-policies monitoring'],
-  ['network', 'e2e', 'egress kubectl machine network-policies'],
-  ['volumes', 'e2e', 'backups backup-stores drill drill-kills faults images postgres-drain snapshots throwaway'],
+  ['network', 'e2e', 'egress kubectl network-policies'],
+  ['volumes', 'e2e', 'backups backup-stores faults images postgres-drain snapshots'],
   // Never side by side: a pod with hostPID can read the host's files through a Chromium that runs as root.
   ['ui', 'e2e', 'isolation ui'],
   ['databases', 'databases', 'backup-format-1 checks connection ledger-store mysql-dump next-start postgresql postgresql-scripts redis restarts values witness'],
   ['backups', 'backups', 'volumes schedule protect'],
   ['restores', 'backups', 'in-place isolation snapshot-limits format-3'],
-  ['changes', 'backups', 'changes'],
+  ['day-two', 'backups', 'day-two'],
 ];
+/** Only `npm run verify` runs these. */
+const E2E_NOT_IN_CI = 'tests/e2e/{clients,drill,drill-kills,labs,machine,other-users,platforms,throwaway,user-namespace}.test.ts';
 const ciParts = CI_PARTS.map(([name, suite, files]) => {
   const include = files.split(' ').map((file) => `tests/${suite}/${file}.test.ts`);
   return project(`ci:${name}`, include, REAL[suite]);
@@ -130,7 +132,7 @@ export default defineConfig({
       ...Object.entries(REAL).map(([name, settings]) => project(name, [`tests/${name}/**/*.test.ts`], settings)),
       project('bench', ['bench/**/*.test.ts'], { ...timeouts(30, 5), disableConsoleIntercept: true }),
       ...ciParts,
-      project('ci:e2e', ['tests/e2e/**/*.test.ts'], { ...REAL.e2e, exclude: ciParts.flatMap(({ test }) => test.include) }),
+      project('ci:e2e', ['tests/e2e/**/*.test.ts'], { ...REAL.e2e, exclude: [E2E_NOT_IN_CI, ...ciParts.flatMap(({ test }) => test.include)] }),
     ],
   },
 });

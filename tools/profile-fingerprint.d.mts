@@ -1,6 +1,9 @@
+import type { Run } from './verify/evidence.mjs';
+
 /** A file in tests/databases/results. */
-export interface RecordedTrial {
+export interface RecordedTrial extends Run {
   readonly profile: string;
+  readonly variant?: string;
   readonly folder: string;
   readonly test: string;
   readonly versions: readonly string[];

@@ -1,26 +1,25 @@
-// Runs the trials of the built-in profiles on their real servers, one at a time. Other arguments go to Vitest.
-//
-//   node tools/profile-trials.mjs             all of them; each one that passes records its result
-//   node tools/profile-trials.mjs --changed   the short form, for each profile whose folder has changed since it last passed
+// Runs the short trial of each profile whose folder has changed since one last passed. Arguments go to Vitest.
 import { spawnSync } from 'node:child_process';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from './prepare.mjs';
 import { fingerprintOf, recordedTrials } from './profile-fingerprint.mjs';
 
-const args = process.argv.slice(2);
-const onlyChanged = args.includes('--changed');
-const due = recordedTrials().filter(
+const hasShortForm = (file) => /\bdescribe(Backup|Trial)\(/.test(readFileSync(join(root, file), 'utf8'));
+const changed = recordedTrials().filter(
   ({ variant, folder, fingerprint, shortFingerprint }) =>
-    !onlyChanged ||
-    ([undefined, 'backup'].includes(variant) && ![fingerprint, shortFingerprint].includes(fingerprintOf(folder))),
+    [undefined, 'backup'].includes(variant) && ![fingerprint, shortFingerprint].includes(fingerprintOf(folder)),
 );
-const files = [...new Set(due.map(({ test }) => `tests/databases/${test}`))];
-if (files.length === 0) {
+const args = process.argv.slice(2);
+const due = [...new Set(changed.map(({ test }) => `tests/databases/${test}`))].filter(hasShortForm);
+// CI names the files that get a second try.
+const files = args.some((arg) => arg.endsWith('.test.ts')) ? [] : due;
+if (due.length === 0) {
   console.log('No profile has changed since its last trial.');
 } else {
-  const vitest = ['vitest', 'run', '--project=databases', '--maxWorkers=1'];
-  const { status } = spawnSync('npx', [...vitest, ...args.filter((arg) => arg !== '--changed'), ...files], {
-    cwd: fileURLToPath(new URL('..', import.meta.url)),
-    env: { ...process.env, ...(onlyChanged && { PERDURE_TRIAL: 'short' }) },
+  const { status } = spawnSync('npx', ['vitest', 'run', '--project=databases', '--maxWorkers=1', ...args, ...files], {
+    cwd: root,
+    env: { ...process.env, PERDURE_TRIAL: 'short' },
     stdio: 'inherit',
   });
   process.exitCode = status ?? 1;

@@ -1,7 +1,17 @@
-// `npm run release -- --base-image IMAGE`: installs, bundles tools/release, and runs it.
+// `npm run release -- --base-image IMAGE`: checks the long suites' results, installs, bundles tools/release, and runs it.
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { prepare, root } from './prepare.mjs';
+import { unproven } from './verify/results.mjs';
+
+const lacking = process.argv.includes('--help') ? [] : unproven();
+if (lacking.length > 0) {
+  console.error(lacking.join('\n'));
+  console.error(
+    `release: ${lacking.length} suites have not passed on this source. Run "npm run verify", and commit its results.`,
+  );
+  process.exit(1);
+}
 
 prepare({ build: false });
 const { buildSync } = await import('esbuild');

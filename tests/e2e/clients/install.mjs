@@ -1,9 +1,9 @@
-// `node tests/e2e/clients/install.mjs`: fetches what is not there yet, all at once.
+// `node tests/e2e/clients/install.mjs [NAME…]`: fetches what is not there yet, all at once.
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { clients, s3Server } from './runtimes.mjs';
 
-const MOST_MS = 170_000;
+const MOST_MS = 600_000;
 
 async function fetched({ name, missing, installed, install }) {
   if (missing !== undefined) return `${name}: needs ${missing}`;
@@ -17,4 +17,6 @@ async function fetched({ name, missing, installed, install }) {
   return code === 0 ? `${name}: installed` : `${name}: not installed (${code})`;
 }
 
-for (const line of await Promise.all([...clients(), s3Server()].map(fetched))) console.log(line);
+const names = process.argv.slice(2);
+const wanted = [...clients(), s3Server()].filter(({ name }) => names.length === 0 || names.includes(name));
+for (const line of await Promise.all(wanted.map(fetched))) console.log(line);

@@ -1,13 +1,15 @@
 import { readFileSync, writeFileSync } from 'node:fs';
+import { RECORDED_RUN } from '../trials/result.ts';
 
 const FILE = new URL('../../backups/upgrades.json', import.meta.url);
 
 /** Records an upgrade of a real server for the table of databases. Call it after the test's last assertion. */
 export function recordUpgrade(profile: string, from: string, to: string): void {
-  const recorded = JSON.parse(readFileSync(FILE, 'utf8'));
-  recorded[profile] = [...new Set([...(recorded[profile] ?? []), `${from} to ${to}`])].sort();
-  const lines = Object.keys(recorded)
-    .sort()
-    .map((name) => `  "${name}": ["${recorded[name].join('", "')}"]`);
-  writeFileSync(FILE, `{\n${lines.join(',\n')}\n}\n`);
+  if (RECORDED_RUN === undefined) return;
+  const upgrade = { profile, from, to, ...RECORDED_RUN };
+  const others = JSON.parse(readFileSync(FILE, 'utf8')).filter(
+    (each) => each.profile !== profile || each.from !== from || each.to !== to,
+  );
+  const lines = [...others, upgrade].map((each) => `  ${JSON.stringify(each)}`).sort();
+  writeFileSync(FILE, `[\n${lines.join(',\n')}\n]\n`);
 }

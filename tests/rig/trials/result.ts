@@ -6,6 +6,9 @@ import { fingerprintOf } from '../../../tools/profile-fingerprint.mjs';
 
 const results = join(import.meta.dirname, '../../databases/results');
 
+/** The commit, date and source of this run. Only `npm run verify` sets it, so no narrowed run becomes a claim. */
+export const RECORDED_RUN = process.env.PERDURE_RECORD ? JSON.parse(process.env.PERDURE_RECORD) : undefined;
+
 interface Claim {
   readonly profile: string;
   /**
@@ -24,9 +27,9 @@ export function writeResult(
   test: string,
   fingerprint: string,
 ): void {
-  if (process.env.PERDURE_UPSTREAM) return;
+  if (RECORDED_RUN === undefined) return;
   mkdirSync(results, { recursive: true });
-  const result = { profile, variant, folder, test, versions, tested, fingerprint };
+  const result = { profile, variant, folder, test, versions, tested, fingerprint, ...RECORDED_RUN };
   writeFileSync(
     join(results, `${variant ? `${profile}.${variant}` : profile}.json`),
     `${JSON.stringify(result, null, 2)}\n`,

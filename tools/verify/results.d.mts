@@ -1,0 +1,1 @@
+export function readResults(): Readonly<Record<string, { readonly passed: boolean } | undefined>>;

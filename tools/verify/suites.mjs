@@ -1,0 +1,94 @@
+// The suites that CI does not run, or runs only in part. `minutes` is a guess that counts until a run has been timed.
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { root } from '../prepare.mjs';
+import { ENGINE, PRODUCT } from './evidence.mjs';
+
+const REPORTERS = ['--reporter=default', '--reporter=./tools/ci/reporter.mjs'];
+const node = (...args) => [process.execPath, ...args];
+const vitest = (project, ...files) => node('tools/test.mjs', `--project=${project}`, ...REPORTERS, ...files);
+const filesIn = (directory) =>
+  readdirSync(join(root, 'tests', directory))
+    .filter((name) => name.endsWith('.test.ts'))
+    .sort();
+
+/** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
+const SPECIAL = {
+  'backups/changes': { minutes: 45 },
+  'backups/consistency': { env: { PERDURE_ROUNDS: '20' } },
+  'backups/in-place': { minutes: 30 },
+  'backups/job-kills': { minutes: 90 },
+  'backups/upgrade': { minutes: 45 },
+  'backups/upgrade-postgresql': { minutes: 45 },
+  'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
+  'databases/mariadb-suite': { minutes: 30, env: { PERDURE_MYSQL_TEST: '/usr/share/mysql/mysql-test' } },
+  'databases/operator': { needs: ['PERDURE_UPSTREAM'] },
+  'databases/rotate': { minutes: 30 },
+  'databases/values': { minutes: 20, env: { PERDURE_VALUES: 'all' } },
+  'databases/witness': { minutes: 30, env: { PERDURE_WITNESS: 'all' } },
+  'databases/postgresql-versions': { minutes: 45 },
+  'outages/outages': { minutes: 60 },
+  'sequences/real': { minutes: 90 },
+};
+
+/** One suite for each test file, so that a short run can finish some. */
+const eachFile = (directory, settings, commandOf = (path) => vitest(directory, path)) =>
+  filesIn(directory).map((file) => {
+    const name = `${directory}/${file.replace('.test.ts', '')}`;
+    return { name, covers: ENGINE, command: commandOf(`tests/${directory}/${file}`), ...settings, ...SPECIAL[name] };
+  });
+
+const TROUBLED = `postgresql patroni redis sentinel redis-cluster mariadb galera mysql mongodb etcd zookeeper rabbitmq kafka
+  kafka-zookeeper cassandra opensearch`;
+
+/** A search runs `seeds` new seeds each time, and its command ends with the option that takes the first. */
+const search = (name, covers, seeds, ...args) => ({ name, covers, seeds, minutes: 20, command: node(...args) });
+const sequences = (name, seeds, ...flags) =>
+  search(name, ENGINE, seeds, 'tools/sequences.mjs', ...flags, '--seeds', `${seeds}`, '--first');
+const suite = (name, minutes, command, settings) => ({ name, minutes, command, covers: PRODUCT, ...settings });
+
+export const SUITES = [
+  sequences('search/sequences', 1000),
+  sequences('search/histories', 1000, '--history'),
+  sequences('search/jobs', 200, '--jobs'),
+  search('search/simulator', PRODUCT, 288, 'tools/simulate.mjs', '--seeds', '288', '--first'),
+  search('search/requests', PRODUCT, 1, 'tools/fuzz.mjs', '--seed'),
+  search('search/store', PRODUCT, 1, 'tools/torture.mjs', '--kills=200', '--full-disks=10', '--copies=10', '--seed'),
+  ...eachFile('databases', { minutes: 10 }),
+  ...['rabbitmq', 'rabbitmq-backup'].map((name) =>
+    suite(`databases/${name}-3.13`, 10, vitest('databases', `tests/databases/${name}.test.ts`), {
+      covers: ENGINE,
+      env: { PERDURE_RABBITMQ: '3.13.7' },
+    }),
+  ),
+  suite('databases/mysql-dump-of-mysql', 10, vitest('databases', 'tests/databases/mysql-dump.test.ts'), {
+    covers: ENGINE,
+    env: { PERDURE_DUMP_FLAVOR: 'mysql' },
+  }),
+  ...eachFile('backups', { minutes: 10 }),
+  ...eachFile('sequences', { minutes: 30 }),
+  ...eachFile('outages', { minutes: 10 }),
+  ...TROUBLED.split(/\s+/).map((name) =>
+    suite(`troubles/${name}`, 90, vitest('troubles'), { covers: ENGINE, env: { PERDURE_DATABASES: name } }),
+  ),
+  ...eachFile('charts', { minutes: 90, needs: ['PERDURE_CHARTS'] }),
+  ...eachFile('cluster', { minutes: 30, covers: PRODUCT }, (path) => [
+    'tools/cluster/bed.sh',
+    'test',
+    ...REPORTERS,
+    path,
+  ]),
+  suite('e2e', 45, vitest('e2e'), { env: { PERDURE_DRILL_KILLS: '20' } }),
+  suite('gitops', 15, vitest('gitops'), { covers: ENGINE }),
+  suite('hosts', 120, vitest('hosts')),
+  suite('store-crashes', 10, vitest('slow', 'tests/store/store-crash.test.ts'), { env: { STORE_CRASH_ROUNDS: '200' } }),
+  suite('job-faults', 30, node('tools/sequences.mjs', '--job-faults', '.'), { covers: ENGINE }),
+  suite('model', 20, node('tools/simulate.mjs', '--model')),
+  suite('mutations', 60, node('tools/planted-bugs.mjs')),
+  suite('drills', 120, node('tests/drills/matrix.mjs')),
+  suite('conformance', 120, ['tools/conformance/run.sh']),
+  suite('differential/node', 10, node('tools/differential/node.mjs')),
+  suite('differential/api', 15, node('tools/differential/api.mjs', '--upstream', process.env.PERDURE_UPSTREAM ?? ''), {
+    needs: ['PERDURE_UPSTREAM'],
+  }),
+];
