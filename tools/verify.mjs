@@ -32,12 +32,13 @@ function parse() {
 }
 
 function run(suite, last) {
-  const { name, covers, seeds: count } = suite;
+  const { name, covers, seeds: count, install } = suite;
   const first = count && firstSeedOf(last, Date.now());
   const [program, ...args] = [...suite.command, ...(count ? [`${first}`] : [])];
   const [began, evidence] = [performance.now(), runOn(covers)];
   console.log(`\nverify: ${name}${count ? `, from seed ${first}` : ''}`);
   const env = { ...environmentOf(suite, process.env), PERDURE_RECORD: JSON.stringify(evidence) };
+  if (install) spawnSync(install[0], install.slice(1), { cwd: root, stdio: 'inherit' });
   const { status, error } = spawnSync(program, args, { cwd: root, env, stdio: ['ignore', 'inherit', 'inherit'] });
   if (error) console.error(error.message);
   const seconds = Math.ceil((performance.now() - began) / 1000);
@@ -58,8 +59,6 @@ if (options.help) console.log(USAGE);
 else if (options.list) for (const each of dueOf(chosen, before, () => false)) console.log(lineOf(before, each));
 else {
   prepare();
-  if (chosen.some(({ name }) => /^(e2e|databases|backups)/.test(name)))
-    spawnSync(process.execPath, ['tests/e2e/clients/install.mjs'], { cwd: root, stdio: 'inherit' });
   const [ran, left] = [[], []];
   for (const suite of dueOf(chosen, before, (each) => !options.again && stateIn(before, each) === 'current')) {
     const { name, needs = [] } = suite;

@@ -7,6 +7,7 @@ import { ENGINE, PRODUCT } from './evidence.mjs';
 const REPORTERS = ['--reporter=default', '--reporter=./tools/ci/reporter.mjs'];
 const node = (...args) => [process.execPath, ...args];
 const vitest = (project, ...files) => node('tools/test.mjs', `--project=${project}`, ...REPORTERS, ...files);
+const clients = (...names) => node('tests/e2e/clients/install.mjs', ...names);
 const filesIn = (directory) =>
   readdirSync(join(root, 'tests', directory))
     .filter((name) => name.endsWith('.test.ts'))
@@ -54,7 +55,7 @@ export const SUITES = [
   search('search/simulator', PRODUCT, 288, 'tools/simulate.mjs', '--seeds', '288', '--first'),
   search('search/requests', PRODUCT, 1, 'tools/fuzz.mjs', '--seed'),
   search('search/store', PRODUCT, 1, 'tools/torture.mjs', '--kills=200', '--full-disks=10', '--copies=10', '--seed'),
-  ...eachFile('databases', { minutes: 10 }),
+  ...eachFile('databases', { minutes: 10, install: clients('s3') }),
   ...['rabbitmq', 'rabbitmq-backup'].map((name) =>
     suite(`databases/${name}-3.13`, 10, vitest('databases', `tests/databases/${name}.test.ts`), {
       covers: ENGINE,
@@ -65,7 +66,7 @@ export const SUITES = [
     covers: ENGINE,
     env: { PERDURE_DUMP_FLAVOR: 'mysql' },
   }),
-  ...eachFile('backups', { minutes: 10 }),
+  ...eachFile('backups', { minutes: 10, install: clients('s3') }),
   ...eachFile('sequences', { minutes: 30 }),
   ...eachFile('outages', { minutes: 10 }),
   ...TROUBLED.split(/\s+/).map((name) =>
@@ -78,7 +79,7 @@ export const SUITES = [
     ...REPORTERS,
     path,
   ]),
-  suite('e2e', 45, vitest('e2e'), { env: { PERDURE_DRILL_KILLS: '20' } }),
+  suite('e2e', 45, vitest('e2e'), { install: clients(), env: { PERDURE_DRILL_KILLS: '20' } }),
   suite('gitops', 15, vitest('gitops'), { covers: ENGINE }),
   suite('hosts', 120, vitest('hosts')),
   suite('store-crashes', 10, vitest('slow', 'tests/store/store-crash.test.ts'), { env: { STORE_CRASH_ROUNDS: '200' } }),
