@@ -1,7 +1,7 @@
 // The dump of a server that changes meanwhile. values.test.ts has the data types.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -75,6 +75,35 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
     expect(copy.load({ data: saved, locations: `datadir\t${copy.data}` })).toMatch(/^compared\tvalues\n.*: 4$/m);
     await copy.start();
     expect(copy.ask('SELECT n FROM s.y UNION ALL SELECT n FROM s.z')).toBe('1\n2\n');
+  });
+
+  describe.runIf(flavor === 'mariadb')("with a file system's own directories in its data directory", () => {
+    beforeEach(() => {
+      const directories = ['lost+found', '.snapshot'].map((name) => `${source.data}/${name}`);
+      for (const each of directories) mkdirSync(each);
+      source.ask('DROP TABLE s.a');
+      return () => directories.forEach((each) => void rmSync(each, { recursive: true }));
+    });
+
+    it('leaves them out, and restores an older dump that lists one as a schema', async () => {
+      const { data, locations } = source.backUp();
+      expect(String(data)).not.toContain('#mysql50#lost');
+      const listed = 'CREATE DATABASE /*!32312 IF NOT EXISTS*/ `#mysql50#lost+found`;\n\nUSE `#mysql50#lost+found`;\n';
+      const copy = await Server.create(subject);
+      onTestFinished(() => copy.remove());
+      copy.load({ data: Buffer.from(String(data).replace('\n', `\n${listed}`)), locations });
+      await copy.start();
+      expect(copy.ask('SELECT n FROM s.y')).toBe('1\n2\n');
+    });
+
+    it('refuses if one of them has a table, which could not be restored', () => {
+      source.ask('CREATE TABLE `#mysql50#lost+found`.t (n INT)');
+      try {
+        expect(() => source.backUp()).toThrow(/lost\+found could not be restored/);
+      } finally {
+        source.ask('DROP TABLE `#mysql50#lost+found`.t');
+      }
+    });
   });
 
   it('lets go of a table that a client is waiting for, if its output is stalled', async () => {

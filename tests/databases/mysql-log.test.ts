@@ -174,7 +174,9 @@ CREATE PROCEDURE fill() WHILE NOT EXISTS (SELECT * FROM stop) DO INSERT INTO key
       const archive = await begin();
       source.run(commands.survey);
       if (commands.verbatim) mkdirSync(`${source.folder}/perdure-backup.1.999999999`);
+      mkdirSync(`${source.data}/lost+found`, { recursive: true });
       const saved = source.run(commands.save);
+      expect(saved.includes('lost+found/db.opt')).toBe(false);
       await archive.save({ isUnseen: true });
       expect((await archive.measure()) !== undefined).toBe(flavor === 'mariadb');
       await archive.save({ isUnseen: true });

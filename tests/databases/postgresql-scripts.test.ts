@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { ENGINES } from '../../src/operations/accounts/engines.ts';
 import { parseReport } from '../../src/operations/accounts/reports.ts';
@@ -66,6 +66,18 @@ describe.skipIf(!existsSync(PROGRAM))('PostgreSQL', () => {
       server.ask(`create or replace function "Util".folded(text) returns text immutable return current_setting('a.b')`);
       expect(amcheck()).toMatch(/^unchecked\tpostgres.app.people_key_idx .*"a.b"/m);
     });
+  });
+
+  it('saves a data directory whose lost+found it may not read', async () => {
+    mkdirSync(`${server.data}/lost+found`, { mode: 0 });
+    onTestFinished(() => rmdirSync(`${server.data}/lost+found`));
+    server.ask('create table kept as select 7 n');
+    onTestFinished(() => void server.ask('drop table kept'));
+    const copy = await Server.create({ ...postgresql, programs: () => [PROGRAM] });
+    onTestFinished(() => copy.remove());
+    copy.load(server.backUp());
+    await copy.start();
+    expect(copy.ask('table kept')).toBe('7\n');
   });
 
   it('finds the tables that pg_upgrade would empty', async () => {

@@ -5,6 +5,8 @@
 # https://www.postgresql.org/docs/current/continuous-archiving.html#BACKUP-LOWLEVEL-BASE-BACKUP
 basebackup=true
 for link in * pg_tblspc/*; do [ ! -L "$link" ] || [ "$link" = pg_wal ] || basebackup=false; done
+# pg_basebackup also fails on a lost+found that the server may not read.
+[ ! -d lost+found ] || sql -c "select count(*) from pg_ls_dir('lost+found')" >/dev/null 2>&1 || basebackup=false
 command -v pg_basebackup >/dev/null || basebackup=false
 ! $basebackup || psql -Xw -d replication=true -c IDENTIFY_SYSTEM >/dev/null 2>&1 || basebackup=false
 tablespaces=$(echo pg_tblspc/*)

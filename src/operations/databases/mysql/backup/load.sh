@@ -8,7 +8,9 @@ esac
 start
 # Replicas need FLUSH PRIVILEGES to pick up the restored accounts. The output of the dump's queries is saved, because
 # check-values.sh and the log replay read it.
-{ cat; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
+# A dump may list a directory such as lost+found as an empty schema, which cannot be created (see save.sh).
+# shellcheck disable=SC2016
+{ LC_ALL=C sed '/^CREATE DATABASE [^`]*`#mysql50#/d; /^USE `#mysql50#/d'; printf '\n%s\n' "FLUSH PRIVILEGES; SELECT 'perdure-logged', $logged;"; } | sql >"$work/results"
 stop
 # For Galera, write a grastate.dat with a new cluster UUID. Two values are chosen for the start scripts of Helm charts:
 # - safe_to_bootstrap is 1. Otherwise the scripts would not bootstrap a cluster from existing data.

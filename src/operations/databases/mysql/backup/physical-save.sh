@@ -21,7 +21,9 @@ mkdir -m 700 "$scratch"
 case $version in
   *MariaDB*)
     copier=$(command -v mariadb-backup || command -v mariabackup) || { echo 'the image has no mariadb-backup. Omit --physical' >&2; exit 1; }
-    watch_output connect "$copier" --backup --stream=xbstream --datadir="$datadir" --target-dir="$scratch" --tmpdir="$scratch" 2>"$scratch/log" ||
+    # The program takes lost+found for a schema, and fails if only root may read it.
+    watch_output connect "$copier" --backup --stream=xbstream --databases-exclude=lost+found \
+      --datadir="$datadir" --target-dir="$scratch" --tmpdir="$scratch" 2>"$scratch/log" ||
       { grep '^the backup was cancelled' "$scratch/log" || tail -n 5 "$scratch/log"; exit 1; } >&2 ;;
   *)
     [ "$(id -u)" != 0 ] || chown "$(stat -c %u "$datadir/mysql.ibd")" "$scratch"

@@ -18,6 +18,21 @@ for name in gtid_executed gtid_slave_pos slave_master_info slave_relay_log_info 
   wsrep_cluster wsrep_cluster_members wsrep_streaming_log wsrep_allowlist; do
   set -- "$@" --ignore-table="mysql.$name"
 done
+# The server lists any directory in its data directory as a schema, such as lost+found or an NFS server's .snapshot. If
+# it would not have chosen the directory's name, it adds the prefix #mysql50#. No server can create such a schema.
+foreign=$(sql --raw -e "$session SELECT schema_name FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
+while IFS= read -r name; do
+  case $name:$version in ?*:*MariaDB*) set -- "$@" --ignore-database="$name" ;; esac
+done <<FOREIGN
+$foreign
+FOREIGN
+if [ -n "$foreign" ]; then
+  used=$(sql --raw -e "$session SELECT name FROM (SELECT table_schema AS name FROM information_schema.tables
+    UNION SELECT routine_schema FROM information_schema.routines UNION SELECT event_schema FROM information_schema.events) AS used
+    WHERE name LIKE '#mysql50#%' LIMIT 1")
+  [ -z "$used" ] ||
+    { echo "schema $used could not be restored under that name. Run ALTER DATABASE with UPGRADE DATA DIRECTORY NAME on it" >&2; exit 1; }
+fi
 dump=$(command -v "$flavor-dump" || command -v mysqldump) || { echo 'the image has no mariadb-dump or mysqldump' >&2; exit 1; }
 
 # definitions OPTION...: runs the dump program on all schemas, and on the user's tables in sys, which --all-databases
