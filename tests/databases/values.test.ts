@@ -1,6 +1,8 @@
 // Every data type through the backup scripts of each database, on real servers of this host.
+import { chownSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { compareContents, contentsOf } from '../../src/operations/backup/proof/contents.ts';
+import { outcomeOfWrite } from '../../src/operations/backup/proof/durable-write.ts';
 import { etcd } from './values/etcd.ts';
 import { mongodb } from './values/mongodb.ts';
 import { mariadb, mysql } from './values/mysql.ts';
@@ -9,6 +11,7 @@ import { redis, valkey } from './values/redis.ts';
 import { MARKER, Server } from './values/server.ts';
 
 const wanted = (process.env.PERDURE_VALUES ?? 'postgresql,redis,mariadb').split(',');
+const writeOf = (server: Server, { commands }) => outcomeOfWrite(String(server.run(commands.durableWrite))).result;
 
 for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariadb, mysql, mongodb, etcd })) {
   const isWanted = wanted.includes(name) || wanted.includes('all');
@@ -37,6 +40,16 @@ for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariad
       expect(backup.survey.filter(([kind]) => kind === 'altered')).toEqual([]);
       expect(compareContents(backup.contents, [], restored, false)).toMatchObject({ result: 'passed' });
     });
+
+    it.runIf(subject.commands.durableWrite)(
+      'proves a durable write only if it persists data, and changes nothing',
+      () => {
+        // PostgreSQL runs without fsync here, and Redis without save points.
+        const expected = { postgresql: 'unknown', redis: 'skipped', valkey: 'skipped' }[name] ?? 'passed';
+        expect(writeOf(copy, subject)).toBe(expected);
+        expect(copy.count()).toEqual(restored);
+      },
+    );
 
     it('fails the check for one changed value of any type', () => {
       copy.ask(subject.change);
@@ -107,3 +120,25 @@ for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariad
     });
   });
 }
+
+describe.runIf(wanted.includes('redis') && process.getuid() === 0 && !redis.programs().includes(null))(
+  'Redis that drops root and fixes no owners',
+  () => {
+    it.for(['--save 3600 1', '--appendonly yes'])('can write after a restore, with %s', async (option) => {
+      const serve = `setpriv --reuid 999 --regid 999 --clear-groups ${redis.shell.serve} ${option}`;
+      const subject = { ...redis, shell: { ...redis.shell, serve, initialize: 'install -d -o 999 "$DATA"' } };
+      const [source, copy] = [await Server.create(subject), await Server.create(subject)];
+      onTestFinished(async () => void (await Promise.all([source.remove(), copy.remove()])));
+      await source.initialize();
+      source.ask('SET a 1\n');
+      const backup = source.backUp();
+      expect(backup.owner).toBe('999:999');
+      copy.load(backup);
+      await copy.start();
+      expect([copy.ask('GET a\n'), writeOf(copy, subject)]).toEqual(['"1"\n', 'passed']);
+      chownSync(copy.data, 0, 0);
+      expect(writeOf(copy, subject)).toBe('failed');
+      chownSync(copy.data, 999, 999);
+    });
+  },
+);

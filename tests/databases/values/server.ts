@@ -99,7 +99,8 @@ export class Server {
     const locations = survey.flatMap(([kind, role, path]) =>
       kind === 'data' ? `${role}\t${path.replace(this.folder, '@')}` : [],
     );
-    return { survey, data, state, locations: locations.join('\n'), contents: contentsOf(this.count(state)) };
+    const owner = survey.find(([kind]) => kind === 'owner')?.[1];
+    return { survey, data, state, owner, locations: locations.join('\n'), contents: contentsOf(this.count(state)) };
   }
 
   /** Runs a script in the middle of `save`, which stalls at a value of some megabytes of the letter a. */
@@ -119,10 +120,11 @@ export class Server {
   }
 
   /** Loads and checks the files, and returns what the checks printed. */
-  load({ data, locations }: { data: Buffer; locations: string }): string {
+  load({ data, locations, owner = '' }: { data: Buffer; locations: string; owner?: string }): string {
     const { load, checks, recover } = this.#subject.commands;
     const values = {
       locations: locations.replaceAll('@', this.folder),
+      owner,
       host: 'db-0.db.copy.svc',
       members: 'db-0',
       token: 'copy',

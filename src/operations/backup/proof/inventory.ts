@@ -119,6 +119,7 @@ export function inventoryOf(source: Source): Inventory {
     notSaved:
       more <= 0 ? notSaved : [...notSaved.slice(0, MAX_OMISSIONS), { name: `${more} more`, reason: 'not listed' }],
     ...(survey && { locations: survey.data.map(({ name, path, volume = '' }) => ({ role: name, path, volume })) }),
+    ...(survey?.owner && { owner: survey.owner }),
     ...(markers.length > 0 && { markers }),
   };
 }

@@ -27,6 +27,8 @@ export interface Survey {
   /** The container's mounts, with symbolic links in their paths resolved. A nested mount comes before its parent. */
   readonly mounts: readonly { readonly name: string; readonly path: string; readonly subPath?: string | undefined }[];
   readonly identity: string | undefined;
+  /** The server's user and group, as `UID:GID`. */
+  readonly owner?: string | undefined;
   /** State that is passed to the profile's `count` command. */
   readonly state: string;
   /** The estimated size of the backup. */
@@ -84,6 +86,7 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     })),
     isConsistent: all('inconsistent').length === 0,
     identity: all('identity')[0]?.[1],
+    owner: /^\d+:\d+$/.exec(all('owner')[0]?.[1] ?? '')?.[0],
     state: all('state')[0]?.[1] ?? '',
     bytes: Number(all('bytes')[0]?.[1]) || undefined,
   };

@@ -6,6 +6,7 @@ import type { Backup, Contents, Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
+import { DURABLE_WRITE, outcomeOfWrite } from '../proof/durable-write.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
@@ -234,6 +235,21 @@ async function noteDoubts(run: DatabaseRun): Promise<void> {
   await protectReplaced(run);
 }
 
+/** Runs last, because a server that has loaded the wrong data must not write it over the restored files. */
+async function checkDurableWrite(run: DatabaseRun, member: Member): Promise<void> {
+  const { durableWrite } = run.target.commands;
+  const unknown = (detail: string): Outcome => ({ result: 'unknown', detail });
+  const prove = async (): Promise<Outcome> => {
+    if (!run.verify) return skipped('--no-verify');
+    if (durableWrite === undefined) return skipped('not proved, because the profile has no write that leaves no trace');
+    return outcomeOfWrite(await member.text(durableWrite));
+  };
+  await check(run, DURABLE_WRITE, 'placement', prove, unknown);
+  const { result, detail } = run.found.checks.at(-1)!;
+  if (result === 'unknown')
+    run.context.warn(`it is not known whether the restored server can persist writes: ${detail}`);
+}
+
 export async function checkServer(run: DatabaseRun): Promise<void> {
   const { target, found, verify, queries } = run;
   const member = restoredMember(run);
@@ -252,5 +268,7 @@ export async function checkServer(run: DatabaseRun): Promise<void> {
       return passed(`the profile's read printed ${found.bytesRead} bytes`);
     });
   for (const query of queries) await check(run, 'query', 'contents', () => answer(run, member, query), failed);
+  throwIfFailed(run);
+  await checkDurableWrite(run, member);
   throwIfFailed(run);
 }

@@ -6,6 +6,7 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { deleteIfMarked } from '../created.ts';
 import { Journal } from '../journal.ts';
 import { nullIfMissing } from '../manifests.ts';
+import { DURABLE_WRITE } from '../proof/durable-write.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
 import { returnReplicaSets } from '../swap/replica-sets.ts';
@@ -43,6 +44,12 @@ const isOfLog = ({ name: step }: Step, error: unknown): boolean =>
   error instanceof CheckFailed
     ? error.checks.every(({ name, result }) => result !== 'failed' || name === LOG_CONTENTS)
     : ['load-log', 'recover'].includes(step);
+
+/** Whether the failure lies with the place that the backup is restored to, and not with the backup. */
+const isOfPlace = (error: unknown): boolean =>
+  isOfMover(error) ||
+  (error instanceof CheckFailed &&
+    error.checks.every(({ name, result }) => result !== 'failed' || name === DURABLE_WRITE));
 
 /** The restore of one workload, from its plan to its result. */
 export class Execution {
@@ -100,7 +107,7 @@ export class Execution {
       this.#begun.add(step.name);
       this.#announce(step);
       await step.run(this.#run).catch(async (error: unknown) => {
-        if (step.judgesBackup && !context.signal.aborted && !isOfMover(error))
+        if (step.judgesBackup && !context.signal.aborted && !isOfPlace(error))
           this.suspect = this.#run.pieces.length > 0 && isOfLog(step, error) ? 'log' : 'backup';
         context.signal.throwIfAborted();
         await explainKill(context, this.#run.target.set.metadata, error);

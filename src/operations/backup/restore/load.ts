@@ -31,7 +31,10 @@ const LOADER_MS = 15 * 60_000;
 export const loaderOf = ({ context, target }: DatabaseRun): Member =>
   memberOf(context, target.set, target.profile, loaderPodName(target), LOADER);
 
-export const locationsOf = ({ stored }: DatabaseRun) => ({ locations: locationsIn(stored.backup) });
+export const locationsOf = ({ stored }: DatabaseRun) => ({
+  locations: locationsIn(stored.backup),
+  owner: stored.backup.status.inventory?.owner ?? '',
+});
 
 /**
  * The value of the placeholder `{host}`: the first member's DNS name, without the cluster domain. It is empty if the

@@ -6,6 +6,7 @@ import copy from './copy.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
 import countSql from './count.sql?raw' with { type: 'text' };
 import digestSql from './digest.sql?raw' with { type: 'text' };
+import durableWrite from './durable-write.sh?raw' with { type: 'text' };
 import holdSql from './hold.sql?raw' with { type: 'text' };
 import { CONVENTIONS } from './images.ts';
 import keepWalSql from './keep-wal.sql?raw' with { type: 'text' };
@@ -118,6 +119,7 @@ export const postgresqlBackup: BackupProfile = {
     { name: 'pg_verifybackup', stage: 'files', command: onFiles([programs, verifyFiles]) },
     { name: 'amcheck', stage: 'server', command: inServer([assign('AMCHECK_SQL', schemasSql + amcheckSql), amcheck]) },
   ],
+  durableWrite: inServer([durableWrite]),
   query: inServer([QUERY], '{query}', '{database}'),
   log: {
     mark: inServer([assign('MARK_SQL', markSql), `printf '%s\\n' "$MARK_SQL" | sql -d postgres`]),

@@ -5,6 +5,7 @@ import { confirmMaster } from './backup/sentinels.ts';
 import checkRdb from './check-rdb.sh?raw' with { type: 'text' };
 import checksum from './checksum.lua?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
+import durableWrite from './durable-write.sh?raw' with { type: 'text' };
 import finish from './finish.sh?raw' with { type: 'text' };
 import harm from './harm.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
@@ -21,7 +22,7 @@ export const inServer = (script: string, ...args: readonly string[]): readonly s
 
 /** Builds a command that runs on the restored files. */
 export const onFiles = (...scripts: readonly string[]): readonly string[] =>
-  shell(['set -e; LOCATIONS=$1', ROWS, target, ...scripts], '{locations}');
+  shell(['set -e; LOCATIONS=$1 OWNER=$2', ROWS, target, ...scripts], '{locations}', '{owner}');
 
 /**
  * Runs a Redis command, and fails if the reply is an error. When redis-cli reads commands from stdin, its exit status
@@ -67,5 +68,6 @@ export const redisBackup: BackupProfile = {
   finish: onFiles(...LOGIN, finish),
   read: inServer(read),
   checks: [{ name: 'redis-check-rdb', stage: 'files', command: onFiles(checkRdb) }],
+  durableWrite: inServer(settings + durableWrite),
   query: inServer(QUERY, '{query}', '{database}'),
 };

@@ -11,5 +11,5 @@ fi
 # With appendonly on, the server ignores the RDB file and loads only the AOF. An AOF may be in RDB format, so provide
 # the same file under both names. finish.sh removes the AOF if the server did not use it.
 ln "$rdb" "$aof" 2>/dev/null || cp "$rdb" "$aof"
-[ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g "${rdb%/*}/")" "$rdb" "$aof" 2>/dev/null || :
+own "$rdb" "$aof"
 sync

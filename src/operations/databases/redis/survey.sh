@@ -24,6 +24,7 @@ for process in /proc/[0-9]*; do
   esac
 done
 set -f
+row owner "$(sed -n 's/^[UG]id:[[:space:]]*\([0-9]*\).*/\1/p' "/proc/$(field "$server" process_id)/status" 2>/dev/null | tr '\n' : | sed 's/:$//')"
 row state "$(field "$(cli INFO replication)" master_repl_offset)"
 row bytes "$(field "$(cli INFO memory)" used_memory)"
 [ -z "$configuration" ] || row uses 'configuration file' "$configuration"

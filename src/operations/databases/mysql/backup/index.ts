@@ -4,6 +4,7 @@ import type { Flavor } from '../client.ts';
 import checkTables from './check-tables.sh?raw' with { type: 'text' };
 import checkValues from './check-values.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
+import durableWrite from './durable-write.sh?raw' with { type: 'text' };
 import harm from './harm.sh?raw' with { type: 'text' };
 import header from './header.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
@@ -36,6 +37,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
       { name: 'table-checksums', stage: 'files', command: shell([ROWS, checkValues]) },
       { name: 'check-table', stage: 'server', command: inServer(flavor, [checkTables]) },
     ],
+    durableWrite: inServer(flavor, [durableWrite]),
     query: inServer(flavor, [QUERY], '{query}', '{database}'),
     log: binaryLog(flavor),
     namesPeers: (line) => flavor === 'mariadb' && /gcomm:\/\/[^\s"']/.test(line),

@@ -43,8 +43,8 @@ const KEYS_BY_SLOT = inServer(`seq 0 ${SLOTS - 1} | sed 's/^/CLUSTER COUNTKEYSIN
 const WRITE_NODES = [
   ...onFiles(`nodes=$(location nodes)
 mkdir -p "\${nodes%/*}/"
-printf '%s\\n' "$2" >"$nodes"
-[ "$(id -u)" != 0 ] || chown "$(stat -c %u:%g "\${nodes%/*}/")" "$nodes" 2>/dev/null || :
+printf '%s\\n' "$3" >"$nodes"
+own "$nodes"
 sync`),
   '{nodes}',
 ];
@@ -207,6 +207,7 @@ export const clusterBackup: ClusterBackup = {
   verbatim: true,
   isInMemory: true,
   survey: redisBackup.survey!,
+  durableWrite: redisBackup.durableWrite!,
   query: redisBackup.query!,
   namesPeers: (line) => /cluster meet|--cluster |_NODES=/i.test(line),
   shares: [
