@@ -43,9 +43,13 @@ describe.skipIf(!restic || !minio)('a backup in format 3', () => {
     ['restic-archives', (name) => `restic:${at(name)}`, []],
     ['restic-snapshots', upload, []],
   ])('restores every file from %s', async (name, storeOf, flags) => {
-    const { verified } = await site.run('restore', `${await storeOf(name)}/files`, '-n', name, ...flags);
+    const { checks } = await site.run('restore', `${await storeOf(name)}/files`, '-n', name, ...flags);
     expect(await site.witness(site.in(name))).toEqual(JSON.parse(readFileSync(at('files.json'), 'utf8')));
-    expect(verified).toBe(true);
+    expect(checks.map(({ name, result }) => `${name} ${result}`)).toEqual([
+      'checksum passed',
+      'files passed',
+      'ready passed',
+    ]);
   });
 
   it.skipIf(!has('redis-server')).concurrent('restores an application', async () => {

@@ -38,10 +38,10 @@ describe.skipIf(!canRun)('a set with an unknown image that has no shell', () => 
     expect(await site.witness(kube)).toEqual(original);
   });
 
-  it('is equal file by file on another cluster, where its members keep apart', async () => {
+  it('is equal file by file but not verified on another cluster, where its members keep apart', async () => {
     const { verified, checks } = await other.run('restore', saved.path);
     expect([verified, checks.map(({ name, result }) => `${name} ${result}`)]).toEqual([
-      true,
+      false,
       ['checksum passed', 'files passed', 'ready passed'],
     ]);
     expect(await other.witness(other.in('shop'))).toEqual(original);

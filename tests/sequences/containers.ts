@@ -120,6 +120,8 @@ export class Containers {
         return `${2 ** 40}\n`;
       case 'properties':
       case 'recovered':
+      case 'copy-sqlite':
+      case 'check-sqlite':
       case 'removed':
       case 'remove':
         return '';

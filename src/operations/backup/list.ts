@@ -1,3 +1,4 @@
+import { verifiedAtOf } from '../base/verified.ts';
 import { backupsIn, hasItsSize } from './catalog.ts';
 import { type Backup, withoutObjects } from './format.ts';
 import { type BackupHistory, hasSameSource, historiesOf, RECENT_PIECES, readReaches } from './history/histories.ts';
@@ -33,9 +34,7 @@ function stateOf(backup: Backup, isWhole: boolean): BackupState {
   const { status } = backup;
   if (!isWhole) return 'Damaged';
   if (status.testFailedAt !== undefined) return 'TestFailed';
-  // Require `verifiedBy` as well as `verifiedAt`. In earlier Perdure releases, a restore test set `verifiedAt` without
-  // checking the contents.
-  if (status.verifiedAt !== undefined && status.verifiedBy !== undefined) return 'Verified';
+  if (verifiedAtOf(status) !== undefined) return 'Verified';
   return hasPassed(backup) ? 'Stored' : 'Unproven';
 }
 

@@ -1,6 +1,7 @@
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { verifiedAtOf } from '../base/verified.ts';
 import { isRecordOf } from '../policy/backup-gate.ts';
 import type { ClusterCache } from './cluster-cache.ts';
 import type { BackupRecord, BackupSummary, RestoreRecord } from './types.ts';
@@ -15,9 +16,7 @@ export function backupsOf(set: StatefulSet, cache: ClusterCache): readonly Backu
     .ofSet('backups', set)
     .filter((record) => isRecordOf(record, set) && timeOf(record.status.holdsUntil) !== undefined)
     .map(({ metadata, spec, status }): BackupRecord => {
-      // Require `verifiedBy` as well as `verifiedAt`. In earlier Perdure releases, a restore test set `verifiedAt`
-      // without checking the contents.
-      const verifiedMs = status.verifiedBy ? timeOf(status.verifiedAt) : undefined;
+      const verifiedMs = timeOf(verifiedAtOf(status));
       return {
         name: metadata.name ?? '',
         path: spec.path ?? '',

@@ -11,6 +11,7 @@ it.each([
   ['its application', 'release shop', { ...VERIFIED, parts }, Date.parse(TIME)],
   ['no untested one', 'u', { holdsUntil: TIME }, undefined],
   ['none whose latest test failed', 'u', { ...VERIFIED, testFailedAt: TIME }, undefined],
+  ['no live copy of files', 'u', { ...VERIFIED, consistency: 'live', verifiedBy: ['files', 'ready'] }, undefined],
   ['none that an earlier release called verified', 'u', { ...VERIFIED, verifiedBy: undefined }, undefined],
   ['none of an earlier StatefulSet with its name', 'v', VERIFIED, undefined],
   [

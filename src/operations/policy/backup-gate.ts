@@ -10,6 +10,7 @@ import type { DataPolicy } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { lastingUid } from '../base/set-identity.ts';
+import { verifiedAtOf } from '../base/verified.ts';
 import { outdatedOf } from './fence.ts';
 import { gate } from './reasons.ts';
 import type { ObjectSnapshot } from './snapshot.ts';
@@ -40,7 +41,7 @@ export const isRecordOf = (record: KubeObject, { metadata }: StatefulSet): boole
 /** Returns the time of the newest verified backup of these sets. `records` holds the Backup objects to search. */
 export function verifiedUntil(records: readonly KubeObject[], sets: readonly StatefulSet[]): number | undefined {
   const times = records
-    .filter(({ status }) => status.verifiedAt && status.verifiedBy && !status.testFailedAt && !status.partial)
+    .filter(({ status }) => verifiedAtOf(status) && !status.testFailedAt && !status.partial)
     .filter((record) => sets.some((set) => isRecordOf(record, set)))
     .map(({ status }) => parseTime(status.holdsUntil));
   return times.length === 0 ? undefined : Math.max(...times);

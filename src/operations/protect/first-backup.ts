@@ -53,6 +53,8 @@ function outcomeOf({ spec, status = {} }: BackupSchedule, earlier: readonly (str
   const isFresh = lastTest?.path !== undefined && !earlier.includes(lastTest.path);
   if (lacking.length === 0 && isFresh)
     return { backup: { state: 'verified', ...found, path: lastTest?.path }, gaps: [] };
+  if (isFresh && lacking.length === 1 && lacking[0]?.reason === 'LiveCopy')
+    return { backup: { state: 'unverified', ...found, path: lastTest?.path }, gaps: [gap.LiveCopy({})] };
   const why = lacking[0]?.message ?? 'no new backup was tested';
   return { backup: { state: 'unverified', path: found.path }, gaps: [gap.BackupUnverified({ why })] };
 }

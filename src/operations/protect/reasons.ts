@@ -49,6 +49,8 @@ export const gap = reasons({
   EgressLimited: (p: { policies: readonly string[]; label: string }) =>
     `NetworkPolicy ${listed(p.policies)} limits the egress of the backup Jobs. Pods with the label ${p.label} must reach DNS, the store, and the API server's endpoints (usually TCP 443 or 6443)`,
   BackupUnverified: (p: { why: string }) => `the backups are not verified: ${p.why}`,
+  LiveCopy: (_: None) =>
+    'each backup is a live copy: its files are read while they can change, so they may be torn, and no test can verify them. Add backup hooks or a VolumeSnapshotClass',
   NotSaved: (p: { name: string; why: string }) => `the backup leaves out ${p.name}: ${p.why}`,
   CheckFinding: (p: { check: string; finding: string }) => `${p.finding} (check ${p.check})`,
   NotChecked: (p: { what: string }) => `not checked: ${p.what}`,

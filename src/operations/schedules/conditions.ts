@@ -85,6 +85,8 @@ function verified(schedule: BackupSchedule, status: ScheduleStatus, now: number)
   const no = (reason: string, message: string): Verdict => ({ type: 'Verified', status: 'False', reason, message });
   if (schedule.spec.test === undefined) return no('NoRestoreTest', 'no restore test is scheduled: set spec.test');
   if (tasks?.test?.error !== undefined) return no('TestFailed', `the latest restore test failed: ${tasks.test.error}`);
+  if (lastTest?.verified === false && status.lastBackup?.consistency === 'live')
+    return no('LiveCopy', 'the latest restore test passed, but a live copy cannot be verified');
   if (lastTest?.verified === false) return no('ContentsUnknown', 'the latest restore test did not prove the contents');
   const dueAt = lateAt(schedule, 'test', verifiedAt ?? startOf(schedule, status));
   const message =
@@ -132,7 +134,9 @@ export function verdictsOf(
  */
 function readinessOf(verdicts: readonly Verdict[]): Readiness {
   const as = (state: Readiness['state'], { reason, message }: Verdict): Readiness => ({ state, reason, message });
-  const failures = verdicts.filter(({ status, reason }) => status === 'False' && reason !== 'NoRestoreTest');
+  const failures = verdicts.filter(
+    ({ status, reason }) => status === 'False' && !['NoRestoreTest', 'LiveCopy'].includes(reason),
+  );
   // Report a failed run first, because it explains why a backup is late.
   const failure = failures.find(({ type }) => type === 'Succeeding') ?? failures[0];
   if (failure !== undefined) return as('stalled', failure);

@@ -10,6 +10,7 @@ import { volumesOf } from '../proof/volumes.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import { archiveCommand, isEmpty, loadSnapshot } from '../volumes/commands.ts';
 import { type Mover, Movers } from '../volumes/mover.ts';
+import { checkSqlite, type Loaded } from './check-sqlite.ts';
 import { CheckFailed } from './checks.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
 import { sendFiles } from './input.ts';
@@ -104,6 +105,7 @@ export async function loadVolumes(run: Run): Promise<void> {
   );
   const [start, replicas] = [set.spec.ordinals?.start ?? 0, set.spec.replicas ?? 1];
   await withMovers(run, async (movers) => {
+    const loaded: Loaded[] = [];
     if (!(await movers.admit()))
       context.warn('the namespace admits no pod as root, so all restored files belong to the user of the workload');
     for (const [index, ordinal] of (ordinals.length > 0 ? ordinals : [start]).entries()) {
@@ -136,7 +138,9 @@ export async function loadVolumes(run: Run): Promise<void> {
             ? Promise.reject(error)
             : failedTo(context, `claim ${each.claim} could not be loaded`)(error),
         );
+      loaded.push({ mover, mounts });
     }
+    if (target.test && verify) await checkSqlite(run, movers, loaded);
   });
   const entries = volumes.reduce((sum, { saved }) => sum + saved.entries, 0);
   const detail = `${counted(entries, 'file')} and directories on ${counted(volumes.length, 'claim')} match the backup`;

@@ -1,5 +1,6 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
 import { type TransferPath, transfersOf } from '../../base/context.ts';
+import { isOfLiveFiles } from '../../base/verified.ts';
 import { type Backup, type Consistency, type Omission, scopeOf } from '../format.ts';
 import { type Evidence, evidenceOf, verifies, weakestEvidence } from '../proof/evidence.ts';
 import { referenceTo } from '../workload.ts';
@@ -92,20 +93,23 @@ interface Outcome extends Pick<RestoreResult, 'startedAt' | 'rtoSeconds' | 'hold
   readonly test: boolean;
   readonly subject: string;
   readonly isLogUnproved?: boolean;
+  readonly checks: readonly Check[];
   /** What the workload did, such as "became Ready". If it was not started, `stopped` gives the reason. */
   readonly did: string | { readonly stopped: string };
 }
 
-function summaryOf({ backup, at, test, subject, did, isLogUnproved, ...figures }: Outcome) {
+function summaryOf({ backup, at, test, subject, did, isLogUnproved, checks, ...figures }: Outcome) {
   const { startedAt, rtoSeconds, holdsUntil } = figures;
-  const evidence = backup.status.contents?.altered === undefined ? figures.evidence : 'none';
+  const passed = checks.flatMap(({ name, result }) => (result === 'passed' ? name : []));
+  const isLive = isOfLiveFiles(backup.status.consistency, passed);
+  const evidence = backup.status.contents?.altered === undefined && !isLive ? figures.evidence : 'none';
   const onlyBaseVerified = verifies(evidence) && isLogUnproved;
   const verified = verifies(evidence) && !isLogUnproved;
   const [verdict, scope] = verifies(evidence)
     ? [verified ? 'verified' : 'only the base was verified', scopeOf(backup)]
     : evidence === 'counted'
       ? ['counted', 'counted contents (values not compared)']
-      : ['contents unknown', 'unchecked contents'];
+      : ['contents unknown', isLive ? 'files that may be torn' : 'unchecked contents'];
   const secondsTo = (time: string): number => Math.max(0, parseTime(time) - parseTime(holdsUntil)) / 1000;
   const rpoSeconds = secondsTo(at ?? startedAt);
   const seconds = Math.round(rtoSeconds);
@@ -159,6 +163,7 @@ export function resultOf(run: Run): RestoreResult {
       rtoSeconds,
       evidence,
       isLogUnproved,
+      checks: found.checks,
       ...heldBy(run),
     }),
     ...(test && found.bytesRead !== undefined && { bytesRead: found.bytesRead }),
@@ -174,14 +179,14 @@ export function applicationResult(
 ): RestoreResult {
   const withData = parts.filter(({ run: { target } }) => target.commands !== undefined || target.volumes.length > 0);
   const stopped = parts.map(({ run }) => run.target.staysStopped).find((reason) => reason !== undefined);
+  const checks = parts.flatMap(({ run, result }) =>
+    result.checks.map((check) => ({ ...check, detail: `${referenceTo(run.target.set)}: ${check.detail}` })),
+  );
   const summary = summaryOf({
-    ...{ backup, at, test, startedAt, subject: `${namespace}/${backup.spec.statefulSet}` },
+    ...{ backup, checks, at, test, startedAt, subject: `${namespace}/${backup.spec.statefulSet}` },
     ...{ holdsUntil: backup.status.holdsUntil, rpoFrom: 'description', did: stopped ? { stopped } : 'became Ready' },
     rtoSeconds: Math.max(...parts.map(({ result }) => result.rtoSeconds)),
     evidence: weakestEvidence(withData.map(({ result }) => result.evidence)),
   });
-  const checks = parts.flatMap(({ run, result }) =>
-    result.checks.map((check) => ({ ...check, detail: `${referenceTo(run.target.set)}: ${check.detail}` })),
-  );
   return { path: address, namespace, logPieces: 0, checks, ...summary, warnings: parts[0]!.result.warnings };
 }

@@ -1,5 +1,6 @@
 import { quantityValue } from '../../../base/quantity.ts';
 import { nameSuffix } from '../../../base/random.ts';
+import { PODS } from '../../../client/resources.ts';
 import { type Context, failedTo } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
@@ -7,6 +8,7 @@ import { whyNotDirect } from '../direct/choose.ts';
 import type { Omission, SavedVolume } from '../format.ts';
 import { podsIn } from '../pods/claims.ts';
 import type { BackupStore } from '../stores/store.ts';
+import { CommandFailed } from '../transfer/transfer.ts';
 import type { WriteFile } from '../write.ts';
 import { beginSnapshots, omissionsOf, saveArchive, saveSnapshot, type Upload } from './commands.ts';
 import { consistencyOf, methodFor } from './method.ts';
@@ -18,6 +20,7 @@ import { readSnapshotsBack } from './read-back.ts';
 import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
 import { claimFromSnapshot, cloneTopology, cutSnapshot, SnapshotRejected } from './snapshots.ts';
+import { copyDatabases } from './sqlite.ts';
 
 /** The backup into which the copies of the volumes are written. */
 export interface Into {
@@ -35,12 +38,27 @@ interface Saved {
   readonly omitted: readonly Omission[];
 }
 
+/** A database that cannot be copied consistently is saved like any other file. */
+async function prepareSqlite(context: Context, mover: Mover, { name, volume }: Claim): Promise<void> {
+  const { namespace, pod } = mover.place;
+  const { spec } = await context.client.get({ ...PODS, namespace }, pod);
+  const limit: string | undefined = spec.containers[0].resources?.limits?.['ephemeral-storage'];
+  try {
+    for (const { path, why } of await copyDatabases(mover, volume, limit ? quantityValue(limit) : undefined))
+      context.warn(`the copy of SQLite database ${path} on claim ${name} may be torn, because ${why}`);
+  } catch (error) {
+    if (!(error instanceof CommandFailed)) throw error;
+    context.warn(`the copy of any SQLite database on claim ${name} may be torn: ${error.message}`);
+  }
+}
+
 async function copy(
   { context, movers }: Session,
   into: Into,
   mover: Mover,
   claim: Claim,
   uploads: Upload[],
+  hasPreHook: boolean,
 ): Promise<Copy> {
   const { name, volume } = claim;
   const { metadata, status } = claim.claim;
@@ -57,6 +75,7 @@ async function copy(
     uploads.push(upload);
     return { entries, restic };
   }
+  if (methodFor(claim) === 'live-volume' && !hasPreHook) await prepareSqlite(context, mover, claim);
   const capacity = quantityValue(status?.capacity?.storage ?? '0');
   const { hasChanged, ...copied } = await saveArchive(mover, volume, name, into.write, capacity);
   if (hasChanged && methodFor(claim) !== 'live-volume') throw new Error('its files changed, although no pod uses it');
@@ -105,7 +124,7 @@ async function saveGroup(session: Session, plan: VolumePlan, group: Group, into:
     for (const claim of own)
       copies.set(
         claim,
-        await copy(session, into, mover, { ...claim, name: savedName(claim) }, uploads).catch(
+        await copy(session, into, mover, { ...claim, name: savedName(claim) }, uploads, hooks.pre !== undefined).catch(
           failedTo(context, `claim ${claim.name}`),
         ),
       );

@@ -15,16 +15,21 @@ case $1 in
   # du fails if a file disappears meanwhile, but still prints the total.
   used) du -sk . 2>/dev/null || : ;;
   save)
+    # The copies of SQLite databases that copy-sqlite.pl has made take the place of their originals.
+    copies=/mover/sqlite/$2
+    set -- .
+    [ ! -s "$copies/members" ] ||
+      set -- --no-wildcards -X "$copies/replaced" --transform='s|^copy/|./|S' . -C "$copies" --null -T "$copies/members"
     # The archive goes to stdout through fd 3. The verbose listing goes to `totals` through fd 4. tar's exit status 1 is
     # accepted, because it only means that files changed while they were read.
     { {
       status=0
       with_xattrs -cvvf - --index-file=/dev/fd/4 --format=pax --sparse --blocking-factor=128 --anchored --exclude=./lost+found \
-        --warning=no-file-changed --warning=no-file-removed --warning=no-file-ignored . 4>&1 >&3 || status=$?
+        --warning=no-file-changed --warning=no-file-removed --warning=no-file-ignored "$@" 4>&1 >&3 || status=$?
       echo $status >/mover/status
     } | totals >/mover/entries; } 3>&1
     [ "$(cat /mover/status)" -le 1 ] ;;
-  saved) cat /mover/status /mover/entries ;;
+  saved) rm -rf "/mover/sqlite/$2"; cat /mover/status /mover/entries ;;
   load)
     # Only root can set file owners or change the mode of the mount point, so skip both for other users.
     if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
