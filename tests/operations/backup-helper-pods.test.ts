@@ -3,7 +3,7 @@ import { withStore } from '../../src/operations/backup/claim-store/with-store.ts
 import { Movers } from '../../src/operations/backup/volumes/mover.ts';
 import { planVolumes } from '../../src/operations/backup/volumes/plan.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
-import { backup, backupApplication, restore } from '../../src/operations/index.ts';
+import { backup, backupApplication, planRestore, restore } from '../../src/operations/index.ts';
 import { jobFor } from '../../src/operations/schedules/job.ts';
 import { readSubject } from '../../src/operations/schedules/subject.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -117,6 +117,34 @@ it.for([
 ] as const)('starts a mover under %s', async ([, kind, spec, memory]) => {
   await given(object('v1', kind, 'rule', { spec }));
   expect((await mover()).spec.containers[0].resources.limits.memory).toBe(memory);
+});
+
+describe('a restore in place', () => {
+  const inPlace = (operation) =>
+    cluster.operate((context) =>
+      operation({ backup: { store: cluster.store, name: 'db' }, inPlace: true, safetyCopy: false }, context),
+    );
+
+  it.for([
+    { 'requests.memory': '2560Mi' },
+    { 'limits.memory': '2400Mi', 'limits.cpu': '2200m' },
+  ])('fits its loader into a quota of %j', async (hard) => {
+    await save();
+    (await cluster.pod('db-0').rows()).push('later');
+    await given(object('v1', 'ResourceQuota', 'tight', { spec: { hard } }));
+    await inPlace(restore);
+    expect(await cluster.pod('db-0').rows()).toEqual(['row']);
+  });
+
+  it.for([
+    { pods: '2' },
+    { 'requests.storage': '3Gi' },
+  ])('is refused, also in a dry run, by a quota of %j', async (hard) => {
+    await save();
+    await given(object('v1', 'ResourceQuota', 'tight', { spec: { hard } }));
+    for (const operation of [planRestore, restore])
+      await expect(inPlace(operation)).rejects.toThrow(/^nothing was changed.*tight.*--overwrite/);
+  });
 });
 
 it('gives movers and loaders the labels that a policy requires, in a form that nothing selects', async () => {

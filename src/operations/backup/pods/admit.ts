@@ -1,7 +1,7 @@
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus, StatusError } from '../../../schema/status.ts';
-import { type Context, OperationError } from '../../base/context.ts';
+import { type Context, OperationError, pause } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { helperAnnotations } from './helper-pod.ts';
 import { helperLabels, selectorsIn } from './labels.ts';
@@ -69,14 +69,15 @@ export async function firstAdmitted(
     yield* pods;
     yield* rejected.map(withoutMarks);
   }
-  let refusal = '';
+  let refusal: StatusError | undefined;
   for await (const pod of attempts()) {
     const answer = await tryPod(context, namespace, pod);
     if (!(answer instanceof StatusError)) return answer;
     rejected.push(pod);
-    refusal = answer.message;
+    // A pod that only a quota has rejected came closest.
+    if (exceedsQuota(answer) || !exceedsQuota(refusal)) refusal = answer;
   }
-  throw new OperationError(refusal);
+  throw new OperationError(refusal?.message ?? '');
 }
 
 /**
@@ -91,3 +92,29 @@ export const admitted = (
   variants: readonly KubeObject[],
 ): Promise<KubeObject> =>
   firstAdmitted(context, workload.metadata.namespace ?? '', candidates(context, workload, variants));
+
+const QUOTA_POLL_MS = 2000;
+
+/** Admission checks quotas last, so such a pod has passed everything else. */
+export const exceedsQuota = (error: unknown): boolean =>
+  error instanceof Error && error.message.includes('exceeded quota');
+
+/**
+ * Like `admitted`, but retries after a quota error, because a ResourceQuota still counts the previous helper pod for a
+ * moment after that pod is deleted.
+ */
+export async function admittedWithin(
+  context: Context,
+  workload: StatefulSet,
+  variants: readonly KubeObject[],
+  patienceMs: number,
+): Promise<KubeObject> {
+  const end = context.clock.monotonic() + patienceMs;
+  for (;;)
+    try {
+      return await admitted(context, workload, variants);
+    } catch (error) {
+      if (!exceedsQuota(error) || context.clock.monotonic() >= end) throw error;
+      await pause(context, QUOTA_POLL_MS);
+    }
+}

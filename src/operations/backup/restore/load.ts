@@ -6,7 +6,7 @@ import type { Replayed } from '../../databases/log-driver.ts';
 import { noteShell } from '../../members/lent-shell/with-shell.ts';
 import { create, isMarked } from '../created.ts';
 import { locationsIn, sourceBytesOf } from '../format.ts';
-import { admitted } from '../pods/admit.ts';
+import { admittedWithin } from '../pods/admit.ts';
 import { claimIn } from '../pods/claims.ts';
 import { arePlacedJointly } from '../pods/spread.ts';
 import { untilGone, untilPod } from '../pods/wait.ts';
@@ -17,6 +17,8 @@ import { loadAccess } from './driver.ts';
 import { dataIn, sendFiles } from './input.ts';
 import { provideClaim } from './load-volumes.ts';
 import { LOADER, loaderPod, loaderPodName, loaderState } from './loader.ts';
+import { bySize } from './loader-sizes.ts';
+import { ownVolumes } from './own-volumes.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { checkBoundVolumes } from './spare-volumes.ts';
 import { firstMember, loadedMembers, startingAt } from './storage.ts';
@@ -87,13 +89,20 @@ function placesMembers(run: DatabaseRun): boolean {
   return staging.claims.some(({ metadata }) => !staging.surroundings.sites.get(metadata.name ?? '')?.isMembersOwn);
 }
 
+/** A loader that runs beside the members may be smaller than they are. Any other takes a member's place. */
+export const admittedLoader = (
+  { context, target, staging }: Omit<Run, 'journal'>,
+  pod: KubeObject,
+  patienceMs: number,
+): Promise<KubeObject> => admittedWithin(context, target.set, staging ? bySize(pod) : [pod], patienceMs);
+
 /** Only starting an image shows whether it has a shell. If it has none, the pod is replaced by one that lends it one. */
 async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace } = target;
   const [pods, name] = [{ ...PODS, namespace }, loaderPodName(target)];
   const pod = loaderPod(target, jointSets(run) ?? (placesMembers(run) ? [target.set] : undefined), lendsShell);
-  await create(run, pods, await admitted(context, target.set, [pod]));
+  await create(run, pods, await admittedLoader(run, pod, patienceMs));
   let state: ReturnType<typeof loaderState>;
   await untilPod(context, {
     namespace,
@@ -113,12 +122,13 @@ async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void
   await runLoaderPod(run, true);
 }
 
-export async function startLoader(run: DatabaseRun): Promise<void> {
+export async function startLoader(run: DatabaseRun, loaded = membersOf(run)): Promise<void> {
   const { context, target } = run;
   for (const claim of target.storage.newClaims) await provideNamed(run, claim);
   await provideOtherClaims(run);
   await runLoaderPod(run, false);
   if (target.test) await checkBoundVolumes(context, target);
+  await ownVolumes(run, loaderOf(run), loaded);
 }
 
 export async function loadData(run: DatabaseRun, members = membersOf(run)): Promise<void> {
@@ -156,7 +166,7 @@ export async function loadOthers(run: DatabaseRun, recover: (member: DatabaseRun
   const runs = perMember(run);
   for (const [index, other] of runs.slice(1).entries()) {
     if (!placesMembers(run)) await stopLoader(runs[index]!);
-    await startLoader(other);
+    await startLoader(other, members);
     await loadData(other, members);
     if (run.pieces.length === 0) continue;
     await applyLog(other);

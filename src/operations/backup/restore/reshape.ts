@@ -42,22 +42,22 @@ export const withLayout = (objects: readonly KubeObject[], layout: VolumeLayout)
     metadata: { ...metadata, annotations: { ...metadata.annotations, [VOLUME_LAYOUT]: layout } },
   }));
 
-/**
- * The default layout in a test. A pod that is not root and has no fsGroup cannot write to a new disk, so its source had
- * open volumes. Its test gets the cluster's own layout, as a real restore would.
- */
-export function testLayoutOf(objects: readonly KubeObject[]): VolumeLayout | undefined {
-  const {
-    securityContext: pod,
-    containers,
-    initContainers = [],
-  } = (objects.find(isWorkload) as unknown as StatefulSet).spec.template.spec;
+/** Whether the pods have no fsGroup and no container that may be root, and so cannot write to a new disk. */
+export function isLockedOutOfDisks({ spec }: StatefulSet): boolean {
+  const { securityContext: pod, containers, initContainers = [] } = spec.template.spec;
   const mayBeRoot = [...initContainers, ...containers].some(({ securityContext: own }) => {
     const user = own?.runAsUser ?? pod?.runAsUser;
     return user === undefined ? !(own?.runAsNonRoot ?? pod?.runAsNonRoot) : user === 0;
   });
-  return mayBeRoot || pod?.fsGroup !== undefined ? 'disk' : undefined;
+  return !mayBeRoot && pod?.fsGroup === undefined;
 }
+
+/**
+ * The default layout in a test. The source of a pod that cannot write to a new disk may have had open volumes. Its test
+ * gets the cluster's own layout, as a real restore would.
+ */
+export const testLayoutOf = (objects: readonly KubeObject[]): VolumeLayout | undefined =>
+  isLockedOutOfDisks(objects.find(isWorkload) as unknown as StatefulSet) ? undefined : 'disk';
 
 /** Sizes keyed by volume name. The key `*` applies to all other volumes. */
 export type Sizes = Readonly<Record<string, string>>;

@@ -21,6 +21,7 @@ import { wayAround } from './checksums.ts';
 import { copySelection } from './copy-label.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
 import { inOrder, stagesOf } from './order.ts';
+import { warnOfRootVolumes } from './own-volumes.ts';
 import { partsOf } from './parts.ts';
 import { type Plan, planOf, type Request, type RestoreOptions, requestOf } from './plan.ts';
 import { continueHistory } from './record.ts';
@@ -75,6 +76,7 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
   for (const { run, state, abandoned, undoSwap } of plans) {
     const isFresh = abandoned?.decision !== 'resume' && undoSwap === undefined && state.replaced === undefined;
     if (run.target.inPlace && isFresh) await checkCanSave(run);
+    if (run.staging) await warnOfRootVolumes(run);
   }
   const advice = suggestJob(context, sourceBytesOf(stored.backup));
   for (const each of advice) context.warn(each);

@@ -2,12 +2,12 @@ import type { Timer } from '../../../base/clock.ts';
 import { nameSuffix } from '../../../base/random.ts';
 import { PODS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { OperationError, pause, type TransferOptions } from '../../base/context.ts';
+import { OperationError, type TransferOptions } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { create, type Recorded } from '../created.ts';
 import { isMissing } from '../manifests.ts';
-import { admitted } from '../pods/admit.ts';
+import { admittedWithin, exceedsQuota } from '../pods/admit.ts';
 import { HelperLost } from '../pods/lost.ts';
 import { type Found, labelOfUsers, readLabel, withLabel } from '../pods/selinux.ts';
 import { addressOf, runs, untilGone, untilPod } from '../pods/wait.ts';
@@ -22,7 +22,6 @@ export const AGENT_IMAGE = 'node:22-slim';
 export const AGENT_START_MS = 120_000;
 const START_MS = 60 * 60_000;
 const HEARTBEAT_MS = 60_000;
-const QUOTA_POLL_MS = 2000;
 export const PENDING_MS = 40_000;
 
 export interface MoverOptions extends TransferOptions {
@@ -116,19 +115,12 @@ export class Movers {
       reachesStore: this.access !== null,
       token: journal.state.token,
     }).map((each) => withLabel(each, label));
-    const end = context.clock.monotonic() + (this.#options.pendingTimeoutMs ?? PENDING_MS);
-    for (;;)
-      try {
-        return await admitted(context, set, variants);
-      } catch (error) {
+    return admittedWithin(context, set, variants, this.#options.pendingTimeoutMs ?? PENDING_MS).catch(
+      (error: Error) => {
         context.signal.throwIfAborted();
-        const { message } = error as Error;
-        // Retry after a quota error, because a ResourceQuota still counts the previous mover pod for a moment after
-        // that pod is deleted.
-        if (!message.includes('exceeded quota') || context.clock.monotonic() > end)
-          throw new MoverUnavailable(`a mover pod was rejected: ${message}`);
-        await pause(context, QUOTA_POLL_MS);
-      }
+        throw new MoverUnavailable(`a mover pod was rejected: ${error.message}`);
+      },
+    );
   }
 
   /**
@@ -141,7 +133,7 @@ export class Movers {
     this.#asRoot ??= await tryAs(true).catch((error: Error) => {
       // Admission checks quotas last, so a quota error means that running as root was accepted. Retrying as a non-root
       // user would not help.
-      if (error.message.includes('exceeded quota')) throw error;
+      if (exceedsQuota(error)) throw error;
       return tryAs(false);
     });
     return this.#asRoot;

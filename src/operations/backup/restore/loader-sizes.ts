@@ -1,0 +1,46 @@
+// Fits a loader into a quota that has no room for a second pod of the member's size.
+import { formatQuantity, quantityMilli, quantityOf, quantityOfMilli, quantityValue } from '../../../base/quantity.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+
+type Amounts = Readonly<Record<string, string>>;
+interface Sized {
+  readonly resources?: { readonly requests?: Amounts; readonly limits?: Amounts };
+}
+
+const SHARES = [1, 1 / 2, 1 / 4, 1 / 8, 1 / 16, 0];
+const LEAST_MILLICORES = 100;
+const LEAST_MEBIBYTES = 128;
+const LEAST: Amounts = { cpu: `${LEAST_MILLICORES}m`, memory: `${LEAST_MEBIBYTES}Mi` };
+
+function shareOf({ cpu, memory, ...rest }: Amounts, share: number): Amounts {
+  const scaled = (amount: number, least: number): number => Math.min(amount, Math.max(least, amount * share));
+  const mebibytes = memory && Math.floor(scaled(quantityValue(memory) / 2 ** 20, LEAST_MEBIBYTES));
+  return {
+    ...rest,
+    ...(cpu && { cpu: formatQuantity(quantityOfMilli(Math.floor(scaled(quantityMilli(cpu), LEAST_MILLICORES)))) }),
+    ...(mebibytes && { memory: formatQuantity(quantityOf(mebibytes * 2 ** 20, 'BinarySI')) }),
+  };
+}
+
+function resized(pod: KubeObject, requestShare: number, limitShare: number): KubeObject {
+  const resize = ({ resources, ...container }: Sized): Sized => {
+    // As a last resort, also replace the defaults of a LimitRange.
+    const limits = { ...(limitShare === 0 && LEAST), ...resources?.limits };
+    const requests = shareOf({ ...limits, ...resources?.requests }, requestShare);
+    return { ...container, resources: { ...resources, requests, limits: shareOf(limits, limitShare) } };
+  };
+  const { containers, initContainers, resources: _, ...spec } = pod.spec;
+  return {
+    ...pod,
+    spec: { ...spec, containers: containers.map(resize), initContainers: initContainers?.map(resize) },
+  };
+}
+
+/**
+ * Returns the pod, and then ever smaller variants. Requests shrink before limits do, because a load that exceeds its
+ * limit is killed. Each size is also offered with proportional requests, which a LimitRange may demand.
+ */
+export function bySize(pod: KubeObject): readonly KubeObject[] {
+  const all = [pod, ...SHARES.flatMap((share) => [resized(pod, 0, share), resized(pod, share, share)])];
+  return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
+}

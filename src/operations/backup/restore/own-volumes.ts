@@ -1,0 +1,106 @@
+// A new disk belongs to root. A workload without an effective fsGroup runs only because somebody once gave its volumes
+// to its user, so a restore does the same with the new ones.
+import { PODS } from '../../../client/resources.ts';
+import { OperationError } from '../../base/context.ts';
+import { containerFor } from '../../members/index.ts';
+import { volumesOf } from '../proof/volumes.ts';
+import { type Member, rowsOf } from '../transfer/member.ts';
+import type { Movers } from '../volumes/mover.ts';
+import { type MoverSpec, VOLUMES } from '../volumes/mover-pod.ts';
+import { withMovers } from './load-volumes.ts';
+import { isLockedOutOfDisks } from './reshape.ts';
+import { plannedMovers } from './room.ts';
+import type { DatabaseRun, Run } from './run.ts';
+import { firstMember } from './storage.ts';
+
+/** Prints the user, and the first of the given paths that it can neither write to nor create. */
+const FIND_UNWRITABLE = `shift
+for path; do
+  while [ ! -e "\${path:-/}" ]; do path=\${path%/*}; done
+  [ -w "\${path:-/}" ] || { printf 'unwritable\\t%s:%s\\t%s\\n' "$(id -u)" "$(id -g)" "$path"; break; }
+done`;
+const GIVE = 'owner=$2; shift 2; mkdir -p "$@" && chown "$owner" "$@"';
+const fixFor = ({ inPlace }: Run['target']): string =>
+  `Add securityContext.fsGroup to the pod template in the backup's manifests.yaml${inPlace ? ', or pass --overwrite to use the present volumes' : ''}`;
+
+async function findUnwritable({ context, target }: DatabaseRun, loader: Member) {
+  const { dataPaths } = target.storage;
+  if (dataPaths.length === 0) return undefined;
+  // If the question fails, the load will show what is wrong.
+  const printed = await loader.text(['sh', '-c', FIND_UNWRITABLE, 'sh', 'writable', ...dataPaths]).catch(() => '');
+  context.signal.throwIfAborted();
+  const [, owner, path] = rowsOf(printed).find(([kind]) => kind === 'unwritable') ?? [];
+  return owner === undefined ? undefined : { owner, path };
+}
+
+async function give(
+  { target: { set, profile, storage } }: DatabaseRun,
+  movers: Movers,
+  { member, owner }: { readonly member: string; readonly owner: string },
+  place: Pick<MoverSpec, 'node' | 'placesMember'>,
+): Promise<void> {
+  const mounts = volumesOf(set, member).flatMap(({ name: volume, persistentVolumeClaim }) =>
+    persistentVolumeClaim && storage.writable.includes(volume)
+      ? { volume, claim: persistentVolumeClaim.claimName }
+      : [],
+  );
+  const paths = (containerFor(set, profile)?.volumeMounts ?? [])
+    .filter(({ name }) => mounts.some(({ volume }) => volume === name))
+    .flatMap(({ name, subPath }) => [`${VOLUMES}/${name}`, ...(subPath ? [`${VOLUMES}/${name}/${subPath}`] : [])]);
+  if (paths.length === 0) return;
+  const mover = await movers.start({ mounts, readOnly: false, ...place });
+  await mover.text(['sh', '-c', GIVE, 'sh', 'give', owner, ...paths]);
+}
+
+/** The members that get new, empty volumes in a restore in place, and no loader. */
+function emptyMembers({ target: { set }, staging }: DatabaseRun, loaded: readonly string[]): readonly string[] {
+  const { replicas = 1, ordinals } = set.spec;
+  if (staging === undefined || loaded.length > 1) return [];
+  return Array.from(
+    { length: replicas - 1 },
+    (_, index) => `${set.metadata.name}-${(ordinals?.start ?? 0) + index + 1}`,
+  );
+}
+
+/**
+ * Makes the new volumes writable for the loader's user, if they are not.
+ * @throws OperationError if that is not possible
+ */
+export async function ownVolumes(run: DatabaseRun, loader: Member, loaded: readonly string[]): Promise<void> {
+  const { context, target, staging } = run;
+  // The volumes of an overwriting restore are the user's.
+  const found = target.inPlace && staging === undefined ? undefined : await findUnwritable(run, loader);
+  if (found === undefined) return;
+  const { owner, path } = found;
+  const refusal = (why: string): OperationError =>
+    new OperationError(`user ${owner} cannot write to ${path} on a new volume, and ${why}. ${fixFor(target)}`);
+  const { spec } = await context.client.get({ ...PODS, namespace: target.namespace }, loader.name);
+  await withMovers(run, async (movers) => {
+    if (!(await movers.admit())) throw new Error('the namespace admits no pod as root');
+    await give(run, movers, { member: firstMember(target.set), owner }, { node: spec.nodeName });
+    for (const member of emptyMembers(run, loaded)) await give(run, movers, { member, owner }, { placesMember: true });
+  }).catch((error: Error) => {
+    context.signal.throwIfAborted();
+    throw refusal(`its owner cannot be changed: ${error.message.replace(/\.$/, '')}`);
+  });
+  if ((await findUnwritable(run, loader)) !== undefined) throw refusal('a change of its owner did not help');
+  if (!target.test)
+    context.warn(
+      `the new volumes were given to user ${owner}. Those of further members will not be, unless you set securityContext.fsGroup in the pod template`,
+    );
+}
+
+/** Only a new volume shows who may write to it, so a plan can do no more than warn. */
+export async function warnOfRootVolumes(run: Omit<Run, 'journal'>): Promise<void> {
+  const { context, target } = run;
+  if (target.commands === undefined || !isLockedOutOfDisks(target.set)) return;
+  if (
+    await plannedMovers(run)
+      .admit()
+      .catch(() => false)
+  )
+    return;
+  context.warn(
+    `if new volumes belong to root, the restore will be refused before it stops anything: the pods have no fsGroup, and the namespace admits no pod as root. ${fixFor(target)}`,
+  );
+}

@@ -1,0 +1,49 @@
+// Checks, before anything is created, that the quotas have room for what a restore in place adds beside the workload.
+import { OperationError } from '../../base/context.ts';
+import { exceedsQuota } from '../pods/admit.ts';
+import { demandOf, whyOverQuota } from '../swap/quota.ts';
+import { Movers } from '../volumes/mover.ts';
+import { admittedLoader } from './load.ts';
+import { loaderPod } from './loader.ts';
+import type { Run } from './run.ts';
+import type { Staging } from './staging.ts';
+
+type Planned = Omit<Run, 'journal'>;
+
+/** How long a quota may go on counting a pod that is gone. */
+const RECOUNT_MS = 10_000;
+
+/** Movers that can only be asked what the namespace admits. */
+export const plannedMovers = ({ context, target, moverImage }: Planned): Movers => {
+  const journal = { state: { token: 'check', startedAt: '', created: [] }, save: async () => {} };
+  return new Movers({ context, journal }, target.set, { moverImage, pendingTimeoutMs: RECOUNT_MS }, null);
+};
+
+/** Other rejections are left to the restore, which first creates what the pods need, such as their ServiceAccount. */
+async function whyNoHelper(run: Planned): Promise<string | undefined> {
+  const { context, target } = run;
+  try {
+    if (target.volumes.length > 0) await plannedMovers(run).admit();
+    if (target.commands !== undefined) await admittedLoader(run, loaderPod(target), RECOUNT_MS);
+  } catch (error) {
+    context.signal.throwIfAborted();
+    if (exceedsQuota(error)) return (error as Error).message;
+  }
+  return undefined;
+}
+
+/** @throws OperationError */
+export async function checkRoom(run: Planned, { claims }: Staging): Promise<void> {
+  const { context, target } = run;
+  const { namespace } = target;
+  const ofClaims = await whyOverQuota(context, namespace, claims.map(demandOf));
+  if (ofClaims !== undefined)
+    throw new OperationError(
+      `nothing was changed, because its claims cannot have second volumes (exceeded quota: ${ofClaims}). Release what earlier restores have kept (perdure volumes kept -n ${namespace}), raise the quota, or pass --overwrite`,
+    );
+  const ofPods = await whyNoHelper(run);
+  if (ofPods !== undefined)
+    throw new OperationError(
+      `nothing was changed, because not even the smallest pod that could load the backup fits beside the workload: ${ofPods}. Raise the quota, or pass --overwrite, which stops the workload first`,
+    );
+}

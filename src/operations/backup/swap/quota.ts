@@ -1,0 +1,45 @@
+import { formatQuantity, quantityOf, quantityValue } from '../../../base/quantity.ts';
+import { RESOURCE_QUOTAS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import { unlessForbidden } from '../manifests.ts';
+
+export interface Demand {
+  readonly storageClass: string | undefined;
+  readonly bytes: number;
+  readonly claims: number;
+}
+
+const STORAGE_RESOURCE =
+  /^(?:(.+)\.storageclass\.storage\.k8s\.io\/|count\/)?(requests\.storage|persistentvolumeclaims)$/;
+
+function whyExceeded({ metadata, status }: KubeObject, demands: readonly Demand[]): string | undefined {
+  for (const [key, hard] of Object.entries<string>(status?.hard ?? {})) {
+    const [, storageClass, resource] = STORAGE_RESOURCE.exec(key) ?? [];
+    const counted = demands.filter((each) => resource && (storageClass ?? each.storageClass) === each.storageClass);
+    const more = counted.reduce((sum, each) => sum + (resource === 'requests.storage' ? each.bytes : each.claims), 0);
+    const used = status.used?.[key] ?? '0';
+    if (more > 0 && quantityValue(used) + more > quantityValue(hard))
+      return `ResourceQuota ${metadata.name} limits ${key} to ${hard}; ${used} is used, and ${formatQuantity(quantityOf(more, 'BinarySI'))} more is needed`;
+  }
+  return undefined;
+}
+
+export const demandOf = ({ spec }: KubeObject): Demand => ({
+  storageClass: spec.storageClassName,
+  bytes: quantityValue(spec.resources.requests.storage),
+  claims: 1,
+});
+
+/**
+ * Why the additional claims and storage in `demands` together do not fit the namespace's ResourceQuotas. A dry run
+ * cannot show that, because it checks only one request at a time.
+ */
+export async function whyOverQuota(
+  { client }: Context,
+  namespace: string,
+  demands: readonly Demand[],
+): Promise<string | undefined> {
+  const quotas = await client.list<KubeObject>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden);
+  return (quotas?.items ?? []).flatMap((quota) => whyExceeded(quota, demands) ?? [])[0];
+}
