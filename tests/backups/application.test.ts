@@ -50,7 +50,7 @@ describe.skipIf(!canRun || !hasPostgres)('an application', () => {
   const read = (where: Kube, pod, path) => where.ok(['exec', pod, '--', 'cat', path]);
 
   beforeAll(async () => {
-    await site.start();
+    await site.start({}, '--volume-snapshots');
     kube = await site.deploy('shop', SHOP);
     await psqlIn(kube, 'pg-0', 'create table orders as select generate_series(1, 100) n');
     await kube.ok(['exec', 'pg-0', '--', 'sh', '-c', 'echo report > /exports/r']);

@@ -45,7 +45,7 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
   });
 
   it('restores them equal, file by file', async () => {
-    expect(await site.run('restore', `${store}/files`, '-n', 'copy')).toMatchObject({ verified: true });
+    expect(await site.run('restore', `${store}/files`, '-n', 'copy')).toMatchObject({ verified: false });
     expect(await site.witness(site.in('copy'))).toEqual(original);
     const { restored } = await site.run(
       'restore',

@@ -33,7 +33,7 @@ describe('a StatefulSet without a profile', () => {
     await deleteNamespace('files-copy');
     const saved = JSON.parse(await perdureOk('backup', 'sts/files', store, '-n', 'files', '-o', 'json'));
     const { verified } = JSON.parse(await perdureOk('restore', saved.path, '-n', 'files-copy', '-o', 'json'));
-    expect([verified, await list('files-copy')]).toEqual([true, await list('files')]);
+    expect([verified, await list('files-copy')]).toEqual([saved.status.consistency !== 'live', await list('files')]);
     return saved.status.volumes[0];
   }
 

@@ -36,6 +36,15 @@ it.for(['True', 'False', 'Unknown', 'absent'])('succeeds only if Healthy is True
 });
 
 it.for([
+  [['LiveCopy'], true],
+  [['LiveCopy', 'CopiesVolumes'], false],
+  [['BackupUnverified'], false],
+] as const)('with an unverified backup and the gaps %j, succeeds: %s', ([reasons, succeeds]) => {
+  const unprotected = reasons.map((reason) => ({ reason }));
+  expect(hasSucceeded({ policy: null, backup: { state: 'unverified' }, unprotected })).toBe(succeeds);
+});
+
+it.for([
   [['LockWaits'], false],
   [['LockWaits', 'ReplicationDown'], true],
 ] as const)('counts %j as a gap: %s', async ([codes, isGap]) => {

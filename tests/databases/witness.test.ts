@@ -135,7 +135,7 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
         return;
       }
       expect(backup.code, backup.stderr).toBe(0);
-      const { inventory } = JSON.parse(backup.stdout).status;
+      const { inventory, consistency } = JSON.parse(backup.stdout).status;
       expect(inventory.complete, JSON.stringify(inventory)).toBe(setup.notSaved.length === 0);
       expect(inventory.notSaved.length, JSON.stringify(inventory)).toBe(setup.notSaved.length);
       expectOmissions(setup, inventory.notSaved, backup.output);
@@ -156,7 +156,8 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
       expect(await strings(target)).toEqual(manifests);
       expect(await startLogs(target)).toEqual(firstStarts);
       const report = JSON.parse(restore.stdout);
-      expect(report.verified, JSON.stringify(report.checks)).toBe(true);
+      // Claims besides the database's are copied while they are in use.
+      expect(report.verified, JSON.stringify(report.checks)).toBe(consistency !== 'live');
       expectOmissions(setup, report.notRestored, restore.output);
 
       await session.run(`${history.resume(step + 1)}\n${history.step(step + 1, model)}`);

@@ -70,6 +70,15 @@ it('is late by its RPO or after two times, and wakes up for that', () => {
   expect(plain.reason('Current')).toBe('BackupLate');
 });
 
+it('is Ready but not Verified after the test of a live copy', () => {
+  const { schedule, decide, end, reason } = scheduleWith({ test: { schedule: '0 0 * * 0' } });
+  decide(0, {}, 'revision-2');
+  end(MINUTE, 'backup', 'succeeded', { consistency: 'live' });
+  end(2 * MINUTE, 'test', 'succeeded', { verified: false });
+  const ready = schedule.status.conditions.find(({ type }) => type === 'Ready');
+  expect([reason('Verified'), ready.status]).toEqual(['LiveCopy', 'True']);
+});
+
 it.each([
   [{ verified: true, rtoSeconds: 30 }, 'TestPassed', 'WithinRto'],
   [{ verified: true, rtoSeconds: 61 }, 'TestPassed', 'RtoExceeded'],

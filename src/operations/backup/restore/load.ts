@@ -96,6 +96,12 @@ export const admittedLoader = (
   patienceMs: number,
 ): Promise<KubeObject> => admittedWithin(context, target.set, staging ? bySize(pod) : [pod], patienceMs);
 
+async function deleteLoaderPod({ context, target }: DatabaseRun): Promise<void> {
+  const pods = { ...PODS, namespace: target.namespace };
+  await deleteOwn(context, pods, loaderPodName(target));
+  await untilGone(context, pods, loaderPodName(target));
+}
+
 /** Only starting an image shows whether it has a shell. If it has none, the pod is replaced by one that lends it one. */
 async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void> {
   const { context, target, patienceMs } = run;
@@ -117,8 +123,7 @@ async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void
   });
   noteShell(context.client, { namespace, pod: name, container: LOADER }, lendsShell);
   if (lendsShell || state === 'running') return;
-  await deleteOwn(context, pods, name);
-  await untilGone(context, pods, name);
+  await deleteLoaderPod(run);
   await runLoaderPod(run, true);
 }
 
@@ -128,7 +133,12 @@ export async function startLoader(run: DatabaseRun, loaded = membersOf(run)): Pr
   await provideOtherClaims(run);
   await runLoaderPod(run, false);
   if (target.test) await checkBoundVolumes(context, target);
-  await ownVolumes(run, loaderOf(run), loaded);
+  const without = async (work: () => Promise<void>): Promise<void> => {
+    await deleteLoaderPod(run);
+    await work();
+    await runLoaderPod(run, false);
+  };
+  await ownVolumes(run, { ...loaderOf(run), without }, loaded);
 }
 
 export async function loadData(run: DatabaseRun, members = membersOf(run)): Promise<void> {
@@ -204,11 +214,8 @@ export function applyLog(run: DatabaseRun, marker?: string): Promise<Replayed | 
  * Deletes the loader pod. If the data was loaded in the member's own pod, that pod is kept so that the StatefulSet can
  * adopt it.
  */
-export async function stopLoader({ context, target }: DatabaseRun): Promise<void> {
-  if (target.storage.loadsInMember) return;
-  const pods = { ...PODS, namespace: target.namespace };
-  await deleteOwn(context, pods, loaderPodName(target));
-  await untilGone(context, pods, loaderPodName(target));
+export async function stopLoader(run: DatabaseRun): Promise<void> {
+  if (!run.target.storage.loadsInMember) await deleteLoaderPod(run);
 }
 
 export const stopLoaders = (run: DatabaseRun): Promise<unknown> => Promise.all(perMember(run).map(stopLoader));

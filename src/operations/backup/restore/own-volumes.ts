@@ -1,12 +1,11 @@
 // A new disk belongs to root. A workload without an effective fsGroup runs only because somebody once gave its volumes
 // to its user, so a restore does the same with the new ones.
-import { PODS } from '../../../client/resources.ts';
 import { OperationError } from '../../base/context.ts';
 import { containerFor } from '../../members/index.ts';
 import { volumesOf } from '../proof/volumes.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
 import type { Movers } from '../volumes/mover.ts';
-import { type MoverSpec, VOLUMES } from '../volumes/mover-pod.ts';
+import { VOLUMES } from '../volumes/mover-pod.ts';
 import { withMovers } from './load-volumes.ts';
 import { isLockedOutOfDisks } from './reshape.ts';
 import { plannedMovers } from './room.ts';
@@ -33,12 +32,8 @@ async function findUnwritable({ context, target }: DatabaseRun, loader: Member) 
   return owner === undefined ? undefined : { owner, path };
 }
 
-async function give(
-  { target: { set, profile, storage } }: DatabaseRun,
-  movers: Movers,
-  { member, owner }: { readonly member: string; readonly owner: string },
-  place: Pick<MoverSpec, 'node' | 'placesMember'>,
-): Promise<void> {
+async function give({ target, staging }: DatabaseRun, movers: Movers, member: string, owner: string): Promise<void> {
+  const { set, profile, storage } = target;
   const mounts = volumesOf(set, member).flatMap(({ name: volume, persistentVolumeClaim }) =>
     persistentVolumeClaim && storage.writable.includes(volume)
       ? { volume, claim: persistentVolumeClaim.claimName }
@@ -48,8 +43,10 @@ async function give(
     .filter(({ name }) => mounts.some(({ volume }) => volume === name))
     .flatMap(({ name, subPath }) => [`${VOLUMES}/${name}`, ...(subPath ? [`${VOLUMES}/${name}/${subPath}`] : [])]);
   if (paths.length === 0) return;
-  const mover = await movers.start({ mounts, readOnly: false, ...place });
+  const mover = await movers.start({ mounts, readOnly: false, placesMember: member !== firstMember(set) });
   await mover.text(['sh', '-c', GIVE, 'sh', 'give', owner, ...paths]);
+  // A mover that decides where a volume goes must keep running, so that the others are placed apart from it.
+  if (mounts.every(({ claim }) => staging?.surroundings.sites.get(claim)?.isMembersOwn)) await mover.stop(true);
 }
 
 /** The members that get new, empty volumes in a restore in place, and no loader. */
@@ -62,11 +59,16 @@ function emptyMembers({ target: { set }, staging }: DatabaseRun, loaded: readonl
   );
 }
 
+interface Loader extends Member {
+  /** Deletes the pod, runs `work`, and starts it again. A quota or a volume may allow only one helper at a time. */
+  without(work: () => Promise<void>): Promise<void>;
+}
+
 /**
  * Makes the new volumes writable for the loader's user, if they are not.
  * @throws OperationError if that is not possible
  */
-export async function ownVolumes(run: DatabaseRun, loader: Member, loaded: readonly string[]): Promise<void> {
+export async function ownVolumes(run: DatabaseRun, loader: Loader, loaded: readonly string[]): Promise<void> {
   const { context, target, staging } = run;
   // The volumes of an overwriting restore are the user's.
   const found = target.inPlace && staging === undefined ? undefined : await findUnwritable(run, loader);
@@ -74,15 +76,16 @@ export async function ownVolumes(run: DatabaseRun, loader: Member, loaded: reado
   const { owner, path } = found;
   const refusal = (why: string): OperationError =>
     new OperationError(`user ${owner} cannot write to ${path} on a new volume, and ${why}. ${fixFor(target)}`);
-  const { spec } = await context.client.get({ ...PODS, namespace: target.namespace }, loader.name);
-  await withMovers(run, async (movers) => {
-    if (!(await movers.admit())) throw new Error('the namespace admits no pod as root');
-    await give(run, movers, { member: firstMember(target.set), owner }, { node: spec.nodeName });
-    for (const member of emptyMembers(run, loaded)) await give(run, movers, { member, owner }, { placesMember: true });
-  }).catch((error: Error) => {
-    context.signal.throwIfAborted();
-    throw refusal(`its owner cannot be changed: ${error.message.replace(/\.$/, '')}`);
-  });
+  await loader.without(() =>
+    withMovers(run, async (movers) => {
+      if (!(await movers.admit())) throw new Error('the namespace admits no pod as root');
+      for (const member of [firstMember(target.set), ...emptyMembers(run, loaded)])
+        await give(run, movers, member, owner);
+    }).catch((error: Error) => {
+      context.signal.throwIfAborted();
+      throw refusal(`its owner cannot be changed: ${error.message.replace(/\.$/, '')}`);
+    }),
+  );
   if ((await findUnwritable(run, loader)) !== undefined) throw refusal('a change of its owner did not help');
   if (!target.test)
     context.warn(
