@@ -22,9 +22,10 @@ export const plannedMovers = ({ context, target, moverImage }: Planned): Movers 
 /** Other rejections are left to the restore, which first creates what the pods need, such as their ServiceAccount. */
 async function whyNoHelper(run: Planned): Promise<string | undefined> {
   const { context, target } = run;
+  const { commands, profile } = target;
   try {
     if (target.volumes.length > 0) await plannedMovers(run).admit();
-    if (target.commands !== undefined) await admittedLoader(run, loaderPod(target), RECOUNT_MS);
+    if (commands && profile) await admittedLoader(run, loaderPod({ ...target, profile }), RECOUNT_MS);
   } catch (error) {
     context.signal.throwIfAborted();
     if (exceedsQuota(error)) return (error as Error).message;

@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { isStoreFull } from '../stores/store.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
-import { beginSnapshots, omissionsOf, saveArchive } from './commands.ts';
+import { archiveCommand, beginSnapshots, omissionsOf, saveArchive } from './commands.ts';
 
 it.each([
   ['655360\t.\n', 640 * 2 ** 20],
@@ -42,4 +42,20 @@ it.runIf(process.platform === 'linux').each(PATHS)('either saves the file %s, or
     );
   const { archive } = await saveArchive({ text }, 'data', 'data', (_file, { command }) => text(command), 1);
   expect(await omissionsOf({ text }, 'data', 'data')).toHaveLength(archive.includes('the content') ? 0 : 1);
+});
+
+it.runIf(process.platform === 'linux')('restores the modes of directories on a volume that has the setgid bit', () => {
+  const home = mkdtempSync(join(tmpdir(), 'perdure-mover-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  const names = ['plain', 'shared', 'ü %s\\\n1'];
+  for (const each of ['mover', 'volumes/data', ...names.map((name) => `source/${name}`)])
+    mkdirSync(join(home, each), { recursive: true, mode: 0o700 });
+  for (const each of ['volumes/data', 'source/shared']) chmodSync(join(home, each), 0o2700);
+  const input = execFileSync('tar', ['-C', join(home, 'source'), '-c', '.']);
+  // Only a user other than root keeps the volume's own mode.
+  const [program, ...args] = archiveCommand('load', 'data').map((each) =>
+    each.replace(/\/(volumes|mover)\//g, `${home}$&`).replaceAll('$(id -u)', '1'),
+  );
+  execFileSync(program, args, { input });
+  expect(names.map((name) => statSync(join(home, 'volumes/data', name)).mode & 0o7777)).toEqual([0o700, 0o2700, 0o700]);
 });

@@ -79,13 +79,15 @@ export async function inSession<T>(
     await deleteCreated(uncancellable(context), journal.state);
     await journal.save({ created: [] }).catch(() => {});
   };
-  await movers.admit();
   const abandoned = await abandonedJournal<SessionState>(context, key);
+  // The mover of a killed backup may have taken a quota's last room, so remove that first.
+  if (abandoned === null) await movers.admit();
   journal.state = abandoned?.state ?? state;
   await journal.acquire(abandoned ?? undefined);
   try {
     if (abandoned !== null) await finishAbandoned(context, namespace, abandoned.state);
     await journal.save({ ...state, postHook: undefined });
+    await movers.admit();
     return await work({
       context,
       journal,

@@ -34,8 +34,15 @@ case $1 in
     # Only root can set file owners or change the mode of the mount point, so skip both for other users.
     if [ "$(id -u)" = 0 ]; then set -- --same-owner; else set -- --no-same-owner --strip-components=1; fi
     # Treat any message from tar as a failure, because tar merely warns if it cannot set an xattr.
-    errors=$(with_xattrs -xpf - --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 2>&1) || errors=${errors:-tar failed}
+    # The listing goes through fd 4 to sed, which keeps the directories without the setgid bit, as formats for printf.
+    errors=$({
+      { with_xattrs -xpvvf - --index-file=/dev/fd/4 --blocking-factor=128 --delay-directory-restore --warning=no-timestamp "$@" 4>&1 >&2 ||
+        echo 'tar failed' >&2; } | sed -n 's/%/%%/g; s|^d.....[^sS][^.]*\./\(.\)|./\1|p' >/mover/plain
+    } 2>&1)
     fail_unless_empty "$errors"
+    # With an fsGroup, new directories inherit that bit from the volume, and tar does not notice.
+    # shellcheck disable=SC2059
+    [ ! -g . ] || while IFS= read -r format; do printf "$format\\000"; done </mover/plain | xargs -0 -r chmod g-s
     sync -f . ;;
   compare)
     differences=$(tar -df - --blocking-factor=128 --numeric-owner 2>&1) || differences=${differences:-tar failed}
