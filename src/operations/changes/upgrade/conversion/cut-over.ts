@@ -4,6 +4,7 @@ import { deepEqual } from '../../../../base/json.ts';
 import { rfc3339Micro } from '../../../../base/time.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
+import { HelperLost } from '../../../backup/pods/lost.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
 import { bindingOf, exchangesOf } from '../../../backup/swap/bindings.ts';
 import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../../backup/swap/objects.ts';
@@ -49,7 +50,7 @@ interface CutOver {
 
 const startedAgain = ({ options }: Run): OperationError =>
   new OperationError(
-    `another client changed sts/${options.name} while it was stopped. Suspend its autoscaler or GitOps controller, and run the command again`,
+    `another client changed sts/${options.name} while it was stopped, or that could not be ruled out. Suspend any autoscaler or GitOps controller, and run the command again`,
   );
 
 /** Whether the old volumes are known not to have changed since they were copied. They must have been swapped out. */
@@ -143,7 +144,14 @@ async function goForward(run: Run, swap: Swap, state: CutOverState): Promise<boo
     !deepEqual(imagesOf(live), imagesOf(outgoing.workload));
   if (!isStarted && state.copied === undefined) return false;
   const kept = await swapVolumes(context, swap, { isWanted: isStarted || live === null });
-  if (await areUntouched(run, kept, state))
+  // The database is down. If no mover can check the old volumes, going back to them is safe, and waiting is not.
+  const isUntouched = await areUntouched(run, kept, state).catch((error: Error) => {
+    context.signal.throwIfAborted();
+    if (error instanceof HelperLost || !(error instanceof OperationError)) throw error;
+    context.warn(`${setName(kept)} could not be compared with its copy: ${error.message}`);
+    return false;
+  });
+  if (isUntouched)
     await updateLedger(context, run.options, (ledger) =>
       beforeCopying(converted(ledger, state.identity), exchangesOf({ incoming, outgoing: kept }), undefined),
     );
