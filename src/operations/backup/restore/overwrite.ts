@@ -12,7 +12,7 @@ import { until } from '../pods/wait.ts';
 import { nameOf } from '../swap/objects.ts';
 import { stopReplicaSets } from '../swap/replica-sets.ts';
 import { saveMembers } from '../swap/save-members.ts';
-import { deleteStopped, scaledUp, unblockScaleDown } from '../swap/stop.ts';
+import { deleteStopped, scaledUp, stopLimitMs, unblockScaleDown } from '../swap/stop.ts';
 import { VOLUMES } from '../volumes/mover-pod.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
@@ -25,8 +25,6 @@ import type { Target } from './target.ts';
 
 /** A stop that takes longer than this may have been reverted by another client. */
 const SLOW_STOP_MS = 60_000;
-
-const STOP_MS = 30 * 60_000;
 
 /**
  * Returns the rollback state that a new restore inherits from an interrupted one. `replaced` describes the original
@@ -111,7 +109,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
         podsOf(current ?? set, pods).length === 0 && claims.every((claim) => usersOf(nameOf(claim), pods).length === 0)
       );
     };
-    await until(context, `${referenceTo(set)} has stopped`, isStopped, STOP_MS);
+    await until(context, `${referenceTo(set)} has stopped`, isStopped, stopLimitMs(current ?? set));
     if (isScaledUp) throw scaledUp(set);
     // A workload that exists may have taken writes, even if the restore that is being undone never started one.
     if (undoes === 'unused' && scaled === null) return;

@@ -28,6 +28,9 @@ export const typed = (workload: KubeObject): StatefulSet => workload as unknown 
 
 const graceMsOf = ({ spec }: StatefulSet): number => 1000 * (spec.template.spec.terminationGracePeriodSeconds ?? 30);
 
+/** How long a workload may take to stop, one member after the other. */
+export const stopLimitMs = (set: StatefulSet): number => STOP_MS + graceMsOf(set) * (set.status?.replicas || 1);
+
 export const claimsOfWorkload = (set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] =>
   volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims));
 
@@ -102,8 +105,7 @@ export async function stopWorkload(
       );
     throw new Error(advice);
   };
-  const withinMs = STOP_MS + graceMsOf(set) * (workload.status?.replicas || 1);
-  await until(context, `${referenceTo(set)} has stopped`, hasStopped, withinMs);
+  await until(context, `${referenceTo(set)} has stopped`, hasStopped, stopLimitMs(set));
   for (const loss of losses) failOnLoss(context, loss);
   if (isScaledUp) throw scaledUp(set);
   return stopped;
