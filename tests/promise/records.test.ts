@@ -1,16 +1,25 @@
 // What an earlier release left in a user's cluster has to be read and finished by every later one.
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { expect, it } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { targetOf } from '../../src/client/target-of.ts';
-import { listKeptVolumes, move, releaseVolumes, restore, upgrade, useVolumes } from '../../src/operations/index.ts';
+import {
+  listKeptVolumes,
+  move,
+  releaseVolumes,
+  restore,
+  rotate,
+  upgrade,
+  useVolumes,
+} from '../../src/operations/index.ts';
+import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { storageClass } from '../sequences/chart.ts';
 import { Process } from '../sequences/process.ts';
 import { Scene } from '../sequences/scene.ts';
 
-const CLUSTERS = JSON.parse(
-  gunzipSync(readFileSync(new URL('records-1/clusters.json.gz', import.meta.url))).toString(),
-);
+const clustersIn = (directory) =>
+  JSON.parse(gunzipSync(readFileSync(new URL(`${directory}/clusters.json.gz`, import.meta.url))).toString());
+const [FORMAT_1, WITH_LEDGER] = ['records-1', 'records-2'].map(clustersIn);
 const DB = { namespace: 'default', name: 'db', timeoutMs: 60_000 };
 
 async function load(scene, { volumes, claims, heldPods, sets, records, data, store }) {
@@ -46,12 +55,14 @@ async function load(scene, { volumes, claims, heldPods, sets, records, data, sto
       metadata: { ownerReferences },
     });
   }
-  for (const record of records.filter(({ metadata }) => metadata.name.startsWith('perdure-'))) await create(record);
+  // The simulated pod of a Job would never end.
+  for (const record of records)
+    if (record.metadata.name.startsWith('perdure-') && record.kind !== 'Job') await create(record);
   await scene.pass(20_000);
 }
 
 /** Runs `test` in the cluster of this name. `rows` has the rows of each volume, oldest volume first. */
-async function within(name, test) {
+async function within(name, test, clusters = FORMAT_1) {
   const scene = await Scene.start(2, { engine: 'postgresql', replicas: 1 }, undefined, { everyKind: true });
   // No client writes, so that the rows can be compared.
   scene.database.write = () => {};
@@ -62,9 +73,9 @@ async function within(name, test) {
     });
   const served = () => scene.database.serving?.data.rows;
   const kept = async () => (await run(listKeptVolumes)).map((each) => each.name);
-  const rows = Object.values(CLUSTERS[name].data).map((data) => data?.rows);
+  const rows = Object.values(clusters[name].data).map((data) => data?.rows);
   const inPlace = { backup: { store: scene.store, name: 'db' }, name: undefined, inPlace: true };
-  const work = load(scene, CLUSTERS[name]).then(() => test({ scene, run, served, kept, rows, inPlace }));
+  const work = load(scene, clusters[name]).then(() => test({ scene, run, served, kept, rows, inPlace }));
   await scene.world.clock.settle(work).finally(() => scene.stop());
 }
 
@@ -131,3 +142,63 @@ it('protects the volumes of a loss that a restore followed, and brings that loss
     await run(useVolumes, { name: (await kept()).at(-1) });
     await expect(run(upgrade, { image: 'postgres:16.2', store: false })).rejects.toThrow('came back empty');
   }));
+
+describe('with the ledger and Jobs', () => {
+  const inside = (name, test) => within(name, test, WITH_LEDGER);
+
+  it.for(['kept-by-move', 'kept-by-restore'])('releases the volumes of %s', (name) =>
+    inside(name, async ({ run, kept, served, rows }) => {
+      await run(releaseVolumes, { name: (await kept())[0] });
+      expect([await kept(), served()]).toEqual([[], rows[1]]);
+    }));
+
+  it('keeps the volumes with data that a backup omitted, and goes back to them', () =>
+    inside('restore-with-omission', async ({ run, kept, served, rows }) => {
+      const [name] = await kept();
+      await expect(run(releaseVolumes, { name })).rejects.toThrow('only-copy');
+      await run(useVolumes, { name });
+      expect(served()).toEqual(rows[0]);
+    }));
+
+  it('keeps a recorded loss', () =>
+    inside('recorded-loss', async ({ run, kept }) => {
+      await expect(run(upgrade, { image: 'postgres:16.2', store: false })).rejects.toThrow('came back empty');
+      await expect(run(releaseVolumes, { name: (await kept())[0] })).rejects.toThrow('only-copy');
+    }));
+
+  it.for([
+    ['killed-move', move, { storageClass: 'cheap' }],
+    ['killed-cut-over', upgrade, { image: 'postgres:17.1', store: false }],
+  ])('finishes %s, and then releases the old volumes', ([name, operation, options]) =>
+    inside(name, async ({ run, served, rows }) => {
+      const { keptVolumes } = await run(operation, options);
+      await run(releaseVolumes, { name: keptVolumes[0] });
+      expect(served()).toEqual(rows[0]);
+    }));
+
+  it('finishes a killed restore, which can then be undone', () =>
+    inside('killed-restore', async ({ run, served, rows, inPlace }) => {
+      const { keptVolumes: name } = await run(restore, inPlace);
+      expect(served()).toEqual(rows[1]);
+      await run(useVolumes, { name });
+      expect(served()).toEqual(rows[0]);
+    }));
+
+  it('finishes a killed rotation with the password that it had chosen', () =>
+    inside('killed-rotation', async ({ scene: { database }, run }) => {
+      const chosen = atob(database.object('core/secrets', 'perdure-rotate-db').data.new);
+      await run(rotate);
+      expect([database.secret(), database.serving.data.password]).toEqual([chosen, chosen]);
+      expect(database.object('core/secrets', 'perdure-rotate-db')).toBeNull();
+    }));
+
+  it('reads the result of a Job', () =>
+    inside('finished-job', async ({ run, kept }) => {
+      const options = { name: 'db', storageClass: 'cheap' };
+      const work = (more, context) => move({ ...DB, ...options, ...more }, context);
+      const result = await run((_, context) =>
+        inCluster({ operation: 'move', namespace: 'default', options }, {}, context, work),
+      );
+      expect(result).toMatchObject({ done: true, keptVolumes: await kept(), jobEndedAt: expect.any(String) });
+    }));
+});
