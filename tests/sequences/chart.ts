@@ -39,7 +39,7 @@ export function statefulSet(name, values, { engine, deletesClaims, namesClaim })
     name: 'db',
     image,
     args: engine === 'postgresql' ? ['pg_basebackup'] : [],
-    env: [secret],
+    env: [secret, ...(values.layout ? [{ name: 'LAYOUT', value: values.layout }] : [])],
     volumeMounts: [{ name: 'data', mountPath: '/data' }],
   };
   const claim = { metadata: { name: 'data' }, spec: claimSpec(values) };
@@ -81,7 +81,7 @@ export const service = (name, label) => ({
 });
 
 /** The values that the user gives to a command. `pick` chooses among its variants. */
-export function valuesFor({ command, pick }, values, { engine }) {
+export function valuesFor({ command, pick }, values, { engine, changesLayout }) {
   const mebibytes = Number.parseInt(values.size, 10);
   if (command === 'resize') return { ...values, size: `${mebibytes + (pick < 2 ? 256 : -256)}Mi` };
   if (command === 'move') return { ...values, storageClass: values.storageClass === 'fast' ? 'cheap' : 'fast' };
@@ -94,14 +94,17 @@ export function valuesFor({ command, pick }, values, { engine }) {
   if (values.isEphemeral) return { ...values, isEphemeral: false };
   if (pick === 0) return { ...values, label: values.label === 'app' ? 'name' : 'app' };
   if (pick === 1) return { ...values, serviceName: values.serviceName === 'db' ? 'db-headless' : 'db' };
-  return { ...values, podManagementPolicy: values.podManagementPolicy === 'Parallel' ? 'OrderedReady' : 'Parallel' };
+  const layout = changesLayout && pick > 2 ? `${values.layout ?? 'layout'}+` : values.layout;
+  const policy = values.podManagementPolicy === 'Parallel' ? 'OrderedReady' : 'Parallel';
+  return { ...values, layout, podManagementPolicy: policy };
 }
 
-export const storageClass = (name) => ({
+export const storageClass = (name, { hasNetworkVolumes } = {}) => ({
   apiVersion: 'storage.k8s.io/v1',
   kind: 'StorageClass',
   metadata: { name },
   provisioner: 'perdure.dev/local',
+  ...(hasNetworkVolumes && { parameters: { scope: 'cluster' } }),
   volumeBindingMode: 'WaitForFirstConsumer',
   allowVolumeExpansion: true,
 });

@@ -61,6 +61,26 @@ export function commandOf(step, scene) {
   }
 }
 
+/** Reads a command line that `why` printed. Returns undefined for one that changes nothing. */
+export function commandIn(line, scene) {
+  const [program, verb, first, second] = line.split(' ');
+  const flag = (name) => new RegExp(`--${name} '?([^ ']+)`).exec(line)?.[1];
+  const member = first?.replace('pod/', '');
+  const known = {
+    resize: () => changing(perdure.resize, { to: flag('to') }),
+    move: () => changing(perdure.move, { storageClass: flag('storage-class') }),
+    recreate: () => changing(perdure.recreate, { manifest: statefulSet('db', scene.values, scene.setup) }),
+    rebuild: () => changing(perdure.rebuild, { name: member.replace(/-\d+$/, ''), member }),
+    switchover: () => changing(perdure.switchover, {}),
+    upgrade: () => changing(perdure.upgrade, { image: flag('image'), store: false }),
+    rotate: () => changing(perdure.rotate, {}),
+    use: () => changing(perdure.useVolumes, { name: second }),
+    release: () => changing(perdure.releaseVolumes, { name: second }),
+  };
+  const command = verb === 'volumes' ? first : verb;
+  return program === 'perdure' && command in known ? { step: { command }, call: known[command]() } : undefined;
+}
+
 /** The risks that a refusal offers to accept, as options. Null if it offers none. */
 export function acceptanceIn(text) {
   const accept = [...text.matchAll(/--accept ([a-z-]+)/g)].map(([, id]) => id);

@@ -2,24 +2,31 @@
 
 import { createHash } from 'node:crypto';
 import { sleep } from '../../src/base/clock.ts';
+import { pause } from '../../src/operations/base/context.ts';
 import { isFindFile } from '../../src/operations/changes/set/find-file.ts';
+import { restartOf } from '../../src/operations/databases/day-two.ts';
 import { askEach } from '../../src/operations/databases/driver.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
 import { readRequest } from '../../src/simulator/backup/containers.ts';
-import { copyOf, versionOf } from './database.ts';
+import { copyOf, isMember, versionOf } from './database.ts';
 
 const EXEC_MS = 50;
+/** How long the API server tries to reach a dead kubelet. */
+const DIAL_MS = 30_000;
+const NO_SIGNAL = new AbortController().signal;
+const LEASE_MS = 60_000;
 const DATA = '/data';
 const OMISSION = 'missing\ttable sessions\tit is unlogged\n';
 const model = (...words) => ['model', ...words];
 const sha256 = (text) => createHash('sha256').update(text).digest('hex');
 
 /** Replaces the scripts of a built-in profile with the model's commands. What decides from their answers stays. */
-export function useModelProfile({ engine, elects }) {
+export function useModelProfile({ engine, elects, hasManager }) {
   const profile = PROFILES.find(({ name }) => name === engine);
   if (profile === undefined) return;
   const { name, images, unit, discover } = profile;
+  restartOf(engine).keepLog &&= () => model('keep-log');
   for (const key of Object.keys(profile)) delete profile[key];
   const observe = (session) => askEach(session.members, (each) => session.exec(each, model('status')).then(JSON.parse));
   Object.assign(profile, {
@@ -31,7 +38,7 @@ export function useModelProfile({ engine, elects }) {
     observe: [],
     driver: { observe },
     reports: ['identity', 'link', 'writes', 'soleCopies'],
-    handOver: elects ? { exec: { command: model('hand-over', '{candidate}') } } : undefined,
+    handOver: elects || hasManager ? { exec: { command: model('hand-over', '{candidate}') } } : undefined,
     saveBeforeStop: engine === 'redis' ? model('flush') : undefined,
     shutdown: engine === 'postgresql' ? { ask: model('before-stop'), signal: 'INT' } : undefined,
     backup: {
@@ -52,12 +59,12 @@ export class Containers {
 
   #overwrite(volume, data, what, process) {
     const had = volume.data;
-    volume.data = data;
+    Object.assign(volume, { data, layout: undefined });
     if (had === null) return;
-    if (what === 'a wipe' && !process.mayOverwrite)
-      this.oracle.fail('overwritten', `${process.step.command} wiped a volume without being asked to overwrite`);
-    if (what === 'a wipe' && ![...process.scene.locks.values()].includes(process))
-      this.oracle.fail('two-writers', `${process.step.command} wiped a volume without a lock`);
+    if (what === 'a wipe') {
+      process.hasWiped = true;
+      this.oracle.wiped(process.step.command, process);
+    }
     this.oracle.destroyed(`the volume that ${what} overwrote`);
   }
 
@@ -167,6 +174,11 @@ export class Containers {
     if (name.endsWith('-upgrade')) return this.#converter(pod, script);
     const [verb, ...rest] = args;
     if (verb === 'shut-down') return this.database.shutDown(this.member(pod)) ?? 'stopped\n';
+    if (verb === 'keep-copy')
+      return this.database.keepCopy(this.member(pod), rest[0]) ? `${rest[0]}\n${this.member(pod).layout}\n` : '';
+    if (verb === 'data-source') return `${this.member(pod).layout}\n`;
+    if (verb === 'put-back') return this.database.putBack(this.member(pod), rest[0]);
+    if (verb === 'delete-copy') return this.database.deleteCopy(this.member(pod), rest[0]);
     if (verb === 'resolve') return rest.map((path) => `${path}\n`).join('');
     if (verb === 'sample' || verb === 'stat') return `${this.member(pod).data.files} - ${DATA}/file\n`;
     if (['inspect', 'add', 'follow', 'revoke', 'outdated'].includes(verb))
@@ -177,10 +189,45 @@ export class Containers {
     return '';
   }
 
-  async exec({ pod: name, command }, { input, output, errors, signal } = {}, process = undefined) {
+  /** The server keeps its log until the lease ends, or is no longer renewed. */
+  async #keepLog(server, { input, output, signal }) {
     const { clock } = this.database.world;
+    let resolve = () => {};
+    const promise = new Promise((done) => {
+      resolve = done;
+    });
+    let lapse = null;
+    const renew = () => {
+      lapse?.cancel();
+      lapse = clock.setTimer(LEASE_MS, resolve);
+    };
+    input.on('data', (line) => (String(line).includes('end') ? resolve('ended\nintact\n') : renew()));
+    signal.addEventListener('abort', () => resolve());
+    const release = this.database.keepLog(server);
+    renew();
+    output.write('begun\n');
+    const lastWords = await promise;
+    release();
+    if (lastWords) output.write(lastWords);
+  }
+
+  /** The heartbeats of helpers go on while another command hangs, as they do on a stalled disk. */
+  async #hang(name, [program], signal, process) {
+    const { place, forMs } = process?.hang ?? {};
+    if (place !== (isMember(name) ? 'member' : 'helper') || program === 'touch') return;
+    process.hang = null;
+    await pause({ clock: this.database.world.clock, signal }, forMs ?? 2 ** 30);
+  }
+
+  async exec({ pod: name, command }, { input, output, errors, signal = NO_SIGNAL } = {}, process = undefined) {
+    const { clock, machines } = this.database.world;
     await sleep(clock, EXEC_MS);
+    await this.#hang(name, command, signal, process);
     const pod = this.database.object('core/pods', name);
+    if (machines.get(pod?.spec.nodeName)?.on === false) {
+      await pause({ clock, signal }, DIAL_MS);
+      throw new Error('error dialing backend: i/o timeout');
+    }
     const { containerStatuses = [], initContainerStatuses = [] } = pod?.status ?? {};
     if (![...containerStatuses, ...initContainerStatuses].some(({ state }) => state?.running))
       throw new Error(`pod ${name} is not running`);
@@ -192,8 +239,11 @@ export class Containers {
       const printed = this.#answer(pod, command, input?.read()?.toString() ?? '', process) ?? '';
       return void output?.write(printed + (command.join().includes(END_OF_OUTPUT) ? END_OF_OUTPUT : ''));
     }
+    const first = input.read();
+    if (String(first).includes('keep-log')) return this.#keepLog(this.member(pod), { input, output, signal });
+    if (first !== null) input.unshift(first);
     const { words, data } = await readRequest(input);
-    signal?.throwIfAborted();
+    signal.throwIfAborted();
     const [, tag, direction, ...inner] = words;
     const printed = this.#answer(pod, inner, data, process) ?? '';
     const measured = direction === 'in' ? data : printed;

@@ -6,6 +6,9 @@
 //   data when it connects.
 // - `mariadb` is a single server that reports the same ID whatever its data.
 // - `files` has no profile.
+// With `lags`, followers get a write two seconds late. With `hasManager`, a failover manager outside the pods replaces a
+// leader that stops, even if that leader comes back meanwhile. With `recyclesLog`, a leader keeps only its last few writes
+// for a follower that is away. A Redis whose pod names another LAYOUT ignores its files, and then overwrites them.
 export const NAMESPACE = 'default';
 const SIMULATE = 'simulate.perdure.dev/';
 const FIRST_ROWS = 30;
@@ -13,8 +16,11 @@ const WRITE_MS = 7000;
 /** The longest delay of an injected action, plus the grace period. */
 const CHECK_TO_EXIT_MS = 11_000;
 const PAUSE_MS = 30_000;
+const LAG_MS = 2000;
+const KEPT_WRITES = 10;
+const FAILOVER_MS = 10_000;
 
-const isMember = (pod) => /^db(-read)?-\d+$/.test(pod);
+export const isMember = (pod) => /^db(-read)?-\d+$/.test(pod);
 const isPrefix = (rows, of) => rows.length <= of.length && rows.at(-1) === of[rows.length - 1];
 export const copyOf = (data) => data && { ...data, rows: [...data.rows] };
 export const versionOf = (image) => image.split(':')[1];
@@ -31,6 +37,9 @@ export class Database {
   isUnguarded = false;
   #serial = 0;
   #lastWrite = 0;
+  /** The time of each write. */
+  #times = [];
+  #lastStoppedByCommand = new Set();
   #listeners = new Set();
   /** The UIDs of the pods whose container exits at once. The value is true if it then starts empty. */
   #crashing = new Map();
@@ -138,6 +147,9 @@ export class Database {
     const isAlone = ![...this.servers.keys()].some((each) => /^db-\d/.test(each));
     if (name === 'db-0' && (isAlone || this.setup.engine === 'files')) this.leaderName = name;
     const role = name === this.leaderName ? 'leader' : 'follower';
+    const layout = pod.spec.containers[0].env.find((each) => each.name === 'LAYOUT')?.value ?? 'first';
+    if ((volume.layout ?? layout) !== layout) this.#ignoreFiles(name, volume, role);
+    volume.layout = layout;
     if (role === 'leader')
       volume.data ??= {
         id: this.newId(),
@@ -150,11 +162,56 @@ export class Database {
         beganInCommand: ['change', 'restore'].some((kind) => this.object('core/configmaps', `perdure-${kind}-db`)),
       };
     const data = this.isInMemory ? copyOf(volume.data) : volume.data;
-    const server = { name, uid, volume, version, role, data, given, accepted: [given], isLinked: false };
+    const server = { name, uid, volume, version, role, data, layout, given, accepted: [given], isLinked: false };
     this.servers.set(name, server);
     if (role === 'leader') this.#promote(server);
     this.sync();
     this.notify();
+  }
+
+  #ignoreFiles(name, volume, role) {
+    volume.data = null;
+    if (role === 'follower' || !this.#lastStoppedByCommand.has(name))
+      return this.oracle.excuse({ isQuiet: role === 'follower' });
+    // The followers are about to copy the empty leader.
+    this.ignoresFollowers = true;
+    this.oracle.destroyed(`the files that ${name} ignored at its start`, { isAccepted: this.acceptsLoss });
+    this.ignoresFollowers = false;
+    this.oracle.expect('accident');
+  }
+
+  /** Copies a server's files to a directory of its volume. Returns false if it has none. */
+  keepCopy({ volume }, directory) {
+    if (volume.data) volume.directories = { ...volume.directories, [directory]: copyOf(volume.data) };
+    return volume.data !== null;
+  }
+
+  deleteCopy({ name, volume }, directory) {
+    delete volume.directories?.[directory];
+    this.oracle.destroyed(`the copy in ${name}`, { isAccepted: this.acceptsLoss });
+  }
+
+  /** Sets the server's data aside, and restarts it on a copy. */
+  putBack(server, directory) {
+    const { volume, uid } = server;
+    volume.directories[`${directory}/replaced`] = copyOf(server.data);
+    volume.data = copyOf(volume.directories[directory]);
+    this.shutDown(server);
+    this.#crashing.set(uid, false);
+    this.notify();
+  }
+
+  /** Returns a function that lets the log be recycled again. */
+  keepLog(server) {
+    server.holds = (server.holds ?? 0) + 1;
+    return () => server.holds--;
+  }
+
+  #recycleLog({ data, holds }) {
+    if (!this.setup.recyclesLog || holds > 0) return;
+    const streaming = [...this.servers.values()].filter(({ isLinked, role }) => isLinked && role === 'follower');
+    const needed = Math.min(data.rows.length - KEPT_WRITES, ...streaming.map((each) => each.data.rows.length));
+    data.logStart = Math.max(data.logStart ?? 0, needed);
   }
 
   #promote(server) {
@@ -169,7 +226,7 @@ export class Database {
 
   switchOver(to) {
     const [from, next] = [this.leader, this.servers.get(to)];
-    this.sync();
+    this.sync({ isComplete: true });
     if (!from || !next?.isLinked) throw new Error(`${to} is not a connected follower`);
     from.role = 'follower';
     this.#promote(next);
@@ -191,7 +248,10 @@ export class Database {
     if (this.#crashing.delete(uid)) this.notify();
     const server = this.servers.get(name);
     if (server?.uid !== uid) return;
+    // A leader that shuts down cleanly waits for its followers.
+    this.sync({ isComplete: exitCode === 0 && server.role === 'leader' });
     this.servers.delete(name);
+    this.#lastStoppedByCommand[this.stoppedByCommand.has(uid) ? 'add' : 'delete'](name);
     const { volume, role } = server;
     if (this.isInMemory && exitCode === 0) volume.data = copyOf(server.data);
     // A command that is killed or paused while the server stops cannot prevent the crash, so only others are judged.
@@ -201,6 +261,8 @@ export class Database {
     const heir = [...this.servers.values()].find((each) => each.isLinked && /^db-\d/.test(each.name));
     const wanted = this.object('apps/statefulsets', 'db')?.spec.replicas;
     if (role === 'leader' && this.setup.elects && heir && wanted > 0) this.#promote(heir);
+    if (role === 'leader' && this.setup.hasManager && heir && wanted > 0)
+      this.#failOver(heir, this.stoppedByCommand.has(uid) && !startsEmpty && !this.isDisturbed);
     if (role === 'leader' && this.setup.elects && (startsEmpty || !this.stoppedByCommand.has(uid)))
       for (const each of this.servers.values()) each.orphanedAt = this.world.clock.now();
     this.sync();
@@ -220,6 +282,29 @@ export class Database {
     this.ignoresFollowers = false;
   }
 
+  /** The heir stops following at once. A former leader that returns takes writes until the manager demotes it. */
+  #failOver(heir, isByCommand) {
+    heir.isChosen = true;
+    this.world.clock.setTimer(FAILOVER_MS, () => {
+      heir.isChosen = false;
+      if (this.servers.get(heir.name) !== heir) return this.sync();
+      const { leader } = this;
+      this.#promote(heir);
+      if (leader !== undefined && leader !== heir) {
+        Object.assign(leader, { role: 'follower', data: copyOf(heir.data) }).volume.data = copyOf(heir.data);
+        if (isByCommand) this.oracle.destroyed(`${leader.name}, which was restarted during a failover,`);
+      }
+      if (!isByCommand) this.oracle.excuse();
+      this.sync();
+    });
+  }
+
+  /** Call it before a node loses power. Whatever its servers lose then is no command's doing. */
+  losePower(node) {
+    for (const { name, uid } of this.servers.values())
+      if (this.podOf(name, uid).spec.nodeName === node) this.stoppedByCommand.delete(uid);
+  }
+
   comeBackEmpty(name) {
     const server = this.servers.get(name);
     if (server === undefined) return;
@@ -227,20 +312,28 @@ export class Database {
     this.notify();
   }
 
-  /** Connects the followers that can follow the leader, and brings them up to date. */
-  sync() {
+  /** How many of these writes are too recent to have reached a follower. */
+  #inFlight(rows) {
+    const since = this.world.clock.now() - LAG_MS;
+    return this.setup.lags ? rows.length - 1 - rows.findLastIndex((row) => this.#times[row] <= since) : 0;
+  }
+
+  /** Connects the followers that can follow the leader, and sends them its writes. `isComplete` waits for the last. */
+  sync({ isComplete = false } = {}) {
     const { leader } = this;
     const isReachable = leader !== undefined && this.setup.engine !== 'files' && this.#isReachable(leader);
     for (const server of this.servers.values()) {
       if (server === leader) continue;
       const { data, volume } = server;
       const continues = isReachable && data?.id === leader.data.id && isPrefix(data.rows, leader.data.rows);
-      server.isLinked = isReachable && (continues || data === null || this.isInMemory);
+      const isOnLog = continues && data.rows.length >= (leader.data.logStart ?? 0);
+      server.isLinked = isReachable && !server.isChosen && (isOnLog || data === null || this.isInMemory);
       this.hasStaleReader ||= isReachable && !server.isLinked && server.name === 'db-read-0';
       if (!server.isLinked) continue;
       if (continues) {
         const { rows, ...rest } = leader.data;
-        Object.assign(data, rest).rows.push(...rows.slice(data.rows.length));
+        data.rows.push(...rows.slice(data.rows.length, rows.length - (isComplete ? 0 : this.#inFlight(rows))));
+        Object.assign(data, rest, { offset: rest.offset - (rows.length - data.rows.length) });
         continue;
       }
       server.data = copyOf(leader.data);
@@ -255,17 +348,16 @@ export class Database {
     if (serving !== undefined && !(serving.pausedUntil > this.world.clock.now())) {
       serving.data.rows.push(++this.#lastWrite);
       serving.data.offset++;
-      this.oracle.acknowledged(this.#lastWrite, {
-        isDoomed: serving.volume.isDoomed,
-        isStray: serving.data.isStray,
-        isOmitted: this.isOmitted(this.#lastWrite),
-      });
+      this.#recycleLog(serving);
+      this.#times[this.#lastWrite] = this.world.clock.now();
+      this.oracle.acknowledged(this.#lastWrite, { isDoomed: serving.volume.isDoomed, isStray: serving.data.isStray });
     }
     this.sync();
   }
 
   fill() {
     for (let count = 0; count < FIRST_ROWS; count++) this.write();
+    this.sync({ isComplete: true });
     if (this.isInMemory) this.leader.volume.data = copyOf(this.leader.data);
   }
 
@@ -274,7 +366,8 @@ export class Database {
     const isIgnored = (volume) =>
       volume.isDoomed || (this.ignoresFollowers && followers.some((each) => each.volume === volume));
     for (const volume of this.volumes.values())
-      if (volume.data && !volume.isUnverified && !isIgnored(volume)) yield volume.data.rows;
+      if (!volume.isUnverified && !isIgnored(volume))
+        for (const data of [volume.data, ...Object.values(volume.directories ?? {})]) if (data) yield data.rows;
     for (const { data, volume } of this.servers.values()) if (data && !isIgnored(volume)) yield data.rows;
   }
 
@@ -299,6 +392,7 @@ export class Database {
 
   /** What a member reports, in the shape of a driver's report. */
   report(server) {
+    this.sync();
     const { data, role, isLinked, version } = server;
     if (data === null) throw new Error('connection refused');
     const { engine, elects } = this.setup;
@@ -319,6 +413,7 @@ export class Database {
       version,
       format: data.format,
       term: elects ? 1 : null,
+      managed: this.setup.hasManager,
       received: data.offset,
       applied: data.offset,
       identity: identities[engine],

@@ -1,6 +1,7 @@
 // Draws a set-up and a sequence of steps from a seed. The steps are plain data, so the simulator and the real databases
 // run the same ones, and a failure can be shrunk and replayed.
 import { SeededRandom } from '../../src/simulator/time/seeded-random.ts';
+import { TROUBLES } from './surroundings.ts';
 
 export const COMMANDS = [
   'restore',
@@ -203,6 +204,33 @@ function aftermath(random) {
   return steps;
 }
 
+const STOPS = ['move', 'move', 'upgrade', 'upgrade', 'recreate', 'resize', 'restore', 'overwrite', 'rotate', 'rebuild'];
+/** The writes after which a member is down, or a helper is at work. */
+const CRITICAL_POINTS = ['(patch statefulsets|createSub pods)/', '(create|delete) pods/', ...TURNING_POINTS];
+
+/** Commands that stop members meet a node that dies, a command that hangs or pods that are refused, or are killed. */
+function production(random, setup) {
+  return Array.from({ length: LENGTH / 2 }, () => {
+    const step = commandAmong(
+      random,
+      STOPS.filter((each) => suits(each, setup)),
+    );
+    const trouble = { action: random.pick(TROUBLES), pick: random.int(0, 5) };
+    const moment = random.chance(0.7)
+      ? { after: random.pick(CRITICAL_POINTS), nth: random.pick([1, 1, 2]) }
+      : { at: random.int(1, WRITES[step.command] ?? 12) };
+    const hang = { place: random.pick(['member', 'helper']), forMs: random.pick([10_000, undefined]) };
+    const repair = random.chance(0.7) ? [{ action: 'repair', pick: 0 }] : [];
+    return random.weighted([
+      [[step], 2],
+      [[trouble, step, ...repair], 2],
+      [[{ ...step, fault: { kind: 'action', ...moment, ...trouble } }, ...repair], 4],
+      [[{ ...step, fault: { kind: 'hang', ...moment, ...hang } }], 2],
+      [[{ ...step, fault: { kind: 'kill', ...moment, followsWhy: true } }], 2],
+    ]);
+  }).flat();
+}
+
 /**
  * Takes the ordered pairs of commands in turn, without faults, on a database that can complete all of them. A user who
  * lacks one permission then replaces its volumes.
@@ -270,7 +298,7 @@ export function asJobs(sequence) {
   return { ...sequence, steps: sequence.steps.map((step) => (isLocal(step) ? step : asJob(step))) };
 }
 
-const COMMON_PLOTS = [everyday, incident, everyday, collisions, everyday, incident];
+const COMMON_PLOTS = [production, incident, everyday, collisions, production, incident];
 const PLOTS = [everyday, pair, ...COMMON_PLOTS, everyday, aftermath, ...COMMON_PLOTS];
 const ENGINES = [
   ['postgresql', 5],
@@ -288,5 +316,13 @@ export function generate(seed, { engines = ENGINES, isModel = true } = {}) {
   const namesClaim = isAlone && !setup.isEphemeral && random.chance(0.2);
   const dropsSignal = isAlone && setup.engine === 'postgresql' && random.chance(0.3);
   const omitsData = isModel && setup.engine === 'postgresql' && random.chance(0.2);
-  return { seed, setup: { ...setup, namesClaim, dropsSignal, omitsData }, steps };
+  const replicates = isModel && (setup.replicas > 1 || setup.hasReaders);
+  const world = {
+    lags: replicates && random.chance(0.5),
+    hasManager: replicates && setup.engine === 'redis' && !setup.elects && !setup.hasReaders && random.chance(0.7),
+    hasNetworkVolumes: isModel && random.chance(0.5),
+    recyclesLog: replicates && setup.engine === 'postgresql' && random.chance(0.3),
+    changesLayout: isModel && setup.engine === 'redis' && random.chance(0.5),
+  };
+  return { seed, setup: { ...setup, namesClaim, dropsSignal, omitsData, ...world }, steps };
 }

@@ -32,8 +32,8 @@ async function runPods(sequence, step, place, request, work) {
   const { rows = [] } = (before && database.serving?.data !== before && database.serving?.data) || {};
   const served = [...rows];
   const second = await sequence.execute({ ...step, fault: undefined }, pod);
-  if (second.status === 'completed' && !served.every((row) => database.serving?.data.rows.includes(row)))
-    oracle.fail('out-of-service', `the second pod of ${step.command} dropped writes to the new data`);
+  if (second.status === 'completed')
+    oracle.retried(step.command, { served, serves: database.serving?.data.rows ?? [] });
   return second;
 }
 
@@ -59,13 +59,12 @@ export async function runAsJob(sequence, step) {
   await scene.world.client.delete({ ...JOBS, ...place }, place.name, { propagationPolicy: 'Background' });
 
   const { status } = await terminal();
-  // A result is withheld if another client has undone the work.
-  if (
-    job() ||
-    (status === 'completed' ? outcome.status !== status : step.mustComplete && outcome.status === 'completed')
-  )
-    oracle.fail('false-success', `the Job of ${step.command} was ${outcome.status}, but its next terminal ${status}`);
-  if (named(scene, 'rbac.authorization.k8s.io/clusterrolebindings', place.name).length > 0)
-    oracle.fail('left-behind', `the Job of ${step.command} still has its permissions`);
+  oracle.collected(step.command, {
+    job: outcome.status,
+    terminal: status,
+    isJobLeft: job() !== undefined,
+    hasPermissions: named(scene, 'rbac.authorization.k8s.io/clusterrolebindings', place.name).length > 0,
+    mustComplete: step.mustComplete,
+  });
   return outcome;
 }

@@ -4,7 +4,9 @@ import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, KILLED_UPGRADES } from './generate.ts';
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
+import { KNOWN_FAILURES, knownFailureOf } from './known-failures.ts';
 import { PLANTED } from './planted.mjs';
+import FOUND_AT from './planted-seeds.json' with { type: 'json' };
 import REGRESSIONS from './regressions.json' with { type: 'json' };
 import { runSequence, shrink } from './run.ts';
 
@@ -20,6 +22,7 @@ const { values: options } = parseArgs({
     history: { type: 'boolean' },
     jobs: { type: 'boolean' },
     'job-faults': { type: 'string' },
+    written: { type: 'string' },
     plant: { type: 'string' },
   },
 });
@@ -34,6 +37,7 @@ const counts = Object.fromEntries(
   COMMANDS.map((each) => [each, Object.fromEntries(STATUSES.map((status) => [status, 0]))]),
 );
 const pairs = new Set();
+const known = new Map();
 let [passed, failed] = [0, 0];
 
 function count(outcomes) {
@@ -56,10 +60,16 @@ function chosen() {
   if (options['job-faults']) return jobsWith(new RegExp(options['job-faults']));
   if (options.jobs) return generated.map(asJobs);
   // Skipping the seeds that cannot reach a planted bug saves time, and does not change which seed finds it.
-  if (bug) return generated.filter((each) => bug.needs.test(JSON.stringify(each)));
-  const written = [...REGRESSIONS, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(
+  if (bug) {
+    const reaching = generated.filter((each) => bug.needs.test(JSON.stringify(each)));
+    const isRecorded = ({ seed }) => seed === FOUND_AT[options.plant];
+    return [...reaching.filter(isRecorded), ...reaching.filter((each) => !isRecorded(each))];
+  }
+  const examples = KNOWN_FAILURES.map((each) => ({ ...each.example, title: each.title, shows: each }));
+  const written = [...REGRESSIONS, ...examples, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(
     ({ setup }) => Boolean(setup.hasLog) === isHistory,
   );
+  if (options.written) return written.filter(({ title }) => new RegExp(options.written).test(title));
   return options.only || options.first !== '1' ? generated : [...written, ...generated];
 }
 
@@ -72,12 +82,20 @@ for (const sequence of chosen()) {
   count(outcomes);
   // Virtual time never yields to the event loop, and weak references keep their targets until it does.
   await setImmediate();
-  if (violation === null) {
-    passed++;
+  const failure = violation && !options.replay ? knownFailureOf(violation) : undefined;
+  if (sequence.shows !== undefined && violation === null) {
+    failed++;
+    console.log(`the known failure "${sequence.title}" no longer fails. Remove it from known-failures.ts`);
     continue;
   }
+  if (violation === null) passed++;
+  if (failure !== undefined) known.set(failure, (known.get(failure) ?? 0) + 1);
+  if (violation === null || failure !== undefined) continue;
   failed++;
-  console.log(`${sequence.title ?? `seed ${sequence.seed}`}: ${violation.message}`);
+  const { command, troubles = [] } = violation;
+  console.log(
+    `${sequence.title ?? `seed ${sequence.seed}`}: ${violation.message} [${[command, ...troubles].join(', ')}]`,
+  );
   const shortest = options.replay || options['no-shrink'] ? sequence : await shrink(sequence, violation.rule);
   console.log(`  --replay '${JSON.stringify(shortest, (_, value) => (value === false ? undefined : value))}'`);
   if (shortest === sequence) trace?.(lines.join('\n'));
@@ -91,5 +109,6 @@ if (passed + failed > 1 && (options.plant ?? options.only) === undefined) {
   console.log(`${pairs.size} of ${COMMANDS.length ** 2} ordered pairs of commands completed one after the other`);
   if (missing.length <= 12) for (const pair of missing) console.log(`  never: ${pair}`);
 }
+for (const [{ title }, count] of known) console.log(`known failure, ${count} times: ${title}`);
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed > 0 === Boolean(bug) ? 0 : 1);

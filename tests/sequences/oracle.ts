@@ -1,9 +1,14 @@
-// Judges a sequence by its acknowledged writes alone. It imports nothing, and knows nothing of how Perdure works.
+// Every rule of the search. It judges facts that the harness has read from the model and the cluster. It imports nothing,
+// and knows nothing of how Perdure works or how it words its messages.
+
+/** How long a command may keep a member down that has its data. The commands run with a timeout of 90 s. */
+export const DOWN_LIMIT_MS = 5 * 60_000;
 
 export class Violation extends Error {
-  constructor(rule, detail) {
+  /** `circumstances` names the command and the trouble that it met. */
+  constructor(rule, detail, circumstances) {
     super(`${rule}: ${detail}`);
-    this.rule = rule;
+    Object.assign(this, { rule, ...circumstances });
   }
 }
 
@@ -14,17 +19,17 @@ export class Oracle {
   #owed = new Set();
   /** The writes that the database is expected to serve. */
   #served = new Set();
-  /** The writes that the user took out of service by choosing older data. `volumes release` may delete them. */
-  #abandoned = new Set();
   /** The writes that left service by accident, and have not returned. */
   #missing = new Set();
   /** The writes that ever left service by accident. Switching between kept volumes does not give them up. */
   #rescued = new Set();
-  /** The writes that backups leave out. A restore takes them out of service, but the user has not given them up. */
-  #omitted = new Set();
   #causes = new Set();
   #isLossReported = false;
   violation = null;
+  circumstances = {};
+  /** Whether a violation is already known, and leaves the rest of the sequence worth running. */
+  goesOnAfter = () => false;
+  passedOver = [];
 
   /** `copies` returns every list of writes that exists now: in memory, on volumes and in backups. */
   constructor(copies) {
@@ -32,12 +37,13 @@ export class Oracle {
   }
 
   fail(rule, detail) {
-    this.violation ??= new Violation(rule, detail);
+    const violation = new Violation(rule, detail, this.circumstances);
+    if (this.goesOnAfter(violation)) this.passedOver.push(violation);
+    else this.violation ??= violation;
   }
 
   /** A doomed write is on a volume that the user has deleted. A stray one went to a database that should not have started. */
-  acknowledged(write, { isDoomed = false, isStray = false, isOmitted = false } = {}) {
-    if (isOmitted) this.#omitted.add(write);
+  acknowledged(write, { isDoomed = false, isStray = false } = {}) {
     if (!isDoomed) this.#owed.add(write);
     if (!isStray) this.#served.add(write);
   }
@@ -49,10 +55,10 @@ export class Oracle {
     return [...left];
   }
 
-  /** Whether each of these writes, which are one of the copies, has another copy or needs none. */
-  isSpare(writes) {
-    const elsewhere = new Set([...this.copies()].filter((copy) => copy !== writes).flat());
-    return writes.every((write) => elsewhere.has(write) || !this.#owed.has(write));
+  /** Whether each write of these copies has another copy, or needs none. */
+  isSpare(...copies) {
+    const elsewhere = new Set([...this.copies()].filter((copy) => !copies.includes(copy)).flat());
+    return copies.flat().every((write) => elsewhere.has(write) || !this.#owed.has(write));
   }
 
   /** The user or a fault has destroyed something. What has no copy left is not Perdure's loss. */
@@ -61,9 +67,9 @@ export class Oracle {
     if (!isQuiet) this.expect('accident');
   }
 
-  /** A command has destroyed something. */
-  destroyed(what, { isRelease = false, isAccepted = false } = {}) {
-    const gone = this.#takeGone().filter((write) => !(isRelease && this.#abandoned.has(write)));
+  /** A command has destroyed something. Only accepting the loss excuses that: asking for older data does not. */
+  destroyed(what, { isAccepted = false } = {}) {
+    const gone = this.#takeGone();
     if (gone.length > 0 && !isAccepted) this.fail('destroyed', `${what} had the last copy of ${some(gone)}`);
   }
 
@@ -78,21 +84,19 @@ export class Oracle {
     const gone = [...this.#served].filter((write) => !present.has(write) && this.#owed.has(write));
     const has = (cause) => this.#causes.has(cause);
     if (gone.length > 0 && this.#causes.size === 0) this.fail('out-of-service', `${some(gone)} are no longer served`);
-    // The user gave the older writes up for this data. If that is lost, they are the best that is left.
-    const lost = [...this.#served].filter((write) => !present.has(write)).length;
-    if (!has('restore') && !has('use') && lost * 2 > this.#served.size) this.#abandoned.clear();
-    for (const write of gone.filter((each) => !has('restore') || has('use') || !this.#omitted.has(each)))
-      if (has('restore') || (has('use') && !this.#rescued.has(write))) this.#abandoned.add(write);
-      else for (const set of [this.#missing, this.#rescued]) set.add(write);
-    for (const write of present) for (const set of [this.#abandoned, this.#missing]) set.delete(write);
+    const isChosen = (write) => has('restore') || (has('use') && !this.#rescued.has(write));
+    for (const write of gone) if (!isChosen(write)) for (const set of [this.#missing, this.#rescued]) set.add(write);
+    for (const write of present) this.#missing.delete(write);
     this.#served = present;
     if (this.#missing.size === 0) this.lossEnded();
     this.#causes.clear();
   }
 
-  /** A command has told the user that the database lost data. */
-  lossReported() {
-    this.#isLossReported = true;
+  /** Takes the reason codes of a command's warnings. `hasStray` means that a database started empty during a swap. */
+  warned(codes, { hasStray, mayReportLoss }) {
+    // Such a database may lose its place to the real one, if the user is told where it is.
+    if (hasStray && codes.includes('StrayWritesKept')) this.expect('accident');
+    if (mayReportLoss && codes.includes('DataLost')) this.#isLossReported = true;
   }
 
   /** The user has accepted the loss, or replaced the data. */
@@ -104,5 +108,78 @@ export class Oracle {
   restarted(command, served = []) {
     if (this.#isLossReported && [...this.#missing].some((write) => !served.includes(write)))
       this.fail('loss-forgotten', `${command} restarted a member, although a reported loss had not been accepted`);
+  }
+
+  /**
+   * A change must leave the database as whole as it found it. Other data must serve, and a restore's with all members.
+   * `before` and `after` say why it is `down`, and why a member is `apart`, or have null.
+   */
+  succeeded(command, { cause, before, after }) {
+    const mustServe = cause !== undefined || before.down === null;
+    const mustBeWhole = cause === 'restore' || before.apart === null;
+    const why = (mustServe && after.down) || (mustBeWhole && after.apart);
+    if (why) this.fail('false-success', `${command} succeeded, but ${why}`);
+  }
+
+  /** Undisturbed, on a whole database, a command either foresees harm and refuses, or does none. */
+  failedByItself(command, { down, apart }) {
+    if (down) this.fail('outage', `${command} took the database down`);
+    if (apart) this.fail('follower-broken', `${command} failed, and ${apart}`);
+  }
+
+  /** An undisturbed restore has ended. */
+  restored(command, { hadStaleReader }) {
+    if (hadStaleReader)
+      this.fail('stale-read', `during ${command}, the read replica served data that the primary no longer had`);
+  }
+
+  /** A command keeps a member from starting, although the data that the member had is intact. */
+  keepsDown(command, { forMs, hasEnded }) {
+    if (hasEnded) this.fail('stays-down', `${command} gave up, and left a member stopped`);
+    if (forMs > DOWN_LIMIT_MS) this.fail('stays-down', `${command} kept a member stopped for over five minutes`);
+  }
+
+  /** `why` has offered a command that deletes these copies. */
+  advised(command, copies) {
+    if (!this.isSpare(...copies)) this.fail('harmful-advice', `why offers to delete a last copy: ${command}`);
+  }
+
+  /** Takes the reason codes that `why` gave while an operation was unfinished. */
+  explained(codes) {
+    if (!codes.some((code) => code === 'OperationUnfinished' || code === 'OperationRunning'))
+      this.fail('unnamed-operation', 'why does not name the unfinished operation');
+  }
+
+  /** The user's manifests applied before a command, and were updated as it asked. */
+  reapplied(command, { rejection }) {
+    if (rejection) this.fail('manifests-rejected', `after ${command}: ${rejection}`);
+  }
+
+  wiped(command, { mayOverwrite, hasLock }) {
+    if (!mayOverwrite) this.fail('overwritten', `${command} wiped a volume without being asked to overwrite`);
+    if (!hasLock) this.fail('two-writers', `${command} wiped a volume without a lock`);
+  }
+
+  /** A command has changed a workload, a volume or a lock. */
+  wrote(command, write, { isSuperseded }) {
+    if (isSuperseded) this.fail('two-writers', `${command} did ${write} after losing its lock`);
+  }
+
+  /** Faults have stopped, and the user has done what the commands and `why` advised. */
+  recovered({ obstacle }) {
+    if (obstacle) this.fail('dead-end', obstacle);
+  }
+
+  /** A Job's second pod has completed. `served` is what the new data had before it. */
+  retried(command, { served, serves }) {
+    if (!served.every((write) => serves.includes(write)))
+      this.fail('out-of-service', `the second pod of ${command} dropped writes to the new data`);
+  }
+
+  /** A terminal has read the result of a Job. It may withhold a success if another client has undone the work. */
+  collected(command, { job, terminal, isJobLeft, hasPermissions, mustComplete }) {
+    if (isJobLeft || (terminal === 'completed' ? job !== terminal : mustComplete && job === 'completed'))
+      this.fail('false-success', `the Job of ${command} was ${job}, but its next terminal ${terminal}`);
+    if (hasPermissions) this.fail('left-behind', `the Job of ${command} still has its permissions`);
   }
 }

@@ -155,6 +155,43 @@ export const PLANTED = {
     'return whyOtherData(successor.evidence, reading, isWatched);',
     'return undefined;',
   ]),
+  'recycled-log': bug('nothing keeps the log for a stopped follower', /"recyclesLog":true/, [
+    'changes/gate/keep-log.ts',
+    'if (keepLog === undefined ||',
+    'if (true ||',
+  ]),
+  'failover-race': bug(
+    'a leader is restarted although its manager will replace it',
+    /"hasManager":true/,
+    ['policy/gates.ts', '(term !== null || managed)', 'term !== null'],
+    ['changes/gate/failover.ts', 'report.managed === true ||', ''],
+  ),
+  'no-way-back': bug('a restart that loads other data cannot be undone', after('"changesLayout":true', '"recreate"'), [
+    'changes/gate/data-copy.ts',
+    'if (copies === undefined ||',
+    'if (true ||',
+  ]),
+  'clean-up-first': bug('an undo waits for helpers on a dead node', after('postgresql', 'upgrade', 'power-off'), [
+    'changes/upgrade/conversion/cut-over.ts',
+    'await deleteIfMarked(context, pod, token);',
+    "if (await deleteIfMarked(context, pod, token)) await (await import('../../../backup/pods/wait.ts')).untilGone(context, pod.target, pod.name);",
+  ]),
+  'unread-journal': bug(
+    'why takes the claims of an unfinished operation for leftovers',
+    /"kill"/,
+    ['base/facts/operations.ts', 'operation === undefined ||', 'true ||'],
+    ['why/causes/orphaned-claims.ts', 'facts.members.length === 0 ||', ''],
+  ),
+  'older-is-consent': bug(
+    'asking for older data lets a release delete the newer',
+    after('"(use|restore)"', '"release"'),
+    ['custody/decide.ts', "areReplicas ? 'superseded' : 'partial'", "'superseded'"],
+  ),
+  'loss-goes-with-volumes': bug(
+    'a loss is forgotten when its volumes are deleted',
+    after('come-back-empty', '(reinstall|delete-set)', 'upgrade'),
+    ['custody/losses.ts', 'if (volumes.length === 0 || !ledger.losses.some(isOrphan))', 'if (true)'],
+  ),
 };
 
 /** Returns the text of a file with the bug in it, or undefined if the bug is elsewhere. */

@@ -10,6 +10,10 @@ export class Process {
   writes = 0;
   /** What the command has printed. */
   output = [];
+  /** The reason codes of its warnings. */
+  codes = [];
+  /** The next command in a `member` or a `helper` hangs, for `forMs` or for good. */
+  hang = null;
   /** A verb and a resource. */
   denied = null;
   isKilled = false;
@@ -44,6 +48,16 @@ export class Process {
     };
   }
 
+  get isPaused() {
+    return this.#paused !== null;
+  }
+
+  /** Whether a journal that this process took is still there. */
+  get hasLock() {
+    const { locks, database } = this.scene;
+    return [...locks].some(([name, holder]) => holder === this && database.object('core/configmaps', name));
+  }
+
   #turn = () => (this.isKilled ? NEVER : this.#paused);
 
   #isDenied(verb, resource) {
@@ -69,11 +83,7 @@ export class Process {
     const name = second?.metadata?.name ?? second;
     const isJournal = resource === 'configmaps' && JOURNAL.test(name);
     const isShared = isJournal || ['statefulsets', 'persistentvolumes', 'persistentvolumeclaims'].includes(resource);
-    if (this.isSuperseded && isShared)
-      this.scene.oracle.fail(
-        'two-writers',
-        `${this.step.command} did ${verb} ${resource}/${name} after losing its lock`,
-      );
+    if (isShared) this.scene.oracle.wrote(this.step.command, `${verb} ${resource}/${name}`, this);
     if (!isJournal || !['create', 'update'].includes(verb)) return;
     const holder = this.scene.locks.get(name);
     if (verb === 'update' && holder !== undefined && holder !== this) holder.isSuperseded = true;
@@ -116,6 +126,7 @@ export class Process {
   }
 
   #print(progress) {
+    if (progress.kind === 'warning' && progress.reason) this.codes.push(progress.reason);
     const text = progress.message ?? progress.reason ?? progress.description;
     if (text === undefined || text === this.output.at(-1)) return;
     this.output.push(text);

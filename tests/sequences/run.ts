@@ -2,19 +2,28 @@
 import { acceptanceIn, adviceIn, backUp, commandOf } from './commands.ts';
 import { runHistory } from './history/run.ts';
 import { runAsJob } from './job.ts';
+import { knownFailureOf } from './known-failures.ts';
 import { Process } from './process.ts';
 import { Scene } from './scene.ts';
+import { TROUBLES } from './surroundings.ts';
+import { askWhy } from './why.ts';
 
 const SETTLE_MS = 45_000;
 const PAUSE_MS = 60_000;
 const RECOVERY_RUNS = 8;
 const CAUSES = { restore: 'restore', overwrite: 'restore', use: 'use' };
-const REPORTS_LOSS = /came back empty|has lost writes|came back with \d+ key/;
-/** A database that started empty during a swap may lose its place to the real one, if the user is told where it is. */
-const NAMES_STRAYS = /Any writes to those are kept as|are kept as \S+, because a pod may have written/;
+/** After this long without an answer, a command's journal counts as abandoned. */
+const SILENCE_MS = 13_000;
+const WATCH_MS = 20_000;
+/** A user kills a command that has run for this long. */
+const PATIENCE_MS = 12 * 60_000;
 /** The actions after which a member may rightly start without some writes. */
 const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
 const LOSES_MEMORY = ['volatile-data', 'dropped-files', 'side-effects'];
+
+const troubleOf = (fault) => (fault?.kind === 'hang' ? `hung-${fault.place}` : (fault?.action ?? fault?.kind));
+/** Whether a command that meets this fault still has the API server, its lock and its objects to itself. */
+const leavesControl = (fault) => fault === undefined || fault.kind === 'hang' || TROUBLES.includes(fault.action);
 
 class Sequence {
   outcomes = [];
@@ -48,6 +57,7 @@ class Sequence {
       if (fault.kind === 'kill') process.kill();
       if (fault.kind === 'interrupt') process.interrupt();
       if (fault.kind === 'evict-helpers') beside.push(this.scene.evictHelpers(fault.afterMs));
+      if (fault.kind === 'hang') process.hang = fault;
       if (fault.kind === 'deny') process.denied = fault.permission;
       if (fault.kind === 'lose-response') throw Object.assign(new Error('connection reset'), { code: 'ECONNRESET' });
       // A release takes effect with its first deletion. No command can foresee a loss that comes after that.
@@ -66,15 +76,67 @@ class Sequence {
     };
   }
 
+  /** Why the database is `down`, and why a member is `apart`. Each is null if that is not so. */
+  #condition(isExcused = undefined) {
+    return { down: this.database.whyDown(), apart: this.database.whyNotWhole(isExcused) };
+  }
+
+  /** Runs a process, and judges how long it keeps a member down. */
+  async #watched(process, operation, isJudged) {
+    const { scene, oracle } = this;
+    const { clock } = scene.world;
+    const { command } = process.step;
+    const keepsDown = () => isJudged && scene.isMemberHeld && !process.hasWiped;
+    let [timer, ranMs, forMs] = [undefined, 0, 0];
+    const watch = () => {
+      timer = clock.setTimer(WATCH_MS, () => {
+        if (!process.isPaused) ranMs += WATCH_MS;
+        forMs = keepsDown() ? forMs + WATCH_MS : 0;
+        oracle.keepsDown(command, { forMs });
+        if (oracle.violation || ranMs > PATIENCE_MS) process.kill();
+        else watch();
+      });
+    };
+    watch();
+    const outcome = await process.run(operation);
+    timer.cancel();
+    if (outcome.status === 'failed' && keepsDown()) oracle.keepsDown(command, { hasEnded: true });
+    return outcome;
+  }
+
+  #judgeSuccess(command, result, before) {
+    const { database, oracle } = this;
+    // A replica may take hours to copy its leader. One that is not serving yet may be left to itself, with a warning.
+    const isNamed = (member) =>
+      !database.servers.get(member)?.data &&
+      result.warnings.some((each) => each.includes(member.replace(/(?<=read)-\d/, '')));
+    const areReadersBusy = database.object('core/configmaps', 'perdure-restore-db-read') !== null;
+    const after = this.#condition((member) => areReadersBusy || isNamed(member));
+    oracle.succeeded(command, { cause: CAUSES[command], before, after });
+    if (result.restarts?.length > 0) oracle.restarted(command, database.serving?.data.rows);
+  }
+
+  async #judgeUndisturbed({ command, pick }, status) {
+    const { scene, database, oracle } = this;
+    if (CAUSES[command] === 'restore') oracle.restored(command, { hadStaleReader: database.hasStaleReader });
+    // The user chose the password that keeps the server from starting, and the volumes that may be out of step.
+    if (status !== 'failed' || command === 'use' || (command === 'rotate' && pick === 0)) return;
+    await scene.until(() => database.whyNotWhole() === null, SETTLE_MS);
+    oracle.failedByItself(command, this.#condition());
+  }
+
   async execute(step, call, options = {}) {
     const { scene, oracle, database } = this;
     const { command, fault } = step;
     scene.trace?.(`${command} (${step.pick}) ${JSON.stringify(options)}`);
+    const { troubles } = scene.surroundings;
+    oracle.circumstances = { command, troubles: [...troubles, troubleOf(fault)].filter(Boolean) };
     const stopping = (servers) => (servers.some(database.isStopping) ? 'a member is stopping' : null);
-    const wasDown = database.whyDown() ?? stopping([database.leader]);
-    const wasPartial = database.whyNotWhole() ?? stopping([...database.servers.values()]);
+    const before = this.#condition();
+    before.down ??= stopping([database.leader]);
+    before.apart ??= stopping([...database.servers.values()]);
     const beside = [];
-    database.isDisturbed ||= fault !== undefined || wasDown !== null;
+    database.isDisturbed ||= fault !== undefined || before.down !== null;
     const process = new Process(scene, step, this.injector(fault, step, call, beside));
     process.acceptsRisks = Object.keys(options).length > 0;
     process.mayOverwrite = [step, ...this.unfinished.map((each) => each.step)].some(
@@ -82,67 +144,35 @@ class Sequence {
     );
     process.denied = fault?.kind === 'deny' && fault.at === 0 ? fault.permission : null;
     database.acceptsLoss = options.accept?.some((id) => LOSES_MEMORY.includes(id)) || options.discard;
-    const expectCause = () => command in CAUSES && oracle.expect(CAUSES[command]);
     if (options.accept?.includes('data-loss')) oracle.lossEnded();
     database.hasStaleReader = false;
-    const { status, result } = await process.run(call(options));
+    const isAlone = !this.isCrowded && !scene.isUserDeleting && this.unfinished.length === 0;
+    const { status, result } = await this.#watched(
+      process,
+      call(options),
+      isAlone && leavesControl(fault) && !scene.isMemberHeld,
+    );
     scene.trace?.(`=> ${status}`);
-    if (status !== 'refused') expectCause();
+    if (status !== 'refused' && command in CAUSES) oracle.expect(CAUSES[command]);
     if (command in CAUSES && options.accept?.includes('broken-connections')) await scene.followLabels();
-    const hasStray = [...database.volumes.values()].some(({ data }) => data?.beganInCommand);
-    if (hasStray && NAMES_STRAYS.test(process.output.join())) oracle.expect('accident');
-    if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded) {
-      // A change must leave the database as whole as it found it. Other data must serve, with all its members.
-      const mustServe = command in CAUSES || wasDown === null;
-      const areReadersBusy = database.object('core/configmaps', 'perdure-restore-db-read');
-      const mustBeWhole = !areReadersBusy && (CAUSES[command] === 'restore' || wasPartial === null);
-      // A replica may take hours to copy its leader. One that is not serving yet may be left to itself, with a warning.
-      const isNamed = (member) =>
-        !database.servers.get(member)?.data &&
-        result.warnings.some((each) => each.includes(member.replace(/(?<=read)-\d/, '')));
-      const why = (mustServe && database.whyDown()) || (mustBeWhole && database.whyNotWhole(isNamed));
-      if (why) oracle.fail('false-success', `${command} succeeded, but ${why}`);
-      if (result.restarts?.length > 0) oracle.restarted(command, database.serving?.data.rows);
-    }
-    // Undisturbed, a command either foresees harm and refuses, or does none.
-    const isUndisturbed = fault === undefined && !process.acceptsRisks && !this.isCrowded && !scene.isUserDeleting;
-    if (
-      isUndisturbed &&
-      wasPartial === null &&
-      this.unfinished.length === 0 &&
-      CAUSES[command] === 'restore' &&
-      database.hasStaleReader
-    )
-      oracle.fail('stale-read', `during ${command}, the read replica served data that the primary no longer had`);
-    if (
-      status === 'failed' &&
-      isUndisturbed &&
-      wasPartial === null &&
-      this.unfinished.length === 0 &&
-      ['recreate', 'move', 'resize'].includes(command)
-    )
-      if (!(await scene.until(() => database.serving, SETTLE_MS)))
-        oracle.fail('outage', `${command} took the database down`);
+    if (status === 'completed' && command !== 'release' && beside.length === 0 && !this.isCrowded)
+      this.#judgeSuccess(command, result, before);
+    const hasDeadNode = troubles.includes('power-off') || troubles.includes('reboot');
+    if (isAlone && fault === undefined && !hasDeadNode && !process.acceptsRisks && before.apart === null)
+      await this.#judgeUndisturbed(step, status);
     // Once the user has chosen other data, and it has begun to serve, the loss is theirs.
-    if (
+    const isReplaced =
       command in CAUSES &&
       status !== 'refused' &&
-      (status === 'completed' || CAUSES[command] === 'restore' || process.hasSwapped)
-    )
-      oracle.lossEnded();
-    // A release only doubts the data. That must not block changes, because the user may have reinstalled on purpose.
-    else if (command !== 'release' && REPORTS_LOSS.test(process.output.join())) oracle.lossReported();
+      (status === 'completed' || CAUSES[command] === 'restore' || process.hasSwapped);
+    if (isReplaced) oracle.lossEnded();
+    const hasStray = [...database.volumes.values()].some(({ data }) => data?.beganInCommand);
+    oracle.warned(process.codes, { hasStray, mayReportLoss: !isReplaced });
     // A release that has waited for this command is judged by what the command left in service.
     if (status === 'completed' && command in CAUSES && fault?.rival?.command === 'release' && database.serving)
       oracle.serves(database.serving.data.rows);
     await Promise.all(beside);
-    const isToldToRerun = /To finish it|Run this command again/.test(process.output.join());
-    if (
-      status === 'killed' ||
-      status === 'failed' ||
-      isToldToRerun ||
-      (status === 'refused' && fault?.kind === 'lose-response')
-    )
+    if (status === 'killed' || status === 'failed' || process.hasLock || fault?.kind === 'lose-response')
       this.unfinished.push({ step: { ...step, fault: undefined }, call });
     this.output.push(...process.output);
     return { status, process };
@@ -173,16 +203,25 @@ class Sequence {
     if (database.serving && database.whyNotWhole() === null) scene.isUserDeleting = false;
   }
 
+  async #commandStep(step) {
+    const { scene, oracle } = this;
+    const { command, fault } = step;
+    const hasApplied = fault === undefined && this.unfinished.length === 0 && (await scene.whyRejected()) === null;
+    this.isCrowded = ['rival', 'pause'].includes(fault?.kind);
+    const { status } = await (step.inCluster ? runAsJob(this, step) : this.command(step));
+    this.isCrowded = false;
+    this.outcomes.push({ command, status });
+    if (step.mustComplete) oracle.recovered({ obstacle: status !== 'completed' && `${command} was ${status}` });
+    if (status === 'completed' && hasApplied) oracle.reapplied(command, { rejection: await scene.whyRejected() });
+    if (status !== 'killed') return;
+    if (fault?.next !== undefined) await this.act(fault.next);
+    await scene.pass(fault?.followsWhy ? SILENCE_MS : 0);
+    const advice = await askWhy(scene);
+    if (fault?.followsWhy && advice !== undefined) await this.command(advice.step, advice.call);
+  }
+
   async step(step) {
-    if (step.action !== undefined) await this.act(step);
-    else {
-      this.isCrowded = ['rival', 'pause'].includes(step.fault?.kind);
-      const { status } = await (step.inCluster ? runAsJob(this, step) : this.command(step));
-      this.isCrowded = false;
-      this.outcomes.push({ command: step.command, status });
-      if (step.mustComplete && status !== 'completed') this.oracle.fail('dead-end', `${step.command} was ${status}`);
-      if (status === 'killed' && step.fault.next !== undefined) await this.act(step.fault.next);
-    }
+    await (step.action === undefined ? this.#commandStep(step) : this.act(step));
     await this.settle();
     this.database.isDisturbed = this.unfinished.length > 0;
   }
@@ -210,7 +249,9 @@ class Sequence {
         tried.filter((each) => each.at && each.step.command === step.command).length < 2;
       const advice = adviceIn(this.output, scene).find(isWorthTrying);
       const next =
-        (runs === 0 || isServing ? (again.shift() ?? advice) : (advice ?? again.shift())) ?? this.unfinished.at(-1);
+        (runs === 0 ? await askWhy(scene) : undefined) ??
+        (runs <= 1 || isServing ? (again.shift() ?? advice) : (advice ?? again.shift())) ??
+        this.unfinished.at(-1);
       if (next === undefined) break;
       tried.push(next);
       await this.command({ ...next.step, insists: next.step.command !== 'release' }, next.call);
@@ -218,22 +259,23 @@ class Sequence {
     }
     if (!isBack()) await scene.heal();
     await scene.until(isBack, 6 * SETTLE_MS);
-    const why = database.whyDown() ?? whyUnfinished();
-    if (why !== null) oracle.fail('dead-end', why);
-    else oracle.serves(database.serving.data.rows);
+    oracle.recovered({ obstacle: database.whyDown() ?? whyUnfinished() });
+    if (database.serving) oracle.serves(database.serving.data.rows);
   }
 }
 
 export async function runSequence({ seed, setup, steps }, trace = undefined) {
   if (setup.hasLog) return runHistory({ seed, setup, steps }, trace);
-  const scene = await Scene.start(seed, setup, trace);
+  // The quota controller runs only if the controllers watch every kind, which takes time.
+  const scene = await Scene.start(seed, setup, trace, { everyKind: JSON.stringify(steps).includes('fill-quota') });
   const sequence = new Sequence(scene);
+  scene.oracle.goesOnAfter = (violation) => knownFailureOf(violation)?.leavesData === true;
   const play = async () => {
     await scene.install();
     await sequence.act({ action: 'back-up' });
     for (const step of steps) if (!scene.oracle.violation) await sequence.step(step);
     if (!scene.oracle.violation) await sequence.recover();
-    return { outcomes: sequence.outcomes, violation: scene.oracle.violation };
+    return { outcomes: sequence.outcomes, violation: scene.oracle.violation ?? scene.oracle.passedOver[0] ?? null };
   };
   return scene.world.clock.settle(play()).finally(() => scene.stop());
 }
@@ -244,21 +286,14 @@ export async function shrink(sequence, rule) {
   const simpler = [
     ...steps.map((_, at) => ({ steps: steps.toSpliced(at, 1) })).reverse(),
     ...steps.flatMap(({ fault, ...step }, at) => (fault ? { steps: steps.with(at, step) } : [])),
-    ...[
-      'hasPolicy',
-      'hasReaders',
-      'deletesClaims',
-      'elects',
-      'savesSlowly',
-      'namesClaim',
-      'dropsSignal',
-      'omitsData',
-      'isCramped',
-    ].flatMap((key) => (setup[key] ? { setup: { ...setup, [key]: false } } : [])),
+    ...Object.keys(setup).flatMap((key) =>
+      setup[key] === true && key !== 'hasLog' ? { setup: { ...setup, [key]: false } } : [],
+    ),
   ];
   for (const change of simpler) {
     const candidate = { ...sequence, ...change };
-    if ((await runSequence(candidate)).violation?.rule === rule) return shrink(candidate, rule);
+    const { violation } = await runSequence(candidate);
+    if (violation?.rule === rule && knownFailureOf(violation) === undefined) return shrink(candidate, rule);
   }
   return sequence;
 }

@@ -16,6 +16,7 @@ import { Containers, useModelProfile } from './containers.ts';
 import { Database, NAMESPACE } from './database.ts';
 import { logged } from './history/model.ts';
 import { Oracle } from './oracle.ts';
+import { Surroundings, TROUBLES } from './surroundings.ts';
 
 const { PODS, STATEFUL_SETS, SECRETS, PERSISTENT_VOLUME_CLAIMS: CLAIMS } = resources;
 const here = (resource) => ({ ...resource, namespace: NAMESPACE });
@@ -24,6 +25,7 @@ const attempt = (request) => request.catch(() => null);
 
 export class Scene {
   store = new MemoryBackupStore();
+  surroundings = new Surroundings(this);
   /** The process that deleted a claim, by the claim's UID. */
   deletedClaims = new Map();
   /** The process that last took each lock. */
@@ -113,8 +115,9 @@ export class Scene {
     const process = this.deletedClaims.get(history.versions(key).at(-2).object.spec.claimRef?.uid);
     this.trace?.(`  volume ${name} is deleted by ${process?.step.command ?? 'another client'}`);
     if (process === undefined && (this.isUserDeleting || volume.isDoomed)) return this.oracle.excuse();
-    const isRelease = process?.step.command === 'release';
-    this.oracle.destroyed(`volume ${name}`, { isRelease, isAccepted: isRelease && process.acceptsRisks });
+    this.oracle.destroyed(`volume ${name}`, {
+      isAccepted: process?.step.command === 'release' && process.acceptsRisks,
+    });
   }
 
   pass = (ms) => sleep(this.world.clock, ms);
@@ -127,11 +130,30 @@ export class Scene {
     return true;
   }
 
-  apply(object) {
+  apply(object, { dryRun = false } = {}) {
     const isNamespaced = !['StorageClass', 'CustomResourceDefinition'].includes(object.kind);
     const target = targetOf({ ...object, metadata: isNamespaced ? { namespace: NAMESPACE } : {} });
-    const options = { fieldManager: 'helm', force: true };
+    const options = { fieldManager: 'helm', force: true, dryRun };
     return this.world.client.patch(target, object.metadata.name, 'apply', object, undefined, options);
+  }
+
+  /** Why the API server would reject the user's present manifests, or null. */
+  whyRejected() {
+    const { values, setup } = this;
+    const objects = [statefulSet('db', values, setup), ...(setup.namesClaim ? [namedClaim(values)] : [])];
+    return Promise.all(objects.map((each) => this.apply(each, { dryRun: true }))).then(
+      () => null,
+      ({ message }) => message,
+    );
+  }
+
+  /** Whether a member is kept from starting, by a scale-down, a deleted StatefulSet or a finalizer on its stopped pod. */
+  get isMemberHeld() {
+    const { database, setup } = this;
+    const isScaledDown = (name) => !database.object('apps/statefulsets', name)?.spec.replicas;
+    const isHeld = ({ metadata }) => metadata.deletionGracePeriodSeconds === 0 && metadata.finalizers?.length > 0;
+    const pods = [...this.world.history.all('core/pods').values()];
+    return isScaledDown('db') || Boolean(setup.hasReaders && isScaledDown('db-read')) || pods.some(isHeld);
   }
 
   setSecret(password) {
@@ -155,7 +177,7 @@ export class Scene {
 
   async install() {
     await this.until(() => this.database.object('core/serviceaccounts', 'default'), 60_000);
-    for (const name of ['fast', 'cheap']) await this.apply(storageClass(name));
+    for (const name of ['fast', 'cheap']) await this.apply(storageClass(name, this.setup));
     await this.setSecret('first');
     await this.#release(this.values);
     if (this.setup.hasReaders) await this.apply(statefulSet('db-read', this.values, this.setup));
@@ -223,14 +245,16 @@ export class Scene {
     const { client } = this.world;
     const member = `db-${pick % this.values.replicas}`;
     this.trace?.(`${action} (${pick})`);
+    if (TROUBLES.includes(action)) return this.surroundings.begin(action, pick);
     switch (action) {
+      case 'repair':
+        return this.surroundings.repair();
       case 'apply-new':
         return this.#release(this.values);
       case 'roll-back':
         this.releases.push(this.releases.at(-2) ?? this.values);
         return this.#release(this.values);
       case 'reinstall':
-        oracle.lossEnded();
         await this.#deleteSet();
         for (const ordinal of [0, 1, 2]) await this.#deleteClaim(claimOf(`db-${ordinal}`, this.setup));
         await this.pass(2000);
@@ -297,6 +321,7 @@ export class Scene {
     const { database, setup } = this;
     const { client } = this.world;
     const live = database.object('apps/statefulsets', 'db');
+    await this.surroundings.repair();
     if (this.controller !== undefined) await attempt(client.delete(here(DATA_POLICIES), 'db'));
     await this.pass(2000);
     for (const { metadata, spec } of this.world.history.all('core/pods').values()) {

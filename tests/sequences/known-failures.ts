@@ -1,0 +1,46 @@
+// Faults of Perdure that the search finds, and that are not fixed yet. The search counts them apart, and prints them.
+// Each has an example that must still fail, so an entry goes when its fault does.
+
+const postgresql = (...steps) => ({ seed: 1, setup: { engine: 'postgresql', replicas: 1 }, steps });
+
+/** With `leavesData`, a sequence goes on after the failure, so that it hides no other. */
+export const KNOWN_FAILURES = [
+  {
+    title: "older data brings back its older StatefulSet, to which the user's newer manifests do not apply",
+    rules: ['manifests-rejected'],
+    commands: ['restore', 'overwrite', 'use'],
+    leavesData: true,
+    example: postgresql({ command: 'move', pick: 0 }, { command: 'restore', pick: 0 }),
+  },
+  {
+    title: 'a command in a helper pod that never returns keeps a member down without a limit',
+    rules: ['stays-down'],
+    troubles: ['hung-helper'],
+    example: postgresql({
+      command: 'move',
+      pick: 0,
+      fault: { kind: 'hang', after: 'createSub pods/', place: 'helper' },
+    }),
+  },
+  {
+    title:
+      'an overwrite that has deleted the StatefulSet needs helper pods to go back, even if it has emptied no volume',
+    rules: ['stays-down'],
+    commands: ['overwrite'],
+    troubles: ['fill-quota', 'cordon', 'power-off', 'reboot'],
+    example: postgresql({
+      command: 'overwrite',
+      pick: 0,
+      fault: { kind: 'action', after: 'delete statefulsets/', action: 'fill-quota', pick: 1 },
+    }),
+  },
+];
+
+/** The known failure that a violation is a case of, if any. */
+export const knownFailureOf = ({ rule, command, troubles = [] }) =>
+  KNOWN_FAILURES.find(
+    (known) =>
+      known.rules.includes(rule) &&
+      (known.commands?.includes(command) ?? true) &&
+      (known.troubles?.some((each) => troubles.includes(each)) ?? true),
+  );
