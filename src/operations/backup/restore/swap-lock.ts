@@ -1,6 +1,7 @@
 import { rfc3339Micro } from '../../../base/time.ts';
 import type { Context } from '../../base/context.ts';
 import { type FoundJournal, Journal } from '../journal.ts';
+import { setsIn, unfinishedSwap } from '../swap/volume-set.ts';
 import type { RestoreState } from './state.ts';
 import { discardStaged } from './swap-in.ts';
 
@@ -39,9 +40,13 @@ export async function withSwapLock<T>(
   const context = journal.fence(given);
   await journal.lock(abandoned ?? undefined);
   let isNeeded = state.id !== '';
+  let hasBegun = abandoned !== null;
   try {
     const result = await work(context, {
-      takeOver: async () => (state.command === command ? undefined : journal.save({ command })),
+      async takeOver() {
+        hasBegun = true;
+        if (state.command !== command) await journal.save({ command });
+      },
       commit() {
         isNeeded = true;
       },
@@ -50,6 +55,11 @@ export async function withSwapLock<T>(
     await journal.release(false);
     journal.lost.signal.throwIfAborted();
     return result;
+  } catch (error) {
+    // The journal names the command that ends an unfinished swap, so it stays unless there is known to be none.
+    const sets = hasBegun && !isNeeded ? await setsIn(given, namespace).catch(() => null) : [];
+    isNeeded ||= sets === null || unfinishedSwap(sets, workload) !== undefined;
+    throw error;
   } finally {
     await journal.release(isNeeded);
   }
