@@ -34,6 +34,14 @@ export const KNOWN_FAILURES = [
       fault: { kind: 'action', after: 'delete statefulsets/', action: 'fill-quota', pick: 1 },
     }),
   },
+  {
+    title: 'a restart that cuts a follower off is not undone',
+    rules: ['follower-broken'],
+    commands: ['recreate'],
+    troubles: ['new-service-name'],
+    leavesData: true,
+    example: { ...postgresql({ command: 'recreate', pick: 1 }), setup: { engine: 'postgresql', replicas: 2 } },
+  },
 ];
 
 /** The known failure that a violation is a case of, if any. */

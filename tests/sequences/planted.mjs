@@ -138,8 +138,8 @@ export const PLANTED = {
   ]),
   'loss-before-restore': bug('a restore forgets that data was lost', after(KEEPS, LOSS, '"restore"', 'release'), [
     'custody/decide.ts',
-    'whyBroken(ledger.successor, now) === undefined ? ledger',
-    'true ? ledger',
+    'whyBroken(ledger.successor, now) === undefined &&',
+    '',
   ]),
   'unknown-leader': bug(
     'members that cannot be read count as proved',

@@ -21,7 +21,11 @@ const PATIENCE_MS = 12 * 60_000;
 const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
 const LOSES_MEMORY = ['volatile-data', 'dropped-files', 'side-effects'];
 
-const troubleOf = (fault) => (fault?.kind === 'hang' ? `hung-${fault.place}` : (fault?.action ?? fault?.kind));
+function troubleOf({ command, pick, fault }) {
+  if (fault === undefined) return command === 'recreate' && pick === 1 && 'new-service-name';
+  return fault.kind === 'hang' ? `hung-${fault.place}` : (fault.action ?? fault.kind);
+}
+
 /** Whether a command that meets this fault still has the API server, its lock and its objects to itself. */
 const leavesControl = (fault) => fault === undefined || fault.kind === 'hang' || TROUBLES.includes(fault.action);
 
@@ -130,7 +134,7 @@ class Sequence {
     const { command, fault } = step;
     scene.trace?.(`${command} (${step.pick}) ${JSON.stringify(options)}`);
     const { troubles } = scene.surroundings;
-    oracle.circumstances = { command, troubles: [...troubles, troubleOf(fault)].filter(Boolean) };
+    oracle.circumstances = { command, troubles: [...troubles, troubleOf(step)].filter(Boolean) };
     const stopping = (servers) => (servers.some(database.isStopping) ? 'a member is stopping' : null);
     const before = this.#condition();
     before.down ??= stopping([database.leader]);
