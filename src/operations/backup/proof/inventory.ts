@@ -123,16 +123,3 @@ export function inventoryOf(source: Source): Inventory {
     ...(markers.length > 0 && { markers }),
   };
 }
-
-/** The words by which stored inventories name a database's own objects. */
-const CONTENTS = /(^|(?<!foreign) )(table|view|sequence|routine|event) | transactions$|^the server /;
-
-/** The names of the omissions that are data on the database's volumes, as opposed to configuration or other volumes. */
-export function omittedData(inventory: Inventory | undefined): readonly string[] {
-  const { notSaved = [], locations = [] } = inventory ?? {};
-  const isData = (name: string): boolean =>
-    name.startsWith('volume ')
-      ? locations.some(({ volume }) => name.startsWith(`volume ${volume} (`))
-      : CONTENTS.test(name);
-  return notSaved.filter(({ name, reason }) => isData(name) || reason.includes('lost+found')).map(({ name }) => name);
-}
