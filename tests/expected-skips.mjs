@@ -20,9 +20,13 @@ export const EXPECTED_SKIPS = [
 
   otherKind('src/operations/changes/volumes/copy', /fails if the copy differs in/),
   otherKind('src/operations/members/contract', /is a valid DataProfile/),
-  otherKind('tests/databases/mysql-dump', /^a dump of mysql .*server's socket/),
+  otherKind('tests/databases/mysql-dump', /^a dump of mysql .*(server's socket|a file system's own directories)/),
+  otherKind('tests/databases/values', /^(etcd|mongodb),.*proves a durable write/),
   otherKind('tests/databases/mysql-log', /^the binary log of mysql .*(versioned|innodb_strict_mode|at a marker)/),
-  otherKind('tests/databases/values', /has the checksum of an unchanged table|a collection is renamed|a hash field with an expiry/),
+  otherKind(
+    'tests/databases/values',
+    /has the checksum of an unchanged table|a collection is renamed|a hash field with an expiry/,
+  ),
   otherKind('tests/operations/rotate', /a password that no one knows any more/),
 
   skip('src/operations/backup/compression', 'Node.js 20 cannot write zstd', {

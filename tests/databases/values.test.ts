@@ -121,7 +121,9 @@ for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariad
   });
 }
 
-describe.runIf(wanted.includes('redis') && process.getuid() === 0 && !redis.programs().includes(null))(
+const wantsRedis = wanted.includes('redis') || wanted.includes('all');
+
+describe.runIf(wantsRedis && process.getuid() === 0 && !redis.programs().includes(null))(
   'Redis that drops root and fixes no owners',
   () => {
     it.for(['--save 3600 1', '--appendonly yes'])('can write after a restore, with %s', async (option) => {
