@@ -3,6 +3,7 @@
 import { hash } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { outputOf } from '../../bench/scenarios/operator/databases.ts';
+import { sleep } from '../../src/base/clock.ts';
 import { NO_EVENTS } from '../../src/client/events.ts';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
 import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
@@ -1316,6 +1317,26 @@ describe('after a run that failed', () => {
     const { warnings } = await run(recreate, { manifest }, members);
     expect(events).toEqual(['keep on db-0', 'evict db-1', 'release with 2 Ready', 'evict db-0']);
     expect(warnings.join()).not.toContain('its log');
+  });
+
+  it.each([
+    [8000, 'db-0 is in the plan'],
+    [3_600_000, 'nothing was changed'],
+  ])('a leader that takes %i ms to answer is given time, within a limit', async (delayMs, outcome) => {
+    await install(POSTGRES);
+    let [began, ended] = [0, 0];
+    const slow = (context) => {
+      began = context.clock.now();
+      return asPostgres(async (output, { metadata }) => {
+        if (metadata.name === 'db-0') await sleep(context.clock, delayMs);
+        ended = context.clock.now();
+        return output;
+      })(context);
+    };
+    const manifest = workload({ ...POSTGRES, annotations: { a: 'b' }, podManagementPolicy: 'Parallel' });
+    const planned = run(recreate, { manifest, dryRun: true }, slow);
+    expect(await planned.then(() => 'db-0 is in the plan', String)).toContain(outcome);
+    if (delayMs > 8000) expect(ended - began).toBeLessThan(120_000);
   });
 
   it('a recreation that left two leaders says how to undo it', async () => {

@@ -89,6 +89,8 @@ export interface Context extends TransferOptions {
   readonly accepted?: readonly string[];
   /** Whether this call may add an ephemeral container to a member that has no shell (members/lent-shell). */
   readonly lendsShell?: boolean | undefined;
+  /** The UIDs of the pods that were given more time in vain. Without it, none is given any (members/patience.ts). */
+  readonly hanging?: Set<string> | undefined;
   report(progress: Progress): void;
   warn(warning: string | Reason): void;
 }
@@ -107,6 +109,7 @@ export function contextOf(
     transfer,
     moverImage,
     transfers: [],
+    hanging: new Set(),
     job,
     warnings,
     report,

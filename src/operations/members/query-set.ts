@@ -14,7 +14,7 @@ import type { DatabaseAccess } from './session.ts';
 export async function accessTo(
   subject: Subject,
   observed: Observed,
-  context: Pick<Context, 'client' | 'clock' | 'lendsShell'>,
+  context: Pick<Context, 'client' | 'clock' | 'lendsShell' | 'hanging'>,
   chosen?: DataProfile,
   secret?: LoginSecret,
 ): Promise<{ readonly access: DatabaseAccess; readonly profiles: readonly DataProfile[] } | undefined> {
@@ -56,7 +56,7 @@ export async function accessTo(
 export async function querySet(
   subject: Subject,
   observed: Observed,
-  context: Pick<Context, 'client' | 'clock' | 'lendsShell'>,
+  context: Pick<Context, 'client' | 'clock' | 'lendsShell' | 'hanging'>,
   secret?: LoginSecret,
 ): Promise<SetDataFacts | undefined> {
   const found = await accessTo(subject, observed, context, undefined, secret);

@@ -9,6 +9,7 @@ import { driverOf, type Reports } from './driver.ts';
 import { factsOf, notCheckedBy } from './facts.ts';
 import { withIndependence } from './independent.ts';
 import { noticingRefusals } from './listening.ts';
+import { patiently } from './patience.ts';
 import { filled, sendAction } from './request.ts';
 import { absentFrom, type DatabaseAccess, openSession, type RunningSet, withSession } from './session.ts';
 import type { MemberTransport } from './transport.ts';
@@ -73,10 +74,17 @@ function relatedSets({ sets, profile }: DatabaseAccess, reports: Reports): reado
 }
 
 /** What the members of a database report. It never rejects: a member that cannot be queried is reported with the error. */
-export async function queryDatabase(
+export const queryDatabase = (
   access: DatabaseAccess,
   now: () => number,
   profiles: readonly DataProfile[] = PROFILES,
+): Promise<SetDataFacts> =>
+  patiently(access.transport, (transport) => queryOnce({ ...access, transport }, now, profiles));
+
+async function queryOnce(
+  access: DatabaseAccess,
+  now: () => number,
+  profiles: readonly DataProfile[],
 ): Promise<SetDataFacts> {
   const { profile, sets } = access;
   const namesIn = (some: readonly RunningSet[]) =>
@@ -93,7 +101,7 @@ export async function queryDatabase(
   const others = profiles.filter(({ name }) => name !== profile.name);
   const other = others.find(({ name }) => named.has(name));
   if (other !== undefined)
-    return queryDatabase({ ...access, profile: { ...other, connection: profile.connection } }, now, others);
+    return queryOnce({ ...access, profile: { ...other, connection: profile.connection } }, now, others);
   const related = relatedSets(access, reports);
   const reported = related
     .flatMap(({ pods }) => pods)

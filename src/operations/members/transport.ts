@@ -3,6 +3,7 @@ import { type Clock, sleep } from '../../base/clock.ts';
 import type { Client } from '../../client/client.ts';
 import type { PodExec } from '../../client/exec.ts';
 import { PODS } from '../../client/resources.ts';
+import type { Context } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { isScript } from '../databases/shell/script.ts';
 import type { Lending } from './lent-shell/lend.ts';
@@ -20,6 +21,8 @@ export interface MemberTransport {
   ): Promise<string>;
   /** Waits briefly for replication to catch up. */
   pause?(): Promise<void>;
+  /** Present for a command, which gives a slow member more time (patience.ts). `timeoutMs` is the default timeout. */
+  readonly patience?: { readonly timeoutMs: number; readonly hanging: Set<string>; readonly signal: AbortSignal };
 }
 
 /** Thrown by a MemberTransport on a timeout. */
@@ -44,12 +47,14 @@ export function memberTransport(
   client: Client & PodExec,
   clock: Clock,
   queryTimeoutMs = QUERY_TIMEOUT_MS,
-  lending: Partial<Lending> = {},
+  lending: Partial<Lending & Pick<Context, 'hanging'>> = {},
 ): MemberTransport {
   const plain = plainTransport(client, clock, queryTimeoutMs);
   const context = { signal: new AbortController().signal, ...lending, client, clock };
+  const { hanging, signal } = context;
   return {
     ...plain,
+    ...(hanging && { patience: { timeoutMs: queryTimeoutMs, hanging, signal } }),
     exec(pod, container, command, ...rest) {
       const place = { namespace: pod.metadata.namespace ?? '', pod: pod.metadata.name ?? '', container };
       const run = (launcher: readonly string[]) => plain.exec(pod, container, [...launcher, ...command], ...rest);

@@ -22,7 +22,9 @@ async function queryWithLogin(
   observed: Observed,
   context: Context,
 ): Promise<SetDataFacts | undefined> {
-  const query = (secret?: LoginSecret) => querySet(subjectOf('StatefulSet', set), observed, context, secret);
+  // A slow member is a finding, so it is not given more time.
+  const hasty = { ...context, hanging: undefined };
+  const query = (secret?: LoginSecret) => querySet(subjectOf('StatefulSet', set), observed, hasty, secret);
   const data = await query();
   return hasPolicy(set, observed) ? data : ((await findInitLogin(context.client, set, data, query))?.data ?? data);
 }

@@ -18,6 +18,7 @@ import { containerFor, memberTransport } from '../../members/index.ts';
 import type { Run } from '../change.ts';
 import type { View } from './view.ts';
 
+const READ_MS = 30_000;
 const SEPARATOR = '\x1e';
 const PRINT = `for name; do
 case $name in /*) cat "$name" ;; *) printenv "$name" ;; esac 2>/dev/null
@@ -68,7 +69,8 @@ export async function byConfigMaps(run: Run, { snapshot }: View, set: StatefulSe
   const names = [...values, ...live].map(([name]) => name);
   try {
     const command = shell([PRINT], ...names);
-    const printed = names.length === 0 ? '' : await memberTransport(client, clock).exec(pod, container.name, command);
+    const printed =
+      names.length === 0 ? '' : await memberTransport(client, clock, READ_MS).exec(pod, container.name, command);
     const held = printed.split(SEPARATOR);
     const changed = values.filter(([, text], at) => text.trim() !== held[at]?.trim()).map(([name]) => name);
     if (changed.length > 0)
