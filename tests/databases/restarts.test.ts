@@ -133,3 +133,32 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     expect(String(server.run(['grep', '-rl', 'between', `${path}/replaced`]))).not.toBe('');
   });
 });
+
+it.skipIf(!has('redis-server')).each(['no', 'yes'])(
+  'Redis that cannot save starts from a rescue of its memory, with appendonly %s',
+  async (appends) => {
+    const server = await started({
+      ping: 'PING\n',
+      shell: {
+        initialize: 'mkdir data',
+        serve: `redis-server --dir data --appendonly ${appends} --repl-diskless-sync-delay 0 --bind 127.0.0.1 --port $PERDURE_PORT`,
+        client: 'redis-cli -p $PERDURE_PORT | grep .',
+      },
+    });
+    const { rescue } = restartOf('redis');
+    const sh = (script) => server.run(['sh', '-c', script]);
+    server.ask('SET saved 1\nSAVE\n');
+    sh('cp -r data new; rm data/dump.rdb; mkdir data/dump.rdb');
+    server.ask('SET unsaved 1\nBGSAVE\n');
+    await until('the save has failed', () => server.ask('INFO\n').includes('rdb_last_bgsave_status:err'));
+    const staging = `${server.folder}/new/staging`;
+    const install = rescue.install(staging, `${server.folder}/new`, String(server.run(rescue.layout)));
+    server.run(rescue.receive(staging), {}, server.run(rescue.save(1)));
+    sh('redis-cli -p $PERDURE_PORT SHUTDOWN NOSAVE');
+    server.run(install);
+    sh('mv data old; mv new data');
+    await server.start();
+    await until('it has loaded its data', () => server.ask('INFO\n').includes('loading:0'));
+    expect(server.ask('MGET saved unsaved\n')).toBe('1\n1\n');
+  },
+);

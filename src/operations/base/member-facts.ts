@@ -170,6 +170,8 @@ export interface MemberFacts extends SafetyFacts {
   readonly managed?: boolean;
   /** Whether the member writes its data to disk. Absent if the profile does not report it. */
   readonly persistent?: boolean | null;
+  /** True if the member's last attempt to write its data to disk has failed, as it does on a full volume. */
+  readonly cannotSave?: boolean;
   /** For Redis: whether the member keeps an append-only file. Absent if the profile does not report it. */
   readonly appends?: boolean;
   /**

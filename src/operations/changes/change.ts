@@ -89,6 +89,8 @@ export interface Disruption {
   /** Set if the change overrode a DataPolicy's refusal to evict the member. Names the policy that was annotated. */
   readonly overrides?: string | undefined;
   readonly copy?: DataCopy | undefined;
+  /** The new claim to which the member's memory was saved, because its own volume had no room. */
+  readonly savedTo?: string | undefined;
 }
 
 /** A copy of a leader's data on its own volume (see gate/data-copy.ts). */

@@ -7,7 +7,7 @@ import { claimsIn } from '../backup/swap/rebind.ts';
 import { OperationError } from '../base/context.ts';
 import { recordsLoss } from '../custody/losses.ts';
 import type { Run } from './change.ts';
-import { release } from './gate/hold.ts';
+import { podNamed, release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
 import { look } from './gate/view.ts';
 import { settleSet } from './set/replace.ts';
@@ -23,6 +23,10 @@ async function whyLastCopy(run: Run, { target, name }: Created): Promise<string 
   const copy = claims.find((each) => nameOf(each) === name && isMarked(each, journal.state.token));
   const source = copy?.spec.volumeName && uidsOf(copy).at(-2);
   if (!source) return undefined;
+  const { savedTo, member = '', uid } = journal.state.disruption ?? {};
+  const pod = savedTo === name ? await podNamed(run, member) : undefined;
+  if (pod !== undefined && (pod?.metadata.uid !== uid || pod?.metadata.deletionTimestamp))
+    return `it has the writes that ${member} could not save on its own volume`;
   if (!claims.some((each) => each !== copy && uidsOf(each).includes(source)))
     return 'the claim that it was copied from has been deleted';
   // Without a StatefulSet there is nothing to read, and the last history stands.

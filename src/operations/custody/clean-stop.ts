@@ -70,6 +70,8 @@ export interface StoppingMember {
   readonly among: readonly Pod[];
   /** Runs one of the profile's commands in the member. */
   exec(command: readonly string[], timeoutMs: number): Promise<string>;
+  /** Saves the member to another volume than its own, and keeps its writes paused for this long. */
+  readonly saveElsewhere?: ((seconds: number) => Promise<void>) | undefined;
 }
 
 /**
@@ -77,18 +79,21 @@ export interface StoppingMember {
  * was not saved. @throws OperationError if the save fails, and the user has not accepted that
  */
 export async function saveMember(context: Context, member: StoppingMember): Promise<number | undefined> {
-  const { profile, report, among } = member;
-  if (!needsSaving(profile, report)) return undefined;
+  const { profile, report, among, saveElsewhere } = member;
+  const isStranded = saveElsewhere !== undefined && report.cannotSave === true;
+  if (!isStranded && !needsSaving(profile, report)) return undefined;
   const seconds = among.reduce((sum, { spec }) => sum + (spec.terminationGracePeriodSeconds ?? 30), MARGIN_SECONDS);
   const command = profile.saveBeforeStop!.map((word) => (word === '{seconds}' ? `${seconds}` : word));
   context.report({ kind: 'waiting', reason: `saving the data of ${report.name}` });
+  const elsewhere = (error?: unknown): Promise<string> =>
+    saveElsewhere === undefined ? Promise.reject(error) : saveElsewhere(seconds).then(() => 'sealed');
   try {
-    const outcome = (await member.exec(command, SAVE_MS)).trim();
+    const outcome = (await (isStranded ? elsewhere() : member.exec(command, SAVE_MS).catch(elsewhere))).trim();
     if (outcome !== 'sealed' && outcome !== 'saved') throw new Error('the save was not confirmed');
     return context.clock.now() + (outcome === 'sealed' ? seconds * 1000 : 0);
   } catch (error) {
     context.signal.throwIfAborted();
-    const loss = `${report.name} could not save its data (${(error as Error).message}), so a stop may lose its latest writes`;
+    const loss = `${report.name} could not save its data${report.directory ? ` in ${report.directory}` : ''} (${(error as Error).message}), so a stop may lose its latest writes`;
     return void unlessAccepted(context, loss, 'To stop it anyway');
   }
 }

@@ -3,8 +3,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { pod } from '../base/testing/objects.ts';
-import { withDiskChecked } from './disk.ts';
+import { pod, set } from '../base/testing/objects.ts';
+import { withDiskChecked, withFullDiskFound } from './disk.ts';
 
 it.for([
   ['a tablespace', 'mkdir -p out/PG_15/5; touch out/PG_15/5/9; ln -s "$PWD/out" data/pg_tblspc/1', 'DataOutsideVolume'],
@@ -24,4 +24,19 @@ it.for([
     { members, exec },
   );
   expect([db.mayStop?.why.reason, db.writes]).toEqual([expected, { refusal: null }]);
+});
+
+it.each([
+  ['could not write init file', 0, true],
+  ['could not write init file', 90_000, undefined],
+  ['password authentication failed', 0, undefined],
+])('blames the volume for "%s" with %i KiB free: %s', async (silent, free, expected) => {
+  const containers = [{ name: 'db', image: 'postgres:17', env: [{ name: 'PGDATA', value: '/data/pg' }] }];
+  const access = {
+    sets: [{ set: set({ spec: { template: { spec: { containers } } } }), pods: [pod(0, { spec: { containers } })] }],
+    profile: { name: 'postgresql', images: ['postgres'] },
+    transport: { exec: async () => `/dev/vdb 100000 1 ${free} 99% /data\n` },
+  };
+  const found = await withFullDiskFound({ name: 'web-0', role: null, silent }, access);
+  expect([found.cannotSave, found.silent.includes('/data/pg')]).toEqual([expected, expected === true]);
 });

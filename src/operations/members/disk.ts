@@ -78,17 +78,35 @@ export async function withDiskChecked(reports: Reports, session: Session): Promi
 export const isLockedOut = ({ role, notices = [] }: MemberFacts): boolean =>
   role === null && notices.some(({ why }) => why.reason === 'ConnectionsExhausted');
 
+async function readConfiguredDirectory(member: MemberFacts, access: DatabaseAccess) {
+  const session = await openSession(access, 'query');
+  const peer = session.members.find(({ name }) => name === member.name)!;
+  const [directory] = configuredIn(peer.container, access.sets.find(({ pods }) => pods.includes(peer.pod))!.set);
+  if (directory === undefined) return undefined;
+  return { peer, directory, output: await session.exec(peer, shell([DISK], directory)) };
+}
+
 /**
  * Gives a locked-out member its `directory`, which it cannot report. That needs proof that the configured directory is
  * in use, and links to nothing outside the persistent volumes.
  */
 export async function withDirectoryFound(member: MemberFacts, access: DatabaseAccess): Promise<MemberFacts> {
   if (!isLockedOut(member)) return member;
-  const session = await openSession(access, 'query');
-  const peer = session.members.find(({ name }) => name === member.name)!;
-  const [directory] = configuredIn(peer.container, access.sets.find(({ pods }) => pods.includes(peer.pod))!.set);
-  if (directory === undefined) return member;
-  const output = await session.exec(peer, shell([DISK], directory));
+  const found = await readConfiguredDirectory(member, access);
+  if (found === undefined) return member;
+  const { peer, directory, output } = found;
   const isProved = /^in-use$/m.test(output) && pathsElsewhere(output).every((path) => isPersistent(path, peer));
   return isProved ? { ...member, directory } : member;
+}
+
+/** Errors with which a server rejects a connection when it has no room for a file. */
+const MAY_BE_FULL = /no space left|could not write|quota exceeded/i;
+
+/** Names the volume if a member's error suggests that it is full, and `df` confirms that. */
+export async function withFullDiskFound(member: MemberFacts, access: DatabaseAccess): Promise<MemberFacts> {
+  if (member.role !== null || !MAY_BE_FULL.test(member.silent ?? '')) return member;
+  const found = await readConfiguredDirectory(member, access);
+  const writes = found && writesAfter(found.output, found.directory);
+  if (!writes || isUnknown(writes) || writes.refusal === null) return member;
+  return { ...member, cannotSave: true, silent: `${writes.refusal.message}: ${member.silent}` };
 }

@@ -4,7 +4,7 @@ import type { Pod, StatefulSet } from '../base/observed.ts';
 import type { Peer, Report, Session, Step, Task } from '../databases/driver.ts';
 import { PROFILES } from '../databases/index.ts';
 import type { DataProfile, Request } from '../databases/profile.ts';
-import { withDirectoryFound, withDiskChecked } from './disk.ts';
+import { withDirectoryFound, withDiskChecked, withFullDiskFound } from './disk.ts';
 import { driverOf, type Reports } from './driver.ts';
 import { factsOf, notCheckedBy } from './facts.ts';
 import { withIndependence } from './independent.ts';
@@ -109,7 +109,13 @@ async function queryOnce(
       const run = [uid, ...(status?.containerStatuses ?? []).map(({ restartCount }) => restartCount)].join('/');
       return { ...factsOf(name, reports[name] ?? {}, profile, now()), run };
     });
-  const members = await Promise.all(reported.map((each) => withDirectoryFound(each, access).catch(() => each)));
+  const members = await Promise.all(
+    reported.map((each) =>
+      withDirectoryFound(each, access)
+        .then((found) => withFullDiskFound(found, access))
+        .catch(() => each),
+    ),
+  );
   const [absent, notChecked] = [related.flatMap(absentFrom), notCheckedBy(profile, members)];
   const unit = Object.values(reports).find((report) => report.unit !== undefined)?.unit ?? profile.unit;
   const { name: set = '', namespace = '' } = sets[0].set.metadata;

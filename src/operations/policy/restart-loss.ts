@@ -34,9 +34,13 @@ function outlivesPod(directory: string, pod: Pod, { facts, profile }: PolicySnap
 export function lossOnRestart(pod: Pod, snapshot: PolicySnapshot): Reason | null {
   const { data, spec } = snapshot;
   const hasFollowers = allMembers(snapshot).length > 1 && !data?.independent;
-  const { role, persistent, directory } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};
+  const { role, persistent, directory, cannotSave } = reportOf(pod.metadata.name ?? '', snapshot) ?? {};
   if (spec.allowDataLoss || role !== 'leader' || (data?.votes === true && hasFollowers)) return null;
-  if (persistent === false) return gate.LeaderNotPersistent({ hasFollowers });
+  if (persistent === false)
+    return gate.LeaderNotPersistent({
+      hasFollowers,
+      ...(cannotSave && { failsIn: directory || 'its data directory' }),
+    });
   const isKept = directory?.startsWith('/') ? outlivesPod(directory, pod, snapshot) : true;
   if (persistent === null || isKept === null) return gate.LeaderPersistenceUnknown({ hasFollowers });
   return isKept ? null : gate.LeaderDataNotOnVolume({ hasFollowers, directory: directory ?? '' });

@@ -21,6 +21,7 @@ import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
 import { keepCopy } from './data-copy.ts';
 import { startsFailover, untilReplaced } from './failover.ts';
+import { type Cure, judgeOfCure } from './full-volume.ts';
 import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { keepLogFor } from './keep-log.ts';
@@ -68,13 +69,18 @@ export interface Gate {
   readonly answers?: readonly string[];
   /** The member is not expected to become healthy. */
   readonly staysBroken?: boolean;
+  /** Set if the member comes back with more room. */
+  readonly cure?: Cure;
+  /** Saves the member's memory to its new volume, and keeps its writes paused for `seconds`. See `Cure.canRescue`. */
+  readonly rescue?: (view: View, seconds: number) => Promise<void>;
 }
 
 const usualJudge =
-  ({ options }: Run): Judge =>
+  ({ options }: Run, gate: Gate): Judge =>
   (member, snapshot) => {
     const why = accepts(options, 'role-reset') ? null : whyRolesMayRevert(snapshot);
-    return why === null ? judgeRestart(member, snapshot) : { kind: 'refused', why };
+    if (why !== null) return { kind: 'refused', why };
+    return (judgeOfCure(member, snapshot, gate.cure) ?? judgeRestart)(member, snapshot);
   };
 
 /**
@@ -104,18 +110,22 @@ function whyPermitIsStuck({ snapshot }: View): string | null {
 }
 
 /** The refusals of a DataPolicy that this restart overrides. */
-const answersOf = ({ options }: Run, { answers = [] }: Gate): readonly string[] => [
-  ...answers,
+const answersOf = ({ options }: Run, view: View, name: string, gate: Gate): readonly string[] => [
+  ...(gate.answers ?? []),
+  ...(judgeOfCure(memberIn(view, name), view.snapshot, gate.cure) ? ANY_REFUSAL : []),
   ...(accepts(options, 'volatile-data') ? VOLATILE : []),
   ...(accepts(options, 'side-effects') ? [NEXT_START] : []),
 ];
 
-const withOverride = ({ reason, message }: Pick<Reason, 'reason' | 'message'>): string =>
-  VOLATILE.includes(reason) ? `${message}. For one run, pass ${flagFor('volatile-data')}` : message;
+/** The override is not offered for a leader that fails to save, because it would lose writes that a larger volume keeps. */
+const withOverride = ({ reason, message, params }: Pick<Reason, 'reason' | 'message'> & Partial<Reason>): string =>
+  VOLATILE.includes(reason) && params?.failsIn === undefined
+    ? `${message}. For one run, pass ${flagFor('volatile-data')}`
+    : message;
 
 async function obstacleTo(run: Run, view: View, name: string, gate: Gate) {
-  const { judge = usualJudge(run) } = gate;
-  const answers = answersOf(run, gate);
+  const { judge = usualJudge(run, gate) } = gate;
+  const answers = answersOf(run, view, name, gate);
   const member = memberIn(view, name);
   const verdict = judge(member, view.snapshot);
   const why = verdict.kind === 'refused' ? verdict.why : await evict(run, member.pod!, true);
@@ -140,7 +150,8 @@ export async function planStops(
   if (first === undefined) return { steps: [] };
   // If the first member is unhealthy, check only that member. The checks of the others would fail until it has
   // recovered.
-  const checked = whyNotBack(first, planned.snapshot) === null ? members : [first];
+  const isSound = whyNotBack(first, planned.snapshot) === null && !judgeOfCure(first, planned.snapshot, gate.cure);
+  const checked = isSound ? members : [first];
   let view = await look(run, { member: first.name });
   for (const { name } of checked)
     for (let tries = 1; ; tries++) {
@@ -189,12 +200,12 @@ async function recordDisruption(run: Run, member: Member, { snapshot }: View): P
   const wasHealthy = whyNotBack(member, snapshot) === null;
   if (disruption?.uid !== uid)
     await run.journal.save({
-      disruption: { ...disruption, member: member.name, uid, wasHealthy, copy: undefined },
+      disruption: { ...disruption, member: member.name, uid, wasHealthy, copy: undefined, savedTo: undefined },
     });
 }
 
 /** Only a leader is prepared, because a follower gets its data from the leader again. */
-async function prepareLeader(run: Run, view: View, name: string): Promise<MemberStop | undefined> {
+async function prepareLeader(run: Run, view: View, name: string, gate: Gate): Promise<MemberStop | undefined> {
   const { profile, facts } = view.snapshot;
   const report = reportOf(name, view.snapshot);
   if (profile === undefined || report?.role !== 'leader') return undefined;
@@ -203,9 +214,13 @@ async function prepareLeader(run: Run, view: View, name: string): Promise<Member
     pod,
     container: containerFor(facts.set, profile, pod.spec.containers)?.name ?? '',
     profile,
-    report,
+    // What an earlier attempt has saved to the new volume will be used, so it must be saved there again.
+    report: run.journal.state.disruption?.savedTo ? { ...report, cannotSave: true } : report,
     among: [pod],
     exec: (command, timeoutMs) => databaseOf(run).exec(view, name, command, timeoutMs),
+    saveElsewhere: gate.cure?.canRescue?.(memberIn(view, name), view.snapshot)
+      ? (seconds) => gate.rescue!(view, seconds)
+      : undefined,
   });
 }
 
@@ -217,8 +232,7 @@ async function prepareLeader(run: Run, view: View, name: string): Promise<Member
  * @throws OperationError if it may have lost writes as it stopped
  */
 export async function evictMember(run: Run, name: string, gate: Gate, holds: boolean): Promise<number> {
-  const { judge = usualJudge(run) } = gate;
-  const answers = answersOf(run, gate);
+  const { judge = usualJudge(run, gate) } = gate;
   let stop: MemberStop | undefined;
   let failsOver = false;
   const isRepair = gate.judge !== undefined;
@@ -234,10 +248,12 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     if (await soak(run, spec.soakMs)) return `checking that ${name} may stop`;
     // Wait while another member is in a crash loop. A repair does not wait, because it may fix the cause of the
     // crashes.
-    const others = spec.allowDowntime || isRepair ? [] : facts.members.filter((each) => each.name !== name);
+    const isCure = isRepair || judgeOfCure(memberIn(view, name), view.snapshot, gate.cure) !== undefined;
+    const others = spec.allowDowntime || isCure ? [] : facts.members.filter((each) => each.name !== name);
     const [unsteady] = others.flatMap((each) => whyUnsteady(each, run.context.clock.now()) ?? []);
     if (unsteady !== undefined && whyNotBack(memberIn(view, name), view.snapshot) === null) return unsteady;
     const member = memberIn(view, name);
+    const answers = answersOf(run, view, name, gate);
     const verdict = judge(member, view.snapshot);
     if (verdict.kind === 'refused') return withOverride(verdict.why);
     if (verdict.kind === 'switchover') {
@@ -263,7 +279,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       await annotatePolicy(run, overrides, name);
     } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
     if (report?.role === 'follower' && !isRepair) await keepLogFor(run, name, view.snapshot);
-    stop = await prepareLeader(run, view, name);
+    stop = await prepareLeader(run, view, name, gate);
     // A member that is held gets other volumes, and its present ones are kept.
     if (!holds) await keepCopy(run, view, name);
     failsOver = !isRepair && startsFailover(name, view.snapshot);

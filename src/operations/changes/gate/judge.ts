@@ -14,7 +14,14 @@ import { outdatedOf } from '../../policy/fence.ts';
 import { canSwitchOver } from '../../policy/gates.ts';
 import { health, oneAtATime, progress } from '../../policy/reasons.ts';
 import { allMembers, governedSets } from '../../policy/sets.ts';
-import { isObserved, leadersOf, type PolicySnapshot, whyUnavailable, whyUnhealthy } from '../../policy/snapshot.ts';
+import {
+  isObserved,
+  leadersOf,
+  type PolicySnapshot,
+  reportOf,
+  whyUnavailable,
+  whyUnhealthy,
+} from '../../policy/snapshot.ts';
 import { judgeStop, type Verdict } from '../../policy/stop.ts';
 import { lossByTemplate } from '../../policy/template-loss.ts';
 import type { ChangePlan } from '../change.ts';
@@ -99,13 +106,23 @@ export const judgeRestart: Judge = (member, snapshot) => {
 };
 
 /**
- * Orders the restarts. Members that are down go first, because they block the others. Leaders go last, so that
- * leadership moves only once.
+ * Orders the restarts:
+ * 1. A leader that cannot save, because it accepts no follower that has restarted.
+ * 2. Members that are down, because they block the others. Lower ordinals go first: they are more likely to lead, and
+ *    the StatefulSet may create no other pod until they are Ready.
+ * 3. Followers.
+ * 4. Leaders, so that leadership moves only once.
  */
 export function restartOrder(members: readonly Member[], snapshot: PolicySnapshot): readonly Member[] {
-  const rank = (member: Member): number =>
-    whyUnavailable(member, snapshot) ? 0 : leadersOf(snapshot).includes(member.name) ? 2 : 1;
-  return members.toSorted((a, b) => rank(a) - rank(b) || b.ordinal - a.ordinal);
+  const DOWN = 2;
+  const rank = (member: Member): number => {
+    const leads = leadersOf(snapshot).includes(member.name);
+    const report = reportOf(member.name, snapshot);
+    if (leads && report?.cannotSave) return 1;
+    const isDown = whyUnavailable(member, snapshot) || (report?.cannotSave && report.role === null);
+    return isDown ? DOWN : leads ? 4 : 3;
+  };
+  return members.toSorted((a, b) => rank(a) - rank(b) || (rank(a) === DOWN ? 1 : -1) * (a.ordinal - b.ordinal));
 }
 
 export function downtimeOf(members: readonly Member[], snapshot: PolicySnapshot): ChangePlan['downtime'] {

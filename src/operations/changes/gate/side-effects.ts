@@ -18,6 +18,7 @@ import { whyNotEmpty } from '../set/dropped-files.ts';
 import { endsWithPod } from '../set/volatile-paths.ts';
 import { waitUntil } from '../wait.ts';
 import { byConfigMaps } from './frozen-config.ts';
+import { isChoked } from './full-volume.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
 import { databaseOf, look, memberIn, type View } from './view.ts';
 
@@ -92,6 +93,10 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
   const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
   const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
   for (const member of serving) {
+    if (isChoked(member.name, view.snapshot)) {
+      found.push({ dangers: [], notes: [`${member.name} cannot be asked for its settings while its volume is full`] });
+      continue;
+    }
     found.push(await bySettings(run, view, member), await byFiles(run, view, member));
     found.push(
       await byConfigMaps(run, view, set, member.pod!),

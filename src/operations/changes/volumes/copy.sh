@@ -9,7 +9,8 @@ cd "$2"
 work=$TMPDIR/${2##*/}
 with_xattrs() { tar --numeric-owner --blocking-factor=128 --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
 # Runs find on the volume. Each file system has its own lost+found, so that is skipped unless fsck has put files there.
-entries() { find . -path ./lost+found -type d \( ! -readable -o -empty \) -prune -o ! -type s "$@"; }
+# The directory of rescue.ts is skipped too.
+entries() { find . -path ./.perdure-rescue -prune -o -path ./lost+found -type d \( ! -readable -o -empty \) -prune -o ! -type s "$@"; }
 fields() { cut -z -d ' ' -f "$@"; }
 
 # Runs a command, and fails if the command prints any error message. While the member is running, messages about files

@@ -85,7 +85,7 @@ async function untilGrown(
       (error !== undefined || context.clock.monotonic() - pendingSince > ONLINE_MS)
     ) {
       context.warn(`the file system of ${name} does not grow while it is mounted, so ${member} has to restart`);
-      await restart(run, member);
+      await restart(run, member, { cure: {} });
       hasRestarted = true;
     }
     return `the node has not expanded the file system of ${name} yet${detail(error)}`;

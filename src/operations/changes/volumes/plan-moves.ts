@@ -11,6 +11,7 @@ import { requestedBytes, suggestJob } from '../../base/running-job.ts';
 import { listed } from '../../base/text.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
+import { type Cure, isRescued } from '../gate/full-volume.ts';
 import { restartOrder, whyNotBack } from '../gate/judge.ts';
 import { steadyCheck } from '../gate/restart.ts';
 import { whyUnsteady } from '../gate/soak.ts';
@@ -18,6 +19,7 @@ import { memberIn, type View } from '../gate/view.ts';
 import { isRecent } from './first-start.ts';
 import { checkNewClaims } from './quota.ts';
 import { type CopyOptions, type Relocation, relocate } from './relocate.ts';
+import { rescuePlace } from './rescue.ts';
 import { checkFits } from './room.ts';
 import { checkSwap, KEEPS_VOLUMES } from './swap.ts';
 
@@ -84,16 +86,21 @@ export async function planMoves(
   const asRoot = await new Movers(run, view.snapshot.facts.set, options, null)
     .admit()
     .catch((error: Error) => refuse(error.message));
+  const canRescue: NonNullable<Cure['canRescue']> = ({ name, pod }, snapshot) => {
+    const { claims } = relocations.find(({ member }) => member === name)!;
+    return pod !== null && rescuePlace(pod, claims.map(nameOf), snapshot) !== undefined;
+  };
+  const cure = { canRescue, followsRescue: isRescued(members[0]!, view.snapshot, { canRescue }) };
   const steps = members.map(({ name }): Step => {
     const relocation = relocations.find(({ member }) => member === name)!;
     return {
       name: 'move',
       description: `copy ${listed(relocation.claims.map(nameOf))} to ${where}, and restart ${name} on the copy`,
-      run: (within) => relocate(within, view.set, relocation, options, `${name} moved to ${where}`),
+      run: (within) => relocate(within, view.set, relocation, options, `${name} moved to ${where}`, cure),
     };
   });
   const pods = { ...PODS, namespace: run.options.namespace };
-  return inSequence(await planStops(run, view, members, { getsVolumes: true }), {
+  return inSequence(await planStops(run, view, members, { getsVolumes: true, cure: { canRescue } }), {
     steps,
     risks: [
       KEEPS_VOLUMES,

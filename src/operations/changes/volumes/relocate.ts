@@ -18,10 +18,14 @@ import { VOLUMES } from '../../backup/volumes/mover-pod.ts';
 import { OperationError } from '../../base/context.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Run } from '../change.ts';
+import type { Gate } from '../gate/evict.ts';
+import type { Cure } from '../gate/full-volume.ts';
 import { podNamed } from '../gate/hold.ts';
+import { memberIn } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
 import { type Copy, checkRoom, copyLive, finishCopy } from './copy.ts';
 import { confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
+import { rescuePlace, saveToNewVolume } from './rescue.ts';
 import { restartOnVolumes } from './restart-on.ts';
 import { claimInService } from './swap.ts';
 
@@ -77,6 +81,8 @@ interface Copies {
   readonly incoming: Pick<VolumeSet, 'id' | 'bindings'>;
   /** The pod that has mounted the new volumes. */
   readonly mover: string;
+  /** Saves a member whose own volume is full to the new one. `finish` then puts that data in place. */
+  readonly rescue: NonNullable<Gate['rescue']>;
   /** Copies while the member runs. */
   begin(): Promise<void>;
   /** Copies the rest once the member has stopped, stops the movers, and returns each volume's digest. */
@@ -144,9 +150,17 @@ export async function withCopies(
     if (volumes.includes(null)) throw new OperationError(`a new claim of ${member} has lost its volume`);
     await checkConfined(run, relocation, [...volumes, ...staying]);
     const early = relocation.isExclusive ? null : await connect(target, volumes);
+    let install: (() => Promise<unknown>) | undefined;
     await use({
       incoming: { id, bindings: claims.map((claim, index) => bindingOf(claim, volumes[index]!, staged[index])) },
       mover: target.name,
+      async rescue(view, seconds) {
+        const { claim, path } = rescuePlace(memberIn(view, member).pod!, names, view.snapshot)!;
+        const { volume, claim: parked } = newMounts[names.indexOf(claim)]!;
+        const to = { claim: parked, mover: target, path: `${VOLUMES}/${volume}` };
+        install = undefined;
+        install = await saveToNewVolume(run, view, member, to, path, seconds);
+      },
       async begin() {
         for (const copy of early ?? []) await copyLive(context, copy);
         await waitUntil(run, `a node accepts ${member}`, () => whyCordoned(context, pod, volumes));
@@ -157,6 +171,7 @@ export async function withCopies(
         const digests: string[] = [];
         for (const copy of early ?? (await connect(target, volumes)))
           digests.push(await finishCopy(context, copy, options.checksums === true));
+        await install?.();
         await stopMovers(true);
         return digests;
       },
@@ -172,12 +187,13 @@ export const relocate = (
   relocation: Relocation,
   options: CopyOptions,
   reason: string,
+  cure: Cure,
 ): Promise<void> =>
-  withCopies(run, set, relocation, options, async ({ incoming, begin, finish }) => {
+  withCopies(run, set, relocation, options, async ({ incoming, rescue, begin, finish }) => {
     await begin();
     await restartOnVolumes(
       run,
-      { set, member: relocation.member, incoming, reason, supersedes: true },
+      { set, member: relocation.member, incoming, gate: { cure, rescue }, reason, supersedes: true },
       { beforeSwap: finish },
     );
   });

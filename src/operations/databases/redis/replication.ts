@@ -207,6 +207,9 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
   const common = {
     identity: identityOf(info),
     appends: appendsIn(info),
+    ...(['rdb_last_bgsave_status', 'aof_last_write_status'].some((name) => info.get(name) === 'err') && {
+      cannotSave: true,
+    }),
     memory: memoryIn(info),
     service: serviceIn(info),
     ...(hasExternalSentinels(own, servers) ? { managed: true } : roleFacts(own, servers)),

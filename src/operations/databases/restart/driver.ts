@@ -13,6 +13,8 @@ export interface RestartDriver {
   readonly keepLog?: (lease: string) => readonly string[];
   /** For a server that may start with other data, and then overwrite the data that it had. */
   readonly copies?: DataCopies;
+  /** For a server whose latest writes may be only in its memory, because its volume is full. */
+  readonly rescue?: Rescue;
   /** The profile's `beforeStop` only makes the leader step down, so it can serve as a switchover. */
   readonly stepsDown?: true;
   /** The program to suggest if the profile has no switchover. */
@@ -31,6 +33,18 @@ export interface DataCopies {
   readonly source: readonly string[];
   /** Sets the server's data aside below `path`, puts the copy in its place, and ends the server's container. */
   putBack(path: string): readonly string[];
+}
+
+/** The commands that save a server's memory to another volume. The first two run in the member, the others in a mover. */
+export interface Rescue {
+  /** Prints what `install` has to know about the server's files. */
+  readonly layout: readonly string[];
+  /** Prints the data, and keeps writes paused from then on for at least `seconds`. */
+  save(seconds: number): readonly string[];
+  /** Stores its input in the directory `staging`. */
+  receive(staging: string): readonly string[];
+  /** Replaces the data files in `directory` with those in `staging`. @throws Error if `layout` is not usable */
+  install(staging: string, directory: string, layout: string): readonly string[];
 }
 
 export interface SideEffects {
