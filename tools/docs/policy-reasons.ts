@@ -19,6 +19,7 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ error: '(error)', policyStatus: 'updating db-2' },
   ...{ operation: 'drain', afterStop: false, remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
   successor: 'db-2',
+  failsIn: '',
   used: 90,
   limit: 97,
   scope: 'role app',

@@ -70,7 +70,7 @@ export const gate = reasons({
   PossibleLeaderMayRestartEmpty: (_: None) =>
     'it does not report its state and may be the leader; whether it persists its data is unknown',
   LeaderNotPersistent: (p: Restart & { failsIn?: string }) =>
-    p.failsIn === undefined
+    !p.failsIn
       ? restartsEmpty('persistence is turned off or failing, or its files are incomplete', p)
       : `it is the leader and cannot write to ${p.failsIn}, so its latest writes are only in its memory. If that volume is full, enlarge it with perdure resize, and add --move if it cannot be expanded`,
   LeaderPersistenceUnknown: (p: Restart) => restartsEmpty('whether it persists its data is unknown', p),
