@@ -121,9 +121,16 @@ export async function discardIfProved(run: Run, member: string, copy: DataCopy):
   run.context.warn(`${whereKept(member, copy)}, because it is not seen to have loaded the same files. Check its data`);
 }
 
-/** Deletes the copy if the member was not stopped after all. Its server then still has that data. */
-export async function discardIfUnused(run: Run, { member, uid, copy }: Disruption): Promise<void> {
-  if (copy === undefined) return;
+/** The copy of a member that has been stopped. Undefined if there is none, or the member's server still has that data. */
+export async function copyOfStopped(run: Run, { member, uid, copy }: Disruption): Promise<DataCopy | undefined> {
+  if (copy === undefined) return undefined;
   const pod = await podNamed(run, member);
-  if (pod?.metadata.uid === uid && !pod.metadata.deletionTimestamp) await discardIfProved(run, member, copy);
+  return pod?.metadata.uid === uid && !pod.metadata.deletionTimestamp ? undefined : copy;
+}
+
+/** Deletes the copy if the member was not stopped after all. */
+export async function discardIfUnused(run: Run, disruption: Disruption): Promise<void> {
+  const { member, copy } = disruption;
+  if (copy !== undefined && (await copyOfStopped(run, disruption)) === undefined)
+    await discardIfProved(run, member, copy);
 }

@@ -10,7 +10,7 @@ import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
 import type { DataCopy, Disruption, Run, Step } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
-import { discardIfProved, discardIfUnused, putBackIfLost, whereKept } from './data-copy.ts';
+import { copyOfStopped, discardIfProved, discardIfUnused, putBackIfLost, whereKept } from './data-copy.ts';
 import { evictMember, type Gate, withdrawOverride } from './evict.ts';
 import { RoleWatch } from './failover.ts';
 import { podNamed, release } from './hold.ts';
@@ -95,13 +95,13 @@ export async function endDisruption(run: Run): Promise<void> {
  * Waits for a member that an interrupted change may have stopped. If the member was healthy before, it must become
  * healthy again. Otherwise it is enough that its pod exists.
  */
-export async function awaitReturn(run: Run, { member, uid, wasHealthy, copy }: Disruption): Promise<void> {
+export async function awaitReturn(run: Run, disruption: Disruption): Promise<void> {
+  const { member, wasHealthy } = disruption;
   const exists = async (): Promise<string | null> => {
     const { pod } = memberIn(await look(run, { query: false }), member);
     return pod === null || pod.metadata.deletionTimestamp ? `${member} has not been recreated yet` : null;
   };
-  const pod = await podNamed(run, member);
-  const kept = pod?.metadata.uid !== uid || pod.metadata.deletionTimestamp ? copy : undefined;
+  const kept = await copyOfStopped(run, disruption);
   await namingCopy(run, member, kept, () =>
     wasHealthy ? untilHealthy(run, member) : waitUntil(run, `${member} exists`, exists),
   );
@@ -143,7 +143,12 @@ export async function restart(
 ): Promise<void> {
   const { clock } = run.context;
   if (gate.judge === undefined) await untilNoSideEffects(run, member, gate);
-  const stoppedAt = await evictMember(run, member, gate, whileDown !== undefined);
+  const stoppedAt = await evictMember(run, member, gate, whileDown !== undefined).catch(async (error: unknown) => {
+    const { disruption } = run.journal.state;
+    // If the pod cannot be read, the copy may be needed.
+    const copy = disruption && (await copyOfStopped(run, disruption).catch(() => disruption.copy));
+    return namingCopy(run, member, copy, () => Promise.reject(error));
+  });
   await whileDown?.();
   await release(run);
   if (gate.staysBroken) return;
