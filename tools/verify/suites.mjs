@@ -30,6 +30,7 @@ const SPECIAL = {
   'databases/postgresql-versions': { minutes: 45 },
   'outages/outages': { minutes: 60 },
   'sequences/real': { minutes: 90 },
+  'sequences/real-faults': { minutes: 120 },
 };
 
 /** One suite for each test file, so that a short run can finish some. */
@@ -85,7 +86,8 @@ export const SUITES = [
   suite('store-crashes', 10, vitest('slow', 'tests/store/store-crash.test.ts'), { env: { STORE_CRASH_ROUNDS: '200' } }),
   suite('job-faults', 30, node('tools/sequences.mjs', '--job-faults', '.'), { covers: ENGINE }),
   suite('model', 20, node('tools/simulate.mjs', '--model')),
-  suite('mutations', 60, node('tools/planted-bugs.mjs')),
+  suite('mutations/simulator', 60, node('tools/planted-bugs.mjs')),
+  suite('mutations/sequences', 20, node('tools/sequences.mjs', '--plant-few', 'all'), { covers: ENGINE }),
   suite('drills', 120, node('tests/drills/matrix.mjs')),
   suite('conformance', 120, ['tools/conformance/run.sh']),
   suite('differential/node', 10, node('tools/differential/node.mjs')),
