@@ -97,6 +97,20 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     expect(await shop.digest()).toBe(old);
   });
 
+  it('gives new volumes to a user without fsGroup, or refuses before the stop if it may not', async (test) => {
+    const shop = await install('owner', test);
+    await shop.change({ template: { spec: { securityContext: { fsGroup: null } } } });
+    await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    const [saved, , { metadata }] = [await shop.save(), await shop.write(), await shop.pod('db-0')];
+    expect((await shop.restore(['--dry-run'])).warnings.join()).toContain('fsGroup');
+    await expect(shop.restore()).rejects.toThrow(/cannot write to .*fsGroup.*--overwrite/);
+    expect((await shop.pod('db-0')).metadata.uid).toBe(metadata.uid);
+    await shop.kube.ok(['label', 'namespace', shop.kube.namespace, 'pod-security.kubernetes.io/enforce-']);
+    const { checks } = await shop.restore(['--no-safety-copy']);
+    expect(checks).toContainEqual(expect.objectContaining({ name: 'durable-write', result: 'passed' }));
+    expect(await shop.digest()).toBe(saved);
+  });
+
   it('warns if the data that it returns to has an earlier password than the Secret', async (test) => {
     const shop = await install('password', test);
     await shop.kube.ok(['create', 'secret', 'generic', 'login', '--from-literal=POSTGRES_PASSWORD=test']);
@@ -141,7 +155,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
   });
 
   it('releases the old volumes of a recreated workload only if it has kept its data', async (test) => {
-    const shop = await install('recreated', test);
+    const shop = await install('recreated', test, undefined, { quota: 'it keeps the volumes of three restores' });
     await shop.save();
     const restore = async () => (await shop.restore()).keptVolumes;
     const release = (name) =>

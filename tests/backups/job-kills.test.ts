@@ -69,9 +69,14 @@ async function survives(step: number | string, shop, args: string[]) {
 }
 
 async function installed(name: string, test) {
-  const shop = await install(name, test, (spec) => {
-    spec.template.spec.containers[0].image = IMAGES[0];
-  });
+  const shop = await install(
+    name,
+    test,
+    (spec) => {
+      spec.template.spec.containers[0].image = IMAGES[0];
+    },
+    { quota: 'its Jobs and its store need pods and a claim of their own', network: 'its Jobs need the API server' },
+  );
   await shop.kube.apply({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claimTemplate('backups') });
   await shop.sql('create table writes (value text)');
   return { shop, before: await shop.digest() };

@@ -12,6 +12,8 @@ import { root } from '../rig/paths.ts';
 const SCRIPTS = join(root, 'tests/platforms');
 const WINE = process.env.PERDURE_WINE;
 const PLATFORMS = ['darwin', 'win32', ...(WINE ? ['wine'] : [])];
+const WHY = 'it tests the platform of the command, and a move to another node needs two helper pods';
+const EXCUSES = { restricted: WHY, quota: WHY, network: WHY, writer: WHY };
 
 const inWine = (...parts: string[]) => `Z:${join(...parts)}`;
 
@@ -47,10 +49,10 @@ it.for(PLATFORMS)('runs what needs no real pod on %s', { timeout: 900_000 }, (pl
 );
 
 describe.skipIf(!canRun || !hasPostgres)('a database on Linux', { timeout: 900_000 }, () => {
-  beforeAll(() => start());
+  beforeAll(() => start({ hasRealDisks: false }));
 
   it.concurrent.for(PLATFORMS)('is backed up, restored and changed from %s', async (platform, test) => {
-    const shop = await install(platform, test);
+    const shop = await install(platform, test, undefined, EXCUSES);
     const written = await shop.write();
     const variables = {
       KUBECONFIG: platform === 'wine' ? inWine(cluster.kubeconfig) : cluster.kubeconfig,

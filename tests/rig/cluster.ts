@@ -1,5 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { noLoopDevices } from './host/loop-devices.ts';
 import { KEPT } from './images/releases.ts';
 import { Kube, newestKubectl } from './kubectl.ts';
 import { root } from './paths.ts';
@@ -24,6 +25,8 @@ export interface Cluster {
 export interface ClusterOptions {
   /** An images.yaml. */
   readonly images?: string;
+  /** Volumes belong to root and contain lost+found. If the host allows loop devices, they also have their claim's size. */
+  readonly hasRealDisks?: boolean;
 }
 
 /** Writes an images.yaml with these entries and the writer's image, and returns its path. */
@@ -46,7 +49,7 @@ const running = (kubeconfig: string): Cluster => ({
  * Three nodes in three zones, on which DataPolicies are carried out. That is a new Perdure, unless the environment names the test
  * bed (`bed.sh run` does), the data directory of a running Perdure, or upstream's binaries.
  */
-export async function startCluster({ images }: ClusterOptions = {}): Promise<Cluster> {
+export async function startCluster({ images, hasRealDisks }: ClusterOptions = {}): Promise<Cluster> {
   const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
   if (bed) return { ...running(join(bed, 'admin.conf')), storage: { provisioner: 'bed.test/shared' } };
   if (dataDir) return { ...running(join(dataDir, 'kubeconfig')), dataDir };
@@ -57,7 +60,16 @@ export async function startCluster({ images }: ClusterOptions = {}): Promise<Clu
     '-f',
     join(root, 'examples', kind, 'definition.yaml'),
   ]);
-  await perdure.up('--nodes', '3', '--zones', 'a,b,c', ...kinds, ...(images === undefined ? [] : ['--images', images]));
+  const disks = hasRealDisks ? ['--volume-layout=disk', ...(noLoopDevices() === null ? ['--loop-volumes'] : [])] : [];
+  await perdure.up(
+    '--nodes',
+    '3',
+    '--zones',
+    'a,b,c',
+    ...disks,
+    ...kinds,
+    ...(images === undefined ? [] : ['--images', images]),
+  );
   const { kubeconfig } = perdure;
   return {
     kube: new Kube(kubectl!, kubeconfig),

@@ -38,7 +38,8 @@ def fill(seed):
 def describe():
     found, inodes = {}, {}
     paths = ['.'] + [os.path.join(top, name) for top, folders, files in os.walk('.') for name in folders + files]
-    for path in sorted(paths):
+    # An empty lost+found belongs to the file system.
+    for path in sorted(set(paths) - {'./lost+found'}):
         status = os.lstat(path)
         entry = [oct(status.st_mode), status.st_uid, status.st_gid, str(status.st_mtime_ns)]
         entry.append({name: os.getxattr(path, name, follow_symlinks=False).hex() for name in os.listxattr(path, follow_symlinks=False)})

@@ -1,10 +1,12 @@
 // A Perdure with real pods, restic and an S3 server, and the commands that the tests run against it.
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { startCli } from '../cli.ts';
 import { kubectl } from '../cluster.ts';
+import { type Excuses, layoutFlag } from '../harsh.ts';
 import { fromConda, KEPT } from '../images/releases.ts';
 import { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
@@ -61,6 +63,12 @@ export class Site {
     RESTIC_CACHE_DIR: join(this.home, 'cache'),
   };
 
+  readonly #excuses: Excuses;
+
+  constructor(excuses: Excuses = {}) {
+    this.#excuses = excuses;
+  }
+
   /** `programs`: by image, a program of this host that it has on its PATH. */
   async start(programs: Record<string, string> = {}, ...flags: string[]): Promise<void> {
     const images = Object.entries(programs).map(([match, path]) => ({
@@ -71,7 +79,16 @@ export class Site {
     }));
     writeFileSync(join(this.home, 'images.yaml'), JSON.stringify({ images }));
     this.env.PATH = [...Object.values(programs).map((path) => dirname(path)), process.env.PATH].join(':');
-    await this.perdure.up('--nodes', '3', '--zones', 'a,b,c', '--images', join(this.home, 'images.yaml'), ...flags);
+    await this.perdure.up(
+      '--nodes',
+      '3',
+      '--zones',
+      'a,b,c',
+      layoutFlag(this.#excuses),
+      '--images',
+      join(this.home, 'images.yaml'),
+      ...flags,
+    );
     // BusyBox under this name is only `sleep`.
     writeFileSync(join(this.home, 'sleep'), readFileSync('/bin/busybox'), { mode: 0o755 });
     execFileSync('tar', ['-cf', 'image.tar', 'sleep'], { cwd: this.home });
