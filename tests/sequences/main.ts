@@ -61,9 +61,10 @@ function chosen() {
   if (options.jobs) return generated.map(asJobs);
   // Skipping the seeds that cannot reach a planted bug saves time, and does not change which seed finds it.
   if (bug) {
-    const reaching = generated.filter((each) => bug.needs.test(JSON.stringify(each)));
-    const isRecorded = ({ seed }) => seed === FOUND_AT[options.plant];
-    return [...reaching.filter(isRecorded), ...reaching.filter((each) => !isRecorded(each))];
+    const recorded = generated.filter(({ seed }) => seed === FOUND_AT[options.plant]);
+    return [...new Set([...recorded, ...REGRESSIONS, ...generated])].filter((each) =>
+      bug.needs.test(JSON.stringify(each)),
+    );
   }
   const examples = KNOWN_FAILURES.map((each) => ({ ...each.example, title: each.title, shows: each }));
   const written = [...REGRESSIONS, ...examples, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(

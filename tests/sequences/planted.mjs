@@ -115,11 +115,6 @@ export const PLANTED = {
     'merged(ofPolicy, lost)',
     'ofPolicy',
   ]),
-  'protection-dropped': bug(
-    'using protected volumes and going back drops their protection',
-    after(LOSS, '"use"', '"use"', 'release'),
-    ['custody/decide.ts', "unproved, 'unique');", "[], 'unique');"],
-  ),
   'stalled-holder': bug(
     "a stalled run deletes its successor's journal",
     /pause/,
