@@ -146,6 +146,8 @@ it.skipIf(!has('redis-server')).each(['no', 'yes'])(
       },
     });
     const { rescue } = restartOf('redis');
+    // A server that cannot save ignores SIGTERM.
+    onTestFinished(() => void server.run(['sh', '-c', 'redis-cli -p $PERDURE_PORT SHUTDOWN NOSAVE || :']));
     const sh = (script) => server.run(['sh', '-c', script]);
     server.ask('SET saved 1\nSAVE\n');
     sh('cp -r data new; rm data/dump.rdb; mkdir data/dump.rdb');

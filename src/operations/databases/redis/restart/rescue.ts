@@ -17,7 +17,8 @@ rm -rf "$1"; sync`;
 export const rescue: Rescue = {
   layout: shell([...LOGIN, FILES]),
   save: (seconds) => shell([...LOGIN, RESCUE], `${seconds}`, ...redisBackup.save),
-  receive: (staging) => shell(['set -e; rdb=$1/rdb aof=$1/aof aofDirectory=$1/none', LOAD], staging),
+  // The owner is set when the files are installed.
+  receive: (staging) => shell(['set -e; rdb=$1/rdb aof=$1/aof aofDirectory=$1/none; own() { :; }', LOAD], staging),
   install(staging, directory, layout) {
     const [dump = '', appends = '', log = '', folder = ''] = layout.split('\n');
     if (dump === '' || [dump, log, folder].some((name) => name !== posix.basename(name) || /^\.\.?$/.test(name)))
