@@ -25,7 +25,7 @@ import { loaderPodName } from './loader.ts';
 import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
 import { decideOnLeftovers } from './resume.ts';
-import { checkRoom } from './room.ts';
+import { checkRoom, checkRoomToOverwrite } from './room.ts';
 import type { Query, Run } from './run.ts';
 import { checkDependents, checkOtherServers, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
 import { checkSpareVolumes } from './spare-volumes.ts';
@@ -332,7 +332,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     found,
   };
   // What an interrupted restore has left behind counts against the quotas until this one removes it.
-  if (staging && earlier.abandoned === undefined) await checkRoom(run, staging);
+  if (target.inPlace && earlier.abandoned === undefined && request.undoes === undefined)
+    await (staging ? checkRoom(run, staging) : checkRoomToOverwrite(run));
   return {
     run,
     state,

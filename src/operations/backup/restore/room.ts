@@ -1,7 +1,7 @@
-// Checks, before anything is created, that the quotas have room for what a restore in place adds beside the workload.
+// Checks, before anything is created, that the quotas have room for the pods and claims of a restore in place.
 import { OperationError } from '../../base/context.ts';
 import { exceedsQuota } from '../pods/admit.ts';
-import { demandOf, whyOverQuota } from '../swap/quota.ts';
+import { demandOf, whyNoRestartFits, whyOverQuota } from '../swap/quota.ts';
 import { Movers } from '../volumes/mover.ts';
 import { admittedLoader } from './load.ts';
 import { loaderPod } from './loader.ts';
@@ -47,4 +47,10 @@ export async function checkRoom(run: Planned, { claims }: Staging): Promise<void
     throw new OperationError(
       `nothing was changed, because not even the smallest pod that could load the backup fits beside the workload: ${ofPods}. Raise the quota, or pass --overwrite, which stops the workload first`,
     );
+}
+
+/** An overwrite stops the members first, and its helpers take their place. @throws OperationError */
+export async function checkRoomToOverwrite({ context, target }: Planned): Promise<void> {
+  const why = await whyNoRestartFits(context, target.namespace);
+  if (why !== undefined) throw new OperationError(`nothing was changed: ${why}. Raise the quota`);
 }

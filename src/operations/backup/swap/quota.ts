@@ -1,4 +1,4 @@
-import { formatQuantity, quantityOf, quantityValue } from '../../../base/quantity.ts';
+import { formatQuantity, quantityMilli, quantityOf, quantityValue } from '../../../base/quantity.ts';
 import { RESOURCE_QUOTAS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
@@ -31,15 +31,35 @@ export const demandOf = ({ spec }: KubeObject): Demand => ({
   claims: 1,
 });
 
+const quotasIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
+  (await client.list<KubeObject>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden))?.items ?? [];
+
+const POD_RESOURCE = /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
+
+/**
+ * Why a quota would reject the replacement of any pod, as after it was lowered below its use. A quota with scopes may
+ * not apply to the pod, so it does not count.
+ */
+export function whyNoPodFits({ metadata, spec, status }: KubeObject): string | undefined {
+  if (spec?.scopes?.length > 0 || spec?.scopeSelector !== undefined) return undefined;
+  for (const [key, hard] of Object.entries<string>(status?.hard ?? {})) {
+    const used = status.used?.[key] ?? '0';
+    if (POD_RESOURCE.test(key) && quantityMilli(used) > quantityMilli(hard))
+      return `a stopped member could not start again, because ResourceQuota ${metadata.name} limits ${key} to ${hard}, and ${used} is used`;
+  }
+  return undefined;
+}
+
+export const whyNoRestartFits = async (context: Context, namespace: string): Promise<string | undefined> =>
+  (await quotasIn(context, namespace)).flatMap((quota) => whyNoPodFits(quota) ?? [])[0];
+
 /**
  * Why the additional claims and storage in `demands` together do not fit the namespace's ResourceQuotas. A dry run
  * cannot show that, because it checks only one request at a time.
  */
-export async function whyOverQuota(
-  { client }: Context,
+export const whyOverQuota = async (
+  context: Context,
   namespace: string,
   demands: readonly Demand[],
-): Promise<string | undefined> {
-  const quotas = await client.list<KubeObject>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden);
-  return (quotas?.items ?? []).flatMap((quota) => whyExceeded(quota, demands) ?? [])[0];
-}
+): Promise<string | undefined> =>
+  (await quotasIn(context, namespace)).flatMap((quota) => whyExceeded(quota, demands) ?? [])[0];

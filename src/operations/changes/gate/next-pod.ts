@@ -1,6 +1,5 @@
 // Checks whether a running member's pod could be recreated and scheduled.
 import { deepEqual } from '../../../base/json.ts';
-import { quantityValue } from '../../../base/quantity.ts';
 import { CONFIG_MAPS, NODES, PODS, SECRETS, SERVICE_ACCOUNTS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
@@ -40,21 +39,6 @@ export async function missingReference(
   return undefined;
 }
 
-/**
- * Whether the API server's refusal shows a quota that is exceeded even without the new pod, as after it was lowered. The
- * share that the old pod frees is then not enough for its replacement.
- */
-export function isAlreadyExceeded(refusal: string): boolean {
-  const amounts = (label: string): ReadonlyMap<string, number> => {
-    const pairs = new RegExp(`${label}: (\\S+?)(?:, |$)`).exec(refusal)?.[1]?.split(',') ?? [];
-    return new Map(
-      pairs.map((pair) => pair.split('=')).map(([name = '', amount = '0']) => [name, quantityValue(amount)]),
-    );
-  };
-  const limits = amounts('limited');
-  return [...amounts('used')].some(([name, used]) => used > (limits.get(name) ?? used));
-}
-
 export async function podRejection(
   { context, options: { namespace } }: Run,
   set: StatefulSet,
@@ -79,8 +63,7 @@ export async function podRejection(
     const { message } = error as Error;
     // The old pod still holds its name and its share of the quota, so those two errors are expected. The API server
     // checks both only after the rest of admission has passed.
-    if (isStatus(error, 'AlreadyExists')) return undefined;
-    if (message.includes('exceeded quota') && !isAlreadyExceeded(message)) return undefined;
+    if (isStatus(error, 'AlreadyExists') || message.includes('exceeded quota')) return undefined;
     return isRejection(error)
       ? `a new pod would be rejected: ${message}`
       : `it is not known whether admission accepts a new pod: ${message}`;

@@ -2,6 +2,7 @@
 
 import { readSources } from '../../accounts/sources.ts';
 import { unlessForbidden } from '../../backup/manifests.ts';
+import { whyNoRestartFits } from '../../backup/swap/quota.ts';
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
@@ -91,7 +92,13 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
   const { set = view.snapshot.facts.set, getsVolumes } = intent;
   const found = members.filter(({ pod }) => pod !== null).map((member) => byState(member, view.snapshot, intent));
   const serving = members.filter(({ pod }) => pod !== null && isReady(pod));
-  const obstacles = serving[0] ? [await missingReference(run, set), await podRejection(run, set, serving[0].name)] : [];
+  const obstacles = serving[0]
+    ? [
+        await missingReference(run, set),
+        await podRejection(run, set, serving[0].name),
+        await whyNoRestartFits(run.context, run.options.namespace),
+      ]
+    : [];
   for (const member of serving) {
     if (isChoked(member.name, view.snapshot)) {
       found.push({ dangers: [], notes: [`${member.name} cannot be asked for its settings while its volume is full`] });
