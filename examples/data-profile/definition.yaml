@@ -640,6 +640,11 @@ spec:
                           - name
                           - stage
                           - command
+                    durableWrite:
+                      description: "Makes the restored server write to its volume and sync, without changing the user's data. Prints one row: detail if that is proved, or else failed, skipped or unknown, then a tab and a text."
+                      type: array
+                      items:
+                        type: string
                     loadsEveryMember:
                       description: "True if members cannot copy the data from the first one: load runs for each, and all start together."
                       type: boolean

@@ -107,6 +107,9 @@ const backup = object(
       },
       ['name', 'stage', 'command'],
     ),
+    durableWrite: strings(
+      "Makes the restored server write to its volume and sync, without changing the user's data. Prints one row: detail if that is proved, or else failed, skipped or unknown, then a tab and a text.",
+    ),
     loadsEveryMember: flag(
       'True if members cannot copy the data from the first one: load runs for each, and all start together.',
     ),

@@ -104,9 +104,9 @@ export interface BackupProfile {
    */
   readonly checks?: readonly { readonly name: string; readonly stage: 'files' | 'server'; readonly command: Command }[];
   /**
-   * Built-in profiles only: makes the restored server write to its volume and sync that write, without changing the
-   * user's data. Prints a `detail` row if that is proved, `skipped` if the server persists nothing, or `unknown`. A
-   * `failed` row means that the server tried and could not. Any other ending proves nothing.
+   * Makes the restored server write to its volume and sync that write, without changing the user's data. Prints a
+   * `detail` row if that is proved, `skipped` if the server persists nothing, or `unknown`. A `failed` row means that
+   * the server tried and could not. Any other ending proves nothing.
    */
   readonly durableWrite?: Command;
   /** Prints the result of a user's `{query}` in `{database}`. */
