@@ -78,6 +78,7 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
   'state-differs': ['warning', 'The status differs from the spec, and no other cause applies'],
   'stuck-rollout': ['warning', 'A rollout is stuck on a pod of the new revision'],
   'stuck-rollout-trap': ['warning', 'The template was fixed, but the controller does not replace the broken pod'],
+  'unfinished-operation': ['warning', 'A restore or change was interrupted, and has not finished'],
   'unready-pods': ['warning', 'Pods of the StatefulSet are not Ready'],
 };
 

@@ -30,7 +30,7 @@ it.each([
   ['could not write init file', 0, true],
   ['could not write init file', 90_000, undefined],
   ['password authentication failed', 0, undefined],
-])('blames the volume for "%s" with %i KiB free: %s', async (silent, free, expected) => {
+])('blames the volume, also in its wording, for "%s" with %i KiB free: %s', async (silent, free, expected) => {
   const containers = [{ name: 'db', image: 'postgres:17', env: [{ name: 'PGDATA', value: '/data/pg' }] }];
   const access = {
     sets: [{ set: set({ spec: { template: { spec: { containers } } } }), pods: [pod(0, { spec: { containers } })] }],
