@@ -12,6 +12,8 @@ export const server = reasons({
     'with the new template it would load another file than it writes now, and could start empty. Save its data to that file first',
   MaxMemoryBelowUse: (p: { maxmemory: string }) =>
     `it would start with maxmemory ${p.maxmemory}, which is less than it uses, and evict keys or refuse writes. Correct its configuration, or apply that limit with CONFIG SET first`,
+  ReplicaOverMaxMemory: (p: { maxmemory: number; used: number }) =>
+    `it holds ${p.used} bytes, and its maxmemory is ${p.maxmemory}, so it would evict keys or refuse writes if it were promoted. Raise that limit to its master's`,
   RoleNotConfigured: (p: { master: string }) =>
     `it would restart in another role, because its command line names ${p.master} as the master. Fail back, or correct the template and override`,
   SentinelSilent: () => "its Sentinel does not answer on port 26379 with the server's password",

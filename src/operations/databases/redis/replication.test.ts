@@ -10,3 +10,16 @@ it('keeps the members whose roles a restart would swap back', () => {
   expect(objections('master', 'slave', 'slave')).toEqual([undefined, undefined, undefined]);
   expect(objections('slave', 'master', 'slave')).toEqual(['RoleNotConfigured', 'RoleNotConfigured', undefined]);
 });
+
+it.each([
+  ['a limit below its data', 'maxmemory:4000', 'maxmemory:0', 'ReplicaOverMaxMemory'],
+  ['a limit above its data', 'maxmemory:9000', 'maxmemory:0', undefined],
+  ["its master's limit", 'maxmemory:4000', 'maxmemory:4000', undefined],
+  ['no chance of promotion', 'maxmemory:4000\nslave_priority:0', 'maxmemory:0', undefined],
+])('judges a replica under Sentinel with %s', (_, ofReplica, ofMaster, expected) => {
+  const all = [`role:master\n${ofMaster}`, `role:slave\nmaster_link_status:up\n${ofReplica}`].map((info, n) => ({
+    peer: { name: `r-${n}`, pod: {}, container: {} },
+    answers: [`${info}\nmaster_replid:a\nused_memory:5000\nwatchers:1\n`],
+  }));
+  expect(derive(all[1], all).healthy?.why.reason).toBe(expected);
+});

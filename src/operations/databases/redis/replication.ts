@@ -170,6 +170,20 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
 }
 
 /**
+ * A replica ignores its maxmemory until it is promoted, and then evicts keys or refuses writes. Sentinel may choose any
+ * replica, so one that cannot hold its master's data is unhealthy. A cache whose master has the same limit is not.
+ */
+function promotionFacts(own: Server, servers: readonly Server[]): Report {
+  const { info } = own;
+  const master = servers.find((each) => each.peer.name === linkOf(own, servers).upstream);
+  const isWatched = info.has('master0') || hasSentinel(own.peer) || hasExternalSentinels(own, servers);
+  if (master === undefined || !isWatched || info.get('slave_priority') === '0') return {};
+  const [{ limit, used }, { limit: masters }] = [memoryIn(info), memoryIn(master.info)];
+  const isTooSmall = limit > 0 && used > limit && !(masters > 0 && masters <= limit);
+  return isTooSmall ? { healthy: unless(why.ReplicaOverMaxMemory({ maxmemory: limit, used })) } : {};
+}
+
+/**
  * Blocks a restart that would undo a manual failover. Suppose that the start script makes redis-0 the master, and gives
  * the other pods `replicaof redis-0`. A user then promotes redis-1. A restart would put either pod back in its old
  * role, so neither may be stopped.
@@ -226,5 +240,10 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
       ...(isStandalone(info) && { standalone: true }),
     };
   }
-  return { ...common, link: linkOf(own, servers), soleCopies: localKeysOf(info, servers) };
+  return {
+    ...common,
+    ...promotionFacts(own, servers),
+    link: linkOf(own, servers),
+    soleCopies: localKeysOf(info, servers),
+  };
 }
