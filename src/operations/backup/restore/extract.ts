@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
-import { listed } from '../../base/text.ts';
+import { listed, shellQuote } from '../../base/text.ts';
 import type { Backup, SavedVolume } from '../format.ts';
 import { isWithin } from '../proof/survey.ts';
 import { whileReading } from '../retention/markers.ts';
-import { extractInto, untar } from '../stores/local-files.ts';
+import { extractInto, isSqliteFile, untar } from '../stores/local-files.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { ordinalIn } from './choose-volumes.ts';
 import { type BackupChoice, findBackup } from './find.ts';
@@ -91,5 +91,10 @@ export async function extract(
   const restored = await whileReading(context, stored, () =>
     extractInto(options.to, posix.basename(options.path), fill),
   ).catch(failedTo(context, `${options.path} could not be extracted`));
+  // A file that its owner may not read is no reason to fail a finished restore.
+  if (await isSqliteFile(restored).catch(() => false))
+    context.warn(
+      `${options.path} is a SQLite database. Without its -wal or -journal file, it may lack committed writes or have uncommitted ones. Restore its directory instead: --path ${shellQuote(posix.dirname(options.path))}`,
+    );
   return { path: stored.address, claim, restored };
 }

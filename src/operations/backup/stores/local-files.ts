@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { lstat, mkdir, readdir, realpath, rename, rm } from 'node:fs/promises';
+import { lstat, mkdir, open, readdir, realpath, rename, rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -59,4 +59,13 @@ export async function extractInto(
   } finally {
     await rm(temporary, { recursive: true, force: true });
   }
+}
+
+const SQLITE_HEADER = Buffer.from('SQLite format 3\0');
+
+export async function isSqliteFile(path: string): Promise<boolean> {
+  if (!(await lstat(path)).isFile()) return false;
+  const file = await open(path);
+  const { buffer } = await file.read(Buffer.alloc(SQLITE_HEADER.length)).finally(() => file.close());
+  return buffer.equals(SQLITE_HEADER);
 }
