@@ -2,6 +2,7 @@ import { cause, type Found } from '../../base/cause.ts';
 import { kubectl, perdure } from '../../base/commands.ts';
 import { usersOf } from '../../base/facts/claim-gates.ts';
 import { type Operation, operationsIn, operationsOnClaim } from '../../base/facts/operations.ts';
+import { setOf } from '../../base/facts/owner.ts';
 import { type Fix, fix } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
@@ -17,7 +18,7 @@ const fixesFor = ({ kind, journal, command }: Operation, namespace: string): rea
     : [
         kind === 'restore'
           ? fix(
-              'run the same perdure restore command again, or go back to the kept volumes with perdure volumes use',
+              'run the same perdure restore command again, or, if it has kept the former volumes, go back with perdure volumes use',
               perdure(namespace, 'volumes', 'kept'),
             )
           : fix(
@@ -57,7 +58,7 @@ export const unfinishedOperation = [
     id: 'unfinished-operation',
     kind: 'PersistentVolumeClaim',
     applies: (claim, world) =>
-      claim.status.phase === 'Bound' && usersOf(claim, world).length > 0
+      claim.status.phase === 'Bound' && usersOf(claim, world).some((pod) => setOf(pod, world))
         ? null
         : operationsOnClaim(claim, world).map((each) => foundFor(each, claim.metadata.namespace ?? '', world)),
   }),
