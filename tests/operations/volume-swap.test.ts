@@ -346,6 +346,20 @@ it('fails if a replica cannot start on the restored data', async () => {
   expect(await inService()).toEqual(LATER);
 });
 
+it.each([
+  {},
+  { overwrite: true, safetyCopy: true },
+])('stops no member if one is on a dead node, with %o', async (more) => {
+  await install();
+  const { nodeName } = (await get(PODS, 'db-1')).spec;
+  await cluster.node(nodeName).crash();
+  await cluster.advance(70_000);
+  await expect(run(restore, { ...inPlace(), ...more })).rejects.toThrow(
+    `nothing was changed: node ${nodeName} is not Ready`,
+  );
+  expect((await get(STATEFUL_SETS)).spec.replicas).toBe(2);
+});
+
 it('names a pod that does not stop, and swaps nothing under it', async () => {
   await install();
   const hold = (finalizers) => cluster.client.patch(here(PODS), 'db-1', 'merge', { metadata: { finalizers } });
@@ -867,6 +881,21 @@ describe('the writes that older data has replaced', () => {
     const { keptVolumes: copied } = await restoreWithCopy();
     await ready();
     expect((await run(releaseVolumes, { name: copied })).deleted).toHaveLength(2);
+  });
+
+  it('are not released once their safety copy has left its directory', async () => {
+    await install();
+    const { keptVolumes: name } = await restoreWithCopy();
+    await ready();
+    const { data } = await get(CONFIG_MAPS, `perdure-volumes-${name}`);
+    const copiedTo = (safetyCopy) =>
+      cluster.client.patch(here(CONFIG_MAPS), `perdure-volumes-${name}`, 'merge', {
+        data: { set: JSON.stringify({ ...JSON.parse(data.set), safetyCopy }) },
+      });
+    await copiedTo(`${import.meta.dirname}/db-before-restore`);
+    await expect(run(releaseVolumes, { name })).rejects.toThrow('db-before-restore is gone');
+    await copiedTo('s3://bucket/copy');
+    expect((await run(releaseVolumes, { name })).warnings.join()).toContain('s3://bucket/copy, which was not checked');
   });
 
   it('need an override after going back, and so do older volumes once it was given', async () => {

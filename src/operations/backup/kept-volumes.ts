@@ -16,6 +16,7 @@ import { unlessForbidden } from './manifests.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { type SwapLock, withSwapLock } from './restore/swap-lock.ts';
+import { stateOfCopy } from './stores/index.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { withProofOf } from './swap/format-1.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
@@ -202,10 +203,19 @@ async function permitFor(
       : verdict.kind === 'unproved'
         ? verdict.why
         : (current?.status?.readyReplicas ?? 0) < (current?.spec.replicas || 1) && 'is not Ready';
-  if (!doubt) return 'proved';
-  throw new OperationError(
-    `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
-  );
+  if (doubt)
+    throw new OperationError(
+      `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
+    );
+  const { safetyCopy } = set;
+  const copy = safetyCopy && stateOfCopy(safetyCopy);
+  if (copy === 'gone')
+    throw new OperationError(
+      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${safetyCopy} is gone. To delete it anyway, ${override}`,
+    );
+  if (copy === 'unknown')
+    context.warn(`the writes that the restore replaced are left only in ${safetyCopy}, which was not checked`);
+  return 'proved';
 }
 
 /** Withdraws the proofs that rest on this set, also those of the database's replicas in other StatefulSets. */

@@ -19,6 +19,7 @@ import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
 import { confirmServing } from './swap/confirm.ts';
 import { liveVersionOf } from './swap/objects.ts';
+import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
 import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
 import { checkServicesFollow } from './swap/services.ts';
@@ -73,6 +74,7 @@ async function checkUse(
   if (!accepts(options, 'replica-data') && !isUnfinished) await checkReplicas(context, set);
   const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, set.workload);
   if (current === null) return;
+  await checkCanStop(context, current);
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
 }

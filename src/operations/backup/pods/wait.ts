@@ -1,14 +1,14 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
 import type { Target } from '../../../client/client.ts';
 import type { ExecRequest } from '../../../client/exec.ts';
-import { EVENTS, NODES, PODS } from '../../../client/resources.ts';
+import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
-import { isNodeReady } from '../../base/facts/node-facts.ts';
-import type { Node, Pod } from '../../base/observed.ts';
+import type { Pod } from '../../base/observed.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn, podsIn } from './claims.ts';
+import { whyStopUnconfirmed } from './dead-nodes.ts';
 import { HelperLost, isLost } from './lost.ts';
 import { awaitsContainers, type PodEvent, type PodState, stateOf } from './stuck.ts';
 
@@ -67,24 +67,20 @@ async function podsHolding(context: Context, { resource, namespace = '' }: Targe
   return (await podsIn(context, namespace)).filter((pod) => claimsOf(pod).includes(object.metadata.name ?? ''));
 }
 
-/** @throws NodeDown if one of these pods has outlived its grace period on a node that is not Ready */
-async function checkNodesOf({ client, clock }: Context, pods: readonly Pod[]): Promise<void> {
-  for (const { metadata, spec } of pods) {
-    if (!spec.nodeName || !(clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS)) continue;
-    if (!isNodeReady((await client.get(NODES, spec.nodeName)) as unknown as Node))
-      throw new NodeDown(
-        `node ${spec.nodeName} is not Ready, so it cannot confirm that pod ${metadata.name} has stopped`,
-      );
-  }
-}
+const isOverdue = ({ clock }: Context, { metadata }: Pick<KubeObject, 'metadata'>): boolean =>
+  clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS;
 
 /** Waits until a deleted object is gone. @throws OperationError at once if it waits for a node that is not Ready */
 export function untilGone(context: Context, target: Target, name: string, withinMs?: number): Promise<void> {
   const isGone = async (): Promise<boolean> => {
     const object = await context.client.get<KubeObject>(target, name).catch(nullIfMissing);
     if (object === null) return true;
-    if (context.clock.now() > parseTime(object.metadata.deletionTimestamp) + OVERDUE_MS)
-      await checkNodesOf(context, await podsHolding(context, target, object));
+    const holding = isOverdue(context, object) ? await podsHolding(context, target, object) : [];
+    const why = await whyStopUnconfirmed(
+      context,
+      holding.filter((pod) => isOverdue(context, pod)),
+    );
+    if (why !== undefined) throw new NodeDown(why);
     return false;
   };
   return until(context, `${target.resource}/${name} in ${target.namespace} is gone`, isGone, withinMs);
@@ -94,7 +90,7 @@ export function untilGone(context: Context, target: Target, name: string, within
 export const untilCleanedUp = (context: Context, target: Target, name: string): Promise<void> =>
   untilGone(context, target, name).catch((error: unknown) => {
     if (!(error instanceof NodeDown)) throw error;
-    context.warn(`${error.message}. ${target.resource}/${name} goes when that node returns or is deleted`);
+    context.warn(`${target.resource}/${name} goes only when its node returns or is deleted: ${error.message}`);
   });
 
 /** Waits for a pod's IP address. */

@@ -14,7 +14,13 @@ import { podsIn, usersOf } from '../pods/claims.ts';
 import { whyCordoned } from '../pods/cordons.ts';
 import { type Volume, volumesOf } from '../proof/volumes.ts';
 import { nameOf } from '../swap/objects.ts';
-import { checkNotTerminating, checkSwappable, missingPermission, whyNoNewVolumes } from '../swap/preflight.ts';
+import {
+  checkCanStop,
+  checkNotTerminating,
+  checkSwappable,
+  missingPermission,
+  whyNoNewVolumes,
+} from '../swap/preflight.ts';
 import { claimsIn, volumeOf } from '../swap/rebind.ts';
 import { typed } from '../swap/stop.ts';
 import { claimsFor } from '../volumes/select.ts';
@@ -172,6 +178,7 @@ export async function checkInPlace(
       `the backup has only ${partial.has}, so a restore in place would discard all ${partial.lacks}. Nothing was changed. Restore it into another namespace`,
     );
   for (const claim of claims) checkRoom(target, backup, claim);
+  if (current !== null) await checkCanStop(context, current);
   await (swaps ? checkSwappable : checkOverwritable)(
     context,
     target.namespace,
@@ -188,8 +195,9 @@ export async function checkInPlace(
     context.warn(
       `the backup's pod template replaces the present one, which differs in ${listed(reverted, 8)}. Apply your manifests again afterwards`,
     );
-  const { replicas = 0, updatedReplicas = 0 } = current?.status ?? {};
-  if (updatedReplicas < replicas)
+  const { replicas = 0, updatedReplicas = 0, currentRevision, updateRevision } = current?.status ?? {};
+  // A terminating pod of a StatefulSet does not count as updated.
+  if (updatedReplicas < replicas && (updateRevision === undefined || currentRevision !== updateRevision))
     context.warn(
       `a rollout is unfinished. If this restore is undone, all members of ${referenceTo(target.set)} start from its newest template`,
     );

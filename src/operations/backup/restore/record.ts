@@ -9,7 +9,7 @@ import { claimUidsOf } from '../claims.ts';
 import { placeOf as ledgerOf, recordReplaced, returnLosses, volumesInService } from '../custodian.ts';
 import { originIn } from '../history/lineage.ts';
 import { claimsIn } from '../swap/rebind.ts';
-import { setsIn, type VolumeSet, volumeNames } from '../swap/volume-set.ts';
+import { setsIn, updateSet, type VolumeSet, volumeNames } from '../swap/volume-set.ts';
 import { resourceOf } from '../workload.ts';
 import { placeOf } from './in-place.ts';
 import type { Run } from './run.ts';
@@ -38,11 +38,12 @@ export async function protectReplaced({ context, target, journal, swaps }: Run):
       await updateLedger(context, ledgerOf(kept), (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
 }
 
-export async function recordSafetyCopy({ context }: Run, kept: VolumeSet): Promise<void> {
-  await updateLedger(context, ledgerOf(kept), (ledger) => afterSafetyCopy(ledger, volumeNames(kept))).catch(
-    ({ message }: Error) =>
+export async function recordSafetyCopy({ context }: Run, kept: VolumeSet, safetyCopy: string): Promise<void> {
+  await updateSet(context, { ...kept, safetyCopy })
+    .then(() => updateLedger(context, ledgerOf(kept), (ledger) => afterSafetyCopy(ledger, volumeNames(kept))))
+    .catch(({ message }: Error) =>
       context.warn(`the safety copy could not be recorded (${message}), so a release may need ${flagFor('only-copy')}`),
-  );
+    );
 }
 
 /** Call it if the replaced volumes have no safety copy. */

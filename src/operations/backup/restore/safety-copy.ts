@@ -236,7 +236,7 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
   try {
     const kept = (await setsIn(context, target.namespace)).find(({ id }) => id === journal.state.swap?.kept)!;
     // A backup of the running database has none of the other files on its volumes.
-    if (safetyCopy !== undefined && safetyCopy !== kept.memoryCopy) return recordSafetyCopy(run, kept);
+    if (safetyCopy !== undefined && safetyCopy !== kept.memoryCopy) return recordSafetyCopy(run, kept, safetyCopy);
     const { workload, workloadUid: uid, bindings, id, leaderRecords = [], createdAt } = kept;
     const names = bindings.flatMap(({ claim, volume }) => (volume === undefined ? [] : nameOf(claim)));
     const set = typed({ ...workload, metadata: { ...workload.metadata, ...(uid && { uid }) } });
@@ -248,7 +248,7 @@ export async function saveKeptVolumes(run: Run): Promise<void> {
     });
     if (safetyCopy === undefined) await journal.save({ safetyCopy: files });
     else context.warn(`the files of the previous volumes are in ${files}`);
-    await recordSafetyCopy(run, kept);
+    await recordSafetyCopy(run, kept, files);
   } catch (error) {
     warnOfUnsaved(run);
     context.warn(

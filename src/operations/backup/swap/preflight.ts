@@ -12,6 +12,7 @@ import { tryDeleting } from '../../custody/effects.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn } from '../pods/claims.ts';
+import { whyStopUnconfirmed } from '../pods/dead-nodes.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { addressOf, nameOf } from './objects.ts';
 import { claimsIn, volumeOf } from './rebind.ts';
@@ -68,6 +69,15 @@ export function checkNotTerminating(workload: KubeObject | null, claims: readonl
     throw new OperationError(
       `claim ${nameOf(doomed)} is being deleted, and would go as soon as ${referenceTo(typed(workload))} stops. Nothing was changed. See: perdure why pvc/${nameOf(doomed)} -n ${doomed.metadata.namespace}`,
     );
+}
+
+/** A stop waits for every member, so it would only take down those on the other nodes. @throws OperationError */
+export async function checkCanStop(context: Context, workload: KubeObject): Promise<void> {
+  // An interrupted run has already stopped it. A refusal would leave it so, whereas a failed run starts it again.
+  if (workload.spec.replicas === 0) return;
+  const pods = podsOf(typed(workload), await podsIn(context, workload.metadata.namespace ?? ''));
+  const why = await whyStopUnconfirmed(context, pods);
+  if (why !== undefined) throw new OperationError(`nothing was changed: ${why}`);
 }
 
 /**

@@ -69,6 +69,8 @@ export interface VolumeSet {
    * such as data that was only in memory.
    */
   readonly memoryCopy?: string | undefined;
+  /** The address of the backup of these volumes, on which their proof rests. */
+  readonly safetyCopy?: string | undefined;
   /** Present if a Redis replica was behind. It names the master, and the address of a backup of the master's data. */
   readonly staleReplicas?: { readonly leader: string; readonly backup: string } | undefined;
   /** The `id` of the volume set that replaces this set. While both records exist, the swap is unfinished. */

@@ -2,10 +2,11 @@
 // kept.
 
 import { rfc3339Micro } from '../../../base/time.ts';
-import { NODES, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
+import { nullIfMissing } from '../../backup/manifests.ts';
 import { claimIn, podsIn } from '../../backup/pods/claims.ts';
+import { whyStopUnconfirmed } from '../../backup/pods/dead-nodes.ts';
 import { bindingOf, exchangesOf, inheritingRetain, parkedBindings, successorOf } from '../../backup/swap/bindings.ts';
 import { detached, nameOf } from '../../backup/swap/objects.ts';
 import { checkSwappable } from '../../backup/swap/preflight.ts';
@@ -15,9 +16,7 @@ import { holdersOf } from '../../backup/swap/stop.ts';
 import { newSetId } from '../../backup/swap/swap.ts';
 import { type Binding, forgetSet, setName, type VolumeSet, volumeNames } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
-import { isNodeReady } from '../../base/facts/node-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
-import type { Node } from '../../base/observed.ts';
 import { beforeCopying, type Observation, withReturning, withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { type Run, refuse } from '../change.ts';
@@ -41,12 +40,8 @@ const checkClaims = ({ context, options }: Run, member: string, claims: readonly
 /** Checks in advance that a member's claims can be swapped. @throws OperationError if the swap would get stuck */
 export async function checkSwap(run: Run, { name, pod }: Member, claims: readonly string[]): Promise<void> {
   if (pod === null) refuse(`${name} has no pod. See: perdure why sts/${run.options.name} -n ${run.options.namespace}`);
-  const { nodeName } = pod.spec;
-  const node = nodeName ? await run.context.client.get(NODES, nodeName).catch(unlessForbidden) : null;
-  if (node !== null && !isNodeReady(node as unknown as Node))
-    refuse(
-      `node ${nodeName} is not Ready, so it cannot confirm that ${name} has stopped. See: perdure why node/${nodeName}`,
-    );
+  const why = await whyStopUnconfirmed(run.context, [pod]);
+  if (why !== undefined) refuse(why);
   await checkClaims(run, name, claims);
 }
 
