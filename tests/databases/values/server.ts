@@ -78,7 +78,11 @@ export class Server {
   }
 
   ask = (script: string) => this.run(['sh', '-c', this.#subject.shell.client], {}, script).toString('latin1');
-  survey = () => rowsOf(String(this.run(this.#subject.commands.survey)));
+  /** Without a container, the survey takes the servers of other tests on this host for this one's neighbours. */
+  survey = () =>
+    rowsOf(String(this.run(this.#subject.commands.survey))).filter(
+      ([, name = '']) => !name.startsWith('the server on port'),
+    );
   count = (state = '', checksums = 'true') =>
     countedIn(rowsOf(String(this.run(this.#subject.commands.count, { state, checksums }))));
 
