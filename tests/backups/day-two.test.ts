@@ -11,6 +11,7 @@ import { connect } from '../rig/database.ts';
 import { fromConda } from '../rig/images/releases.ts';
 import { steps } from '../rig/steps.ts';
 import { imageOf } from '../rig/trials/trial.ts';
+import { until } from '../rig/waiting.ts';
 import { change, moveMember, reselect, rotateTwice, shrink } from '../troubles/changes.ts';
 import { cli, redis, redisClient } from '../troubles/databases/redis.ts';
 import { storageClassOf } from '../troubles/manifests.ts';
@@ -110,6 +111,12 @@ describe.skipIf(!canRun || images.includes(null))('under a writer,', () => {
 
     steps()('is switched over', async () => {
       const before = await stage.cast();
+      // A Sentinel finds replicas some time after they have connected.
+      const sentinel = (command) => cli(stage, before.leader, `-p 26379 SENTINEL ${command}`);
+      await until('the Sentinel knows both replicas', async () => {
+        const name = (await sentinel('masters')).split('\n')[1];
+        return (await sentinel(`replicas ${name}`)).match(/^flags\nslave$/gm)?.length === 2;
+      });
       await expectNoLoss((attempt) => change(attempt, 'switchover', 'sts/redis'));
       expect((await stage.cast()).leader).not.toBe(before.leader);
     });
