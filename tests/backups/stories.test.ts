@@ -70,7 +70,7 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
   const schedules = async (site: Site) => (await site.in('shop').json(['get', 'backupschedules'])).items;
 
   beforeAll(async () => {
-    [s3] = await Promise.all([S3.start(), up(first)]);
+    [s3] = await Promise.all([S3.start({ privateCa: 'a schedule cannot be given a CA' }), up(first)]);
     writeFileSync(
       join(first.home, 's3.env'),
       Object.entries(s3.env)

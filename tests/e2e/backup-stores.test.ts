@@ -1,4 +1,4 @@
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -23,20 +23,14 @@ const read = async (store: BackupStore, name: string, file: string): Promise<Buf
   return Buffer.concat(parts);
 };
 
+const settingsOf = (env) =>
+  awsSettings(env, '', (path) => (path === env.AWS_CA_BUNDLE ? readFileSync(path, 'utf8') : null));
+
 const directory = mkdtempSync(join(tmpdir(), 'perdure-store-'));
 let s3: S3;
 const stores: readonly [string, string | null, () => Promise<BackupStore>][] = [
   ['a directory', null, async () => new DirectoryStore(directory)],
-  [
-    'S3',
-    s3Lacks,
-    () =>
-      S3Store.open(
-        s3.bucket,
-        'a b/ü+%',
-        awsSettings({ ...s3.env, PERDURE_S3_PART_MIB: '5' }, '', () => null),
-      ),
-  ],
+  ['S3', s3Lacks, () => S3Store.open(s3.bucket, 'a b/ü+%', settingsOf({ ...s3.env, PERDURE_S3_PART_MIB: '5' }))],
 ];
 
 beforeAll(async () => {
@@ -80,13 +74,14 @@ it.skipIf(s3Lacks !== null)('S3 takes the keys that a pod gets for its token', a
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'a token\n');
   const role = { AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/backups', AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile };
-  const env = { AWS_ENDPOINT_URL: s3.env.AWS_ENDPOINT_URL, ...role };
+  const env = { AWS_ENDPOINT_URL: s3.env.AWS_ENDPOINT_URL, AWS_CA_BUNDLE: s3.env.AWS_CA_BUNDLE, ...role };
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
-  const store = await S3Store.open(
-    s3.bucket,
-    '',
-    awsSettings(env, '', () => null),
-  );
+  const store = await S3Store.open(s3.bucket, '', settingsOf(env));
   await store.replace('db-3', 'backup.yaml', 'kept');
   expect((await read(store, 'db-3', 'backup.yaml')).toString()).toBe('kept');
+});
+
+it.skipIf(s3Lacks !== null)('S3 is not trusted without its CA', async () => {
+  const settings = settingsOf({ ...s3.env, AWS_CA_BUNDLE: '', AWS_MAX_ATTEMPTS: '1' });
+  await expect(S3Store.open(s3.bucket, '', settings).then((store) => store.list(''))).rejects.toThrow(/certificate/);
 });

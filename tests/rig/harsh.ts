@@ -10,6 +10,8 @@ export interface Excuses {
   readonly quota?: string;
   /** NetworkPolicies allow only DNS, traffic among a workload's members, and clients. */
   readonly network?: string;
+  /** The store serves TLS from a CA that no host trusts. */
+  readonly privateCa?: string;
   /** A client writes all the time. */
   readonly writer?: string;
 }
