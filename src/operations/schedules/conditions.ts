@@ -65,8 +65,9 @@ function current(schedule: BackupSchedule, status: ScheduleStatus, dependencies:
   return no('LogLate', `the log is not being shipped, and the store has data until ${holdsUntil}`);
 }
 
-function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus): Verdict {
+function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus, refused: readonly string[]): Verdict {
   const type = 'Succeeding';
+  if (refused.length > 0) return { type, status: 'False', reason: 'PodNotCreated', message: refused.join('\n') };
   const failing = TASKS.filter((task) => spec[task] !== undefined && tasks[task]?.error !== undefined);
   if (failing.length > 0)
     return {
@@ -116,13 +117,14 @@ function rtoMet(rto: string, { lastTest }: ScheduleStatus): Verdict {
 export function verdictsOf(
   schedule: BackupSchedule,
   status: ScheduleStatus,
-  dependencies: Dependencies,
+  dependencies: Dependencies & { readonly refusedRuns?: readonly string[] },
   now: number,
 ): readonly Verdict[] {
   const { rto } = schedule.spec.objectives ?? {};
+  const age = current(schedule, status, dependencies, now);
   const all = [
-    current(schedule, status, dependencies, now),
-    succeeding(schedule, status),
+    schedule.spec.suspend ? { ...age, message: `the schedule is suspended, so no run starts; ${age.message}` } : age,
+    succeeding(schedule, status, dependencies.refusedRuns ?? []),
     verified(schedule, status, now),
   ];
   return rto === undefined ? all : [...all, rtoMet(rto, status)];

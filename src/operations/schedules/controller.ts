@@ -10,6 +10,7 @@ import { JOBS, PERSISTENT_VOLUME_CLAIMS, STATEFUL_SETS } from '../../client/reso
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
+import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
 import {
   BACKUP_SCHEDULES,
   type BackupSchedule,
@@ -23,7 +24,7 @@ import { DATA_POLICIES, type DataPolicy, setsOf } from '../base/data-policy.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { waitsForBackup } from '../policy/backup-gate.ts';
 import { decideSchedule, type JobState } from './decide.ts';
-import type { Dependencies } from './dependencies.ts';
+import { type Dependencies, isNewerThanBackup } from './dependencies.ts';
 import { jobFor, SCHEDULE_LABEL } from './job.ts';
 import { forPlatform } from './job-platform.ts';
 import { jobStateOf } from './job-state.ts';
@@ -92,7 +93,13 @@ export class BackupSchedules {
       for (const each of this.#schedules.list())
         if (each.metadata.namespace === set.metadata.namespace && covers(each, set)) add(each);
     };
-    this.#sets.on({ add: onSet, delete: onSet });
+    // A new StatefulSet has its claims once it has pods.
+    const hasPods = ({ status }: KubeObject): boolean => status?.replicas > 0;
+    this.#sets.on({
+      add: onSet,
+      delete: onSet,
+      update: (set, before) => void (hasPods(set) && !hasPods(before) && onSet(set)),
+    });
     this.#queue.start();
   }
 
@@ -119,6 +126,16 @@ export class BackupSchedules {
       .list()
       .filter((policy) => policy.metadata.namespace === namespace && waitsForBackup(policy));
     return held.find((policy) => setsOf(policy).some(isCovered))?.status?.revision;
+  }
+
+  async #dataClaimOf(schedule: BackupSchedule): Promise<KubeObject | undefined> {
+    const { namespace = '' } = schedule.metadata;
+    const set = this.#sets.list().find((each) => each.metadata.namespace === namespace && covers(schedule, each));
+    const template = set?.spec.volumeClaimTemplates?.[0];
+    if (set === undefined || template === undefined || !isNewerThanBackup(set, schedule.status)) return undefined;
+    const name = `${template.metadata.name}-${set.metadata.name}-${set.spec.ordinals?.start ?? 0}`;
+    const claim = this.#options.client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name);
+    return (await claim.catch(nullIfMissing).catch(unlessForbidden)) ?? undefined;
   }
 
   async #dependenciesOf(schedule: BackupSchedule): Promise<Dependencies> {
@@ -200,6 +217,7 @@ export class BackupSchedules {
       jobs,
       isUnserved,
       ...(await this.#dependenciesOf(schedule)),
+      dataClaim: await this.#dataClaimOf(schedule),
       heldRollout: this.#heldRollout(schedule),
       now: clock.now(),
     });

@@ -278,3 +278,38 @@ it.each(['succeeded', 'failed'])('tests a requested backup once the shipping of 
   end(2 * MINUTE, 'log', result);
   expect(active()).toEqual(['test']);
 });
+
+it('is not Ready while a Job gets no pod, and recovers with it', () => {
+  const { decide, end, reason } = scheduleWith();
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  decide(30 * MINUTE);
+  const podless = { backup: { is: 'running', podlessSince: rfc3339(START + 30 * MINUTE) } };
+  decide(30.5 * MINUTE, podless);
+  expect(reason('Ready')).toBe('OnTime');
+  decide(31 * MINUTE, podless);
+  expect(['Succeeding', 'Stalled'].map(reason)).toEqual(['PodNotCreated', 'PodNotCreated']);
+  decide(32 * MINUTE, { backup: { is: 'running' } });
+  expect(reason('Ready')).toBe('OnTime');
+});
+
+it.each([
+  ['is new', 2, {}, 'StatefulSetReinstalled'],
+  ['was kept', 0, {}, 'OnTime'],
+  ['was moved', 2, { 'perdure.dev/former-uids': 'a' }, 'OnTime'],
+])('judges the backup of a recreated StatefulSet whose claim %s', (_, minutes, annotations, expected) => {
+  const { schedule, decide, end } = scheduleWith();
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  const dataClaim = { metadata: { creationTimestamp: rfc3339(START + minutes * MINUTE), annotations } };
+  const { status } = decideSchedule({ schedule, jobs: {}, dataClaim, now: START + 3 * MINUTE });
+  expect(status.conditions.find(({ type }) => type === 'Ready').reason).toBe(expected);
+});
+
+it('says that it is suspended', () => {
+  const { schedule, decide, end } = scheduleWith();
+  decide(0);
+  schedule.spec.suspend = true;
+  const { status } = end(MINUTE, 'backup', 'succeeded');
+  expect(status.conditions.find(({ type }) => type === 'Ready').message).toContain('suspended');
+});

@@ -19,7 +19,7 @@ import { specError, timeAfter, timesDue } from './times.ts';
 /** What became of the Job of an active run. */
 export type JobState =
   | { readonly is: 'missing' }
-  | { readonly is: 'running'; readonly stuck?: string | undefined }
+  | { readonly is: 'running'; readonly stuck?: string | undefined; readonly podlessSince?: string | undefined }
   | { readonly is: 'rejected'; readonly error: string }
   | {
       readonly is: 'succeeded' | 'failed';
@@ -60,6 +60,8 @@ const POLL_MS = 3000;
 const CLAIM_POLL_MS = 60_000;
 /** A log that breaks in every run must not keep the database busy with backups. */
 const NEW_BASE_MS = 30 * 60_000;
+/** The Job controller creates a pod within seconds, unless the API server refuses it. */
+const POD_CREATION_MS = 60_000;
 const IDLE_MS = 3_600_000;
 /** The order in which due tasks start. The restore test comes first, so that back-to-back backups cannot starve it. */
 const START_ORDER: readonly Task[] = ['test', 'backup', 'log'];
@@ -252,6 +254,16 @@ function announce(draft: Draft, verdicts: readonly Verdict[], before: ScheduleSt
   }
 }
 
+/** The active runs whose Jobs get no pod. Such a Job fails only at its deadline. */
+const refusedRuns = (draft: Draft, { jobs, schedule, now }: ScheduleSnapshot): readonly string[] =>
+  TASKS.flatMap((task) => {
+    const [job, { active }] = [jobs[task], draft.task(task)];
+    const isRefused = job?.is === 'running' && now - parseTime(job.podlessSince) >= POD_CREATION_MS;
+    return isRefused && active?.created
+      ? `${task}: Job ${active.job} has no pod. See: perdure why job/${active.job} -n ${schedule.metadata.namespace}`
+      : [];
+  });
+
 /** Why no run can start. */
 function obstacleOf({ schedule, isUnserved }: ScheduleSnapshot): Pick<Verdict, 'reason' | 'message'> | null {
   if (isUnserved)
@@ -279,7 +291,7 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
   }
   const verdicts: readonly Verdict[] =
     obstacle === null
-      ? verdictsOf(schedule, draft.status, snapshot, now)
+      ? verdictsOf(schedule, draft.status, { ...snapshot, refusedRuns: refusedRuns(draft, snapshot) }, now)
       : (['Current', 'Succeeding'] as const).map((type) => ({ type, status: 'False', ...obstacle }));
   announce(draft, verdicts, before.conditions);
   draft.set({ conditions: conditionsOf(verdicts, before.conditions, now) });

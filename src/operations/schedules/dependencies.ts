@@ -2,9 +2,12 @@
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type BackupSchedule, type ScheduleStatus, subjectOf } from '../base/backup-schedule.ts';
+import { FORMER_UIDS_ANNOTATION } from '../base/set-identity.ts';
 
 export interface Dependencies {
   readonly isSetMissing?: boolean;
+  /** The first claim of the StatefulSet. Read only if that set is newer than the last backup. */
+  readonly dataClaim?: KubeObject | undefined;
   /** Undefined if the store is not a claim. */
   readonly claim?: KubeObject | 'missing' | 'forbidden' | undefined;
 }
@@ -15,7 +18,10 @@ interface Doubt {
   readonly message: string;
 }
 
-function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, { tasks }: ScheduleStatus): Doubt | null {
+export const isNewerThanBackup = ({ metadata }: KubeObject, { tasks }: ScheduleStatus = {}): boolean =>
+  parseTime(metadata.creationTimestamp) > parseTime(tasks?.backup?.lastSuccessTime);
+
+function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, status: ScheduleStatus): Doubt | null {
   const lost = (reason: string, what: string): Doubt => ({
     status: 'False',
     reason,
@@ -24,11 +30,18 @@ function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, { t
   if (claim === 'forbidden')
     return { status: 'Unknown', reason: 'StoreUnreadable', message: `the operator may not read claim ${name}` };
   if (claim === 'missing') return lost('StoreDeleted', 'was deleted');
-  const { creationTimestamp, deletionTimestamp } = claim.metadata;
-  if (deletionTimestamp !== undefined) return lost('StoreDeleted', 'is being deleted');
-  return parseTime(creationTimestamp) > parseTime(tasks?.backup?.lastSuccessTime)
-    ? lost('StoreReplaced', 'was created after the last backup')
-    : null;
+  if (claim.metadata.deletionTimestamp !== undefined) return lost('StoreDeleted', 'is being deleted');
+  return isNewerThanBackup(claim, status) ? lost('StoreReplaced', 'was created after the last backup') : null;
+}
+
+/** A claim that Perdure has put in another's place, as `move` does, still holds that claim's data. */
+function reinstallDoubt(claim: KubeObject | undefined, status: ScheduleStatus): Doubt | null {
+  if (!claim || !isNewerThanBackup(claim, status) || claim.metadata.annotations?.[FORMER_UIDS_ANNOTATION]) return null;
+  return {
+    status: 'Unknown',
+    reason: 'StatefulSetReinstalled',
+    message: `the StatefulSet and its claim ${claim.metadata.name} were created after the last backup, which may be of other data`,
+  };
 }
 
 /**
@@ -38,10 +51,10 @@ function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, { t
 export function whyNotCurrent(
   schedule: BackupSchedule,
   status: ScheduleStatus,
-  { claim, isSetMissing }: Dependencies,
+  { claim, dataClaim, isSetMissing }: Dependencies,
 ): Doubt | null {
   const doubt = claim === undefined ? null : claimDoubt(schedule.spec.storeClaim ?? '', claim, status);
-  if (doubt !== null || !isSetMissing) return doubt;
+  if (doubt !== null || !isSetMissing) return doubt ?? reinstallDoubt(dataClaim, status);
   // A missing StatefulSet is not a failure yet, because `perdure recreate` and `perdure resize` delete the StatefulSet
   // briefly.
   return {

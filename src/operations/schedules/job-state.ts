@@ -54,7 +54,8 @@ export async function jobStateOf(client: Client, namespace: string, name: string
   const pods = (await client.list({ ...PODS, namespace }, { labelSelector })).items as unknown as readonly Pod[];
   const [exit] = end === undefined ? pods.filter(isHeldOpen).map(exitOf) : [];
   const endedAt = end?.lastTransitionTime ?? exit?.finishedAt;
-  if (!endedAt) return { is: 'running', stuck: whyStuck(pods.at(-1)) };
+  const podlessSince = pods.length === 0 ? job.metadata.creationTimestamp : undefined;
+  if (!endedAt) return { is: 'running', stuck: whyStuck(pods.at(-1)), podlessSince };
   const ended = { startedAt: job.metadata.creationTimestamp ?? '', endedAt, ...(exit && { heldOpen: name }) };
   const hasSucceeded = end?.type === 'Complete' || exit?.exitCode === 0;
   const report = reportOf(pods, hasSucceeded);
