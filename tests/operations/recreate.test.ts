@@ -189,3 +189,13 @@ describe('connections', () => {
     await plan({ ...settings, serviceName: 'headless' });
   });
 });
+
+it('says that OnDelete remains after a failure, also when the next run is refused', async () => {
+  await install({ mounts: { '/data': { emptyDir: {} } } });
+  for (const options of [{ confirm: async () => files.push('/data/file') > 0 }, {}]) {
+    const said = [];
+    const listening = (context) => ({ ...withFiles(context), onProgress: (each) => said.push(each) });
+    await expect(run({ mounts: { '/data': 'claim' } }, options, listening)).rejects.toThrow('/data/file');
+    expect(JSON.stringify(said)).toContain('sts/db stays OnDelete');
+  }
+});

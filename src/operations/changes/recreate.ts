@@ -1,11 +1,12 @@
 import { deepEqual } from '../../base/json.ts';
 import { compareQuantity } from '../../base/quantity.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isClaimOf } from '../backup/claims.ts';
 import { detached, nameOf } from '../backup/swap/objects.ts';
 import { claimsIn } from '../backup/swap/rebind.ts';
 import { typed } from '../backup/swap/stop.ts';
-import type { OperationContext } from '../base/context.ts';
+import { contextOf, type OperationContext } from '../base/context.ts';
 import { listed } from '../base/text.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { dataImage } from '../policy/snapshot.ts';
@@ -24,7 +25,7 @@ import {
 import { whyBusy } from './gate/judge.ts';
 import { steadyCheck } from './gate/restart.ts';
 import { givenImage, type View } from './gate/view.ts';
-import { runChange } from './run.ts';
+import { type Change, runChange } from './run.ts';
 import {
   changedFields,
   displacedPaths,
@@ -155,8 +156,21 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   );
 }
 
+/** After a failure at any point, says so if the StatefulSet is left without the manifest's rolling updates. */
+async function warnIfHeld({ namespace, name, manifest }: RecreateOptions, context: OperationContext): Promise<void> {
+  const set = await context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, name).catch(() => null);
+  if (set !== null && isOnDelete(set) && !isOnDelete(manifest))
+    contextOf(context).warn(
+      `the update strategy of sts/${name} stays OnDelete, so no rollout restarts its members. Run the command again, with this manifest or the old one`,
+    );
+}
+
 /** Applies a manifest that changes immutable fields, and restarts only the members that need it. @throws OperationError */
 export function recreate(options: RecreateOptions, context: OperationContext): Promise<ChangeResult> {
   const command = commandLine('recreate -f FILE', options);
-  return runChange(context, options, { operation: 'recreate', command, plan: (run, view) => plan(run, view, options) });
+  const change: Change = { operation: 'recreate', command, plan: (run, view) => plan(run, view, options) };
+  return runChange(context, options, change).catch(async (error: unknown) => {
+    await warnIfHeld(options, context);
+    throw error;
+  });
 }

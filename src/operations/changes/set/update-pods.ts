@@ -110,9 +110,6 @@ export async function planPods(run: Run, view: View, wanted: KubeObject): Promis
       description: `restart ${member.name} for ${listed(missing.get(member)!, 3)}`,
       run: (within) =>
         restartMember(within, member.name).catch((error: unknown) => {
-          within.context.warn(
-            'the update strategy stays OnDelete, so that no other member restarts. Run the command again, with this manifest or the old one',
-          );
           throw error instanceof SecondLeader ? withSplitAdvice(error, within) : error;
         }),
     }),
