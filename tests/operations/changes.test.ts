@@ -383,6 +383,13 @@ describe('resize', () => {
     await expectRefused(resize, { to: '3Gi', move: true }, '6Gi more is needed');
   });
 
+  it('refuses if a quota has no room for the records of the kept volumes', async () => {
+    await install();
+    await add('v1', 'ResourceQuota', 'maps', { spec: { hard: { 'count/configmaps': '3' } } });
+    await cluster.advance(5000);
+    await expectRefused(resize, { to: '3Gi', move: true }, 'count/configmaps to 3; 1 is used, and 4 more is needed');
+  });
+
   it('leaves the pods with a controller if the old manifest is applied in between', async () => {
     await install();
     const pods = await uids(PODS);

@@ -185,6 +185,8 @@ export interface Work {
   readonly downtime?: ChangePlan['downtime'];
   readonly risks?: readonly string[];
   readonly needs?: readonly Permission[];
+  /** How many sets of volumes the steps record, each in a ConfigMap. */
+  readonly volumeSets?: number;
 }
 
 export const NO_WORK: Work = { steps: [] };
@@ -195,6 +197,7 @@ export const inSequence = (...parts: readonly Work[]): Required<Work> => ({
   downtime: DOWNTIMES.find((each) => parts.some(({ downtime }) => downtime === each)) ?? 'none',
   risks: [...new Set(parts.flatMap(({ risks = [] }) => risks))],
   needs: parts.flatMap(({ needs = [] }) => needs),
+  volumeSets: parts.reduce((sum, { volumeSets = 0 }) => sum + volumeSets, 0),
 });
 
 /** Rejects the change. Call it only during planning, when nothing has been changed yet. */

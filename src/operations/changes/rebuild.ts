@@ -117,7 +117,7 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
     `any damage in the files of ${leader} is copied too, so check its tables before you release the old volumes`,
     KEEPS_VOLUMES,
   ];
-  return inSequence(stop, { steps: [step], risks });
+  return inSequence(stop, { steps: [step], risks, volumeSets: 1 });
 }
 
 /** Gives a replica an empty volume and lets it sync, once another member is proved to hold the data. @throws OperationError */

@@ -36,6 +36,7 @@ import { advanceLedger, awaitReturn, confirmRestarts, untilHealthy } from './gat
 import { look, type View } from './gate/view.ts';
 import { acceptLoss, dropMemory, keepLoss, keepMemory, recall } from './memory.ts';
 import { settle } from './settle.ts';
+import { checkRecords } from './volumes/quota.ts';
 import type { CopyOptions } from './volumes/relocate.ts';
 
 export interface Change {
@@ -239,6 +240,7 @@ export async function runChange(
     const forJournal = permissions({ ...CONFIG_MAPS, namespace }, 'get', 'create', 'update', 'patch', 'delete');
     const denied = await deniedAmong(context, [...forJournal, ...work.needs]);
     if (denied !== undefined) refuse(denied);
+    await checkRecords(run, work.volumeSets);
   }
   const standing = (isRerun ? earlier.standing : undefined) ?? (await standingIn(run, view));
   run.journal.state = { ...run.journal.state, standing };

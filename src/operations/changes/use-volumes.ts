@@ -128,7 +128,7 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
         discard ? { afterSwap: () => expectOlderData(within, member.name, kept.held) } : {},
       ),
   };
-  return inSequence(await planStops(run, view, [member], gate), { steps: [step] });
+  return inSequence(await planStops(run, view, [member], gate), { steps: [step], volumeSets: 1 });
 }
 
 /**

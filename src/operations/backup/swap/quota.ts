@@ -63,3 +63,18 @@ export const whyOverQuota = async (
   demands: readonly Demand[],
 ): Promise<string | undefined> =>
   (await quotasIn(context, namespace)).flatMap((quota) => whyExceeded(quota, demands) ?? [])[0];
+
+/** Why `more` ConfigMaps do not fit the namespace's ResourceQuotas. */
+export async function whyNoConfigMapsFit(
+  context: Context,
+  namespace: string,
+  more: number,
+): Promise<string | undefined> {
+  for (const { metadata, status } of await quotasIn(context, namespace))
+    for (const key of ['configmaps', 'count/configmaps']) {
+      const [hard, used = '0'] = [status?.hard?.[key], status?.used?.[key]];
+      if (hard !== undefined && quantityValue(used) + more > quantityValue(hard))
+        return `ResourceQuota ${metadata.name} limits ${key} to ${hard}; ${used} is used, and ${more} more is needed`;
+    }
+  return undefined;
+}

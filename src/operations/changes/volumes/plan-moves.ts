@@ -102,6 +102,7 @@ export async function planMoves(
   const pods = { ...PODS, namespace: run.options.namespace };
   return inSequence(await planStops(run, view, members, { getsVolumes: true, cure: { canRescue } }), {
     steps,
+    volumeSets: relocations.length,
     risks: [
       KEEPS_VOLUMES,
       ...suggestJob(run.context, requestedBytes(relocations.flatMap(({ claims }) => claims))),

@@ -219,6 +219,7 @@ export async function planMajor(
     {
       steps: [convert],
       downtime: 'all',
+      volumeSets: 2,
       risks: [
         ...risksOf(conversion.recipe, members.length - 1),
         ...risks,
