@@ -1,10 +1,12 @@
 import type { Observed } from '../../base/observed.ts';
-import { changed, claim, healthy, NOW, set } from '../../base/testing/objects.ts';
+import { changed, claim, healthy, NOW, pod, set } from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
 
 const UPGRADE = 'perdure upgrade sts/web --image postgres:17 -n shop';
 const stopped = changed(healthy(), { statefulSets: [set({ spec: { replicas: 0 } })] }, ['web-0', 'web-1', 'web-2']);
 const deleted = { ...stopped, statefulSets: [] };
+const namespaces = [{ metadata: { name: 'shop' }, spec: {}, status: {} }];
+const loader = { ...pod(0), metadata: { namespace: 'shop', name: 'perdure-load-web', uid: 'loader' } };
 
 const withJournal = (world: Observed, kind: string, state: object, silentMs = 60_000): Observed => ({
   ...world,
@@ -46,6 +48,16 @@ export const OPERATION_CASES: readonly Case[] = [
     world: withJournal(stopped, 'restore', { path: 'web-1', swap: {} }),
     says: 'a restore of web-1 has not finished on web',
     ways: [['perdure volumes kept', 'keeps data']],
+  },
+  {
+    ...unfinished,
+    name: 'an interrupted overwrite that has deleted the set, and whose loader still has the claim',
+    subject: at('ns/shop'),
+    world: withJournal({ ...deleted, namespaces, claims: [claim(0)], pods: [loader] }, 'restore', {
+      path: 'web-1',
+      reached: 'load',
+    }),
+    says: 'a restore of web-1 has not finished on web',
   },
   {
     ...unfinished,
