@@ -1,4 +1,5 @@
 import type { Param, Reason } from '../../src/operations/base/reason.ts';
+import { noFailover } from '../../src/operations/databases/failover-reasons.ts';
 import { needed } from '../../src/operations/members/may-stop.ts';
 import { clients, trouble } from '../../src/operations/members/reasons.ts';
 import { verdicts } from '../../src/operations/members/verdicts.ts';
@@ -69,6 +70,9 @@ export const policyReasonsPage = (): string =>
     '## Clients',
     'These appear only in `status.health`, and [hold nothing](../database-health.md#service-to-clients).',
     listOf([clients], { setting: 'max_connections' }),
+    '## Failover',
+    'These hold nothing either. The first two appear only in `perdure why` and in the plan of a change.',
+    listOf([noFailover], { setting: 'replica-priority', name: 'sentinel', responding: 1 }),
     '## Progress',
     listOf([progress]),
   ]);

@@ -48,6 +48,7 @@ const CAUSES: Readonly<Record<string, readonly [CheckSeverity, string]>> = {
   'missing-pod': ['warning', 'A pod of the StatefulSet has not been created'],
   'next-start-fails': ['risk', 'A Secret, ConfigMap, key or ServiceAccount that running pods need to start is gone'],
   'no-budget': ['risk', 'The StatefulSet has no PodDisruptionBudget'],
+  'no-failover': ['warning', 'No replica would be promoted if the leader failed'],
   'no-leader': ['warning', 'No member reports that it is the leader'],
   'no-operator': ['warning', 'No operator is applying the DataPolicy'],
   'no-readiness': ['risk', 'No container has a readiness probe'],

@@ -68,6 +68,8 @@ export interface Database {
    * takes precedence over `profile`. A variant can also be chosen later, if querying a running member reveals its mode.
    */
   readonly variants?: readonly DataProfile[];
+  /** The variant that manages the failovers of `profile` from a StatefulSet of its own. */
+  readonly manager?: DataProfile;
   /** Applies to `profile` and all `variants`. */
   readonly symptoms?: Symptoms;
   /** What `perdure simulate` assumes about failover in a StatefulSet that uses `profile`. */

@@ -21,7 +21,7 @@ export function roleOf(set: StatefulSet, world: World): DatabaseRole | null {
   };
 }
 
-const configMapsOf = ({ spec }: StatefulSet): readonly string[] =>
+export const configMapsOf = ({ spec }: StatefulSet): readonly string[] =>
   (spec.template.spec.volumes ?? []).flatMap(({ configMap }) => configMap?.name ?? []);
 
 const sharesService = (a: StatefulSet, b: StatefulSet): boolean =>

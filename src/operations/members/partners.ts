@@ -18,7 +18,7 @@ export function installationLabels({ metadata: { labels = {} } }: StatefulSet): 
   return name && instance && component ? { [NAME]: name, [INSTANCE]: instance } : null;
 }
 
-function isOtherComponent(other: StatefulSet, set: StatefulSet): boolean {
+export function isOtherComponent(other: StatefulSet, set: StatefulSet): boolean {
   const labels = installationLabels(set);
   const { labels: its = {} } = other.metadata;
   if (labels === null || its[COMPONENT] === set.metadata.labels?.[COMPONENT]) return false;

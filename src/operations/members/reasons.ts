@@ -3,6 +3,7 @@ import { ACCEPT_DATA, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
 import type { SafetyFact } from '../base/member-facts.ts';
 import { reasons } from '../base/reason.ts';
 import { counted, detail, listed } from '../base/text.ts';
+import { isNoFailover } from '../databases/failover-reasons.ts';
 
 type Member = { member: string };
 type Shortage = Member & { needed: number; connected: number; setting: string };
@@ -101,4 +102,5 @@ export const clients = reasons({
 });
 
 /** Whether a problem is only reported. Nothing waits for it to clear, or fails because of it. */
-export const onlyInforms = ({ reason }: { readonly reason: string }): boolean => Object.hasOwn(clients, reason);
+export const onlyInforms = ({ reason }: { readonly reason: string }): boolean =>
+  Object.hasOwn(clients, reason) || isNoFailover({ reason });

@@ -4,6 +4,7 @@ import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Observed, Recognition, StatefulSet } from '../base/observed.ts';
 import { subjectOf } from '../base/subject.ts';
 import { World } from '../base/world.ts';
+import { managerOf } from '../members/failover-manager.ts';
 import { runningOf } from '../members/in-cluster.ts';
 import { findInitLogin, hasAnswer, type LoginSecret } from '../members/init-login.ts';
 import { querySet } from '../members/query-set.ts';
@@ -12,6 +13,8 @@ import { hasProfile, unqueried } from './coverage.ts';
 import { extended } from './observe.ts';
 
 const AT_ONCE = 4;
+
+const keyOf = ({ metadata }: StatefulSet): string => `${metadata.namespace}/${metadata.name}`;
 
 const hasPolicy = ({ metadata: { namespace = '', name = '' } }: StatefulSet, { policies = [] }: Observed): boolean =>
   policyFor(namespace, name, policies) !== undefined;
@@ -43,15 +46,17 @@ export async function withReports(
     if (known !== undefined || hasProfile(set, before)) return known;
     const found = await recognize(context, set, runningOf(set, observed.pods));
     if (found === undefined) return undefined;
-    recognized[`${set.metadata.namespace}/${set.metadata.name}`] = found;
+    recognized[keyOf(set)] = found;
     // A DataPolicy has no profile until the annotation is set, and the explanation must show what it sees.
     if (found.others.length > 0 || hasPolicy(set, observed)) return undefined;
     const statefulSets = allWithProfile(observed.statefulSets, set, found.profile);
     const data = await queryWithLogin(set, { ...observed, statefulSets }, context);
     return hasAnswer(data) ? data : undefined;
   };
-  for (let at = 0; at < sets.length; at += AT_ONCE) {
-    const queries = sets.slice(at, at + AT_ONCE).map(query);
+  const managers = sets.flatMap((set) => managerOf(set, observed.statefulSets)?.set ?? []);
+  const all = [...new Map([...sets, ...managers].map((set) => [keyOf(set), set])).values()];
+  for (let at = 0; at < all.length; at += AT_ONCE) {
+    const queries = all.slice(at, at + AT_ONCE).map(query);
     reports.push(...(await unlessCancelled(context.signal, Promise.all(queries))).flatMap((data) => data ?? []));
   }
   const world = new World({ ...observed, reports, recognized }, context.clock.now());

@@ -24,5 +24,6 @@ export const REDIS: Database = {
   symptoms: SYMPTOMS,
   profile: redis,
   variants: [redisSentinel, redisCluster],
+  manager: redisSentinel,
   failover: { enabledBy: /sentinel/i },
 };

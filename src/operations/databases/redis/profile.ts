@@ -22,7 +22,8 @@ ${REDIS_STORAGE}
 ${WRITES}
 ${SERVICE}
 cli PUBSUB NUMSUB __sentinel__:hello 2>/dev/null | { read -r _; read -r count; echo "watchers:$count"; }
-{ cli -p 26379 SENTINEL masters && cli -p 26379 INFO sentinel; } 2>/dev/null || true`;
+{ masters=$(cli -p 26379 SENTINEL masters) && printf '%s\\n' "$masters" && cli -p 26379 INFO sentinel &&
+  echo "ckquorum:$(cli -p 26379 SENTINEL CKQUORUM "$(printf '%s\\n' "$masters" | sed -n 2p)")"; } 2>/dev/null || true`;
 
 /**
  * Resets the pod's Sentinel, so that it forgets removed Sentinels. Without a reset, it counts every Sentinel it has

@@ -23,3 +23,16 @@ it.each([
   }));
   expect(derive(all[1], all).healthy?.why.reason).toBe(expected);
 });
+
+it.each([
+  ['watchers:3', [0, 0], ['NoPromotableReplica']],
+  ['watchers:3', [0, 100], undefined],
+  ['watchers:0', [0, 0], undefined],
+  ['master0:name=m\nckquorum:NOQUORUM 1 usable Sentinels. Not enough', [100], ['FailoverQuorumLost']],
+  ['master0:name=m\nckquorum:OK 3 usable Sentinels. Quorum', [100], undefined],
+])('says why a master with %j and the replica priorities %j would not be replaced', (watch, priorities, expected) => {
+  const all = [`role:master\n${watch}`, ...priorities.map((each) => `role:slave\nslave_priority:${each}`)].map(
+    (info, n) => ({ peer: { name: `r-${n}`, pod: {}, container: {} }, answers: [`${info}\n`] }),
+  );
+  expect(derive(all[0], all).notices?.map(({ why }) => why.reason)).toEqual(expected);
+});

@@ -14,6 +14,7 @@ import {
 } from '../../base/member-facts.ts';
 import { counted } from '../../base/text.ts';
 import { isHostOf, type Peer, type Report, type Responses } from '../driver.ts';
+import { noFailover } from '../failover-reasons.ts';
 import { type Info, infoOf } from './info.ts';
 import { cluster, server as why } from './reasons.ts';
 import { serviceIn } from './service.ts';
@@ -155,6 +156,24 @@ const hasExternalSentinels = ({ peer, info }: Server, servers: readonly Server[]
     (each) => each.info.get('master_replid') === info.get('master_replid') && Number(each.info.get('watchers')) > 0,
   );
 
+const isWatched = (own: Server, servers: readonly Server[]): boolean =>
+  own.info.has('master0') || hasSentinel(own.peer) || hasExternalSentinels(own, servers);
+
+/** Why the Sentinels could not replace a master. Only a Sentinel in its own pod is asked for the quorum. */
+function failoverFacts(own: Server, servers: readonly Server[]): Report {
+  const leader = own.peer.name;
+  const replicas = servers.filter(({ info }) => info.get('role') === 'slave');
+  if (replicas.length === 0 || !isWatched(own, servers)) return {};
+  const [, usable] = /NOQUORUM (\d+)/.exec(own.info.get('ckquorum') ?? '') ?? [];
+  const found = [
+    ...(usable === undefined ? [] : [noFailover.FailoverQuorumLost({ leader, responding: Number(usable) })]),
+    ...(replicas.every(({ info }) => info.get('slave_priority') === '0')
+      ? [noFailover.NoPromotableReplica({ leader, setting: 'replica-priority' })]
+      : []),
+  ];
+  return found.length === 0 ? {} : { notices: found.map((why) => ({ severity: 'warning', why })) };
+}
+
 /**
  * Returns the verdicts for a pod whose Sentinel sidecar reports no master, for example because the sidecar is down. If
  * the pod is the master, it may not stop: a switchover needs its Sentinel, and the other Sentinels may lack the
@@ -176,8 +195,7 @@ function sentinelFacts({ peer, info }: Server, servers: readonly Server[]): Repo
 function promotionFacts(own: Server, servers: readonly Server[]): Report {
   const { info } = own;
   const master = servers.find((each) => each.peer.name === linkOf(own, servers).upstream);
-  const isWatched = info.has('master0') || hasSentinel(own.peer) || hasExternalSentinels(own, servers);
-  if (master === undefined || !isWatched || info.get('slave_priority') === '0') return {};
+  if (master === undefined || !isWatched(own, servers) || info.get('slave_priority') === '0') return {};
   const [{ limit, used }, { limit: masters }] = [memoryIn(info), memoryIn(master.info)];
   const isTooSmall = limit > 0 && used > limit && !(masters > 0 && masters <= limit);
   return isTooSmall ? { healthy: unless(why.ReplicaOverMaxMemory({ maxmemory: limit, used })) } : {};
@@ -235,6 +253,7 @@ export function derive(responses: Responses, all: readonly Responses[]): Report 
       .map((each) => each.peer.name);
     return {
       ...common,
+      ...failoverFacts(own, servers),
       writes: writesOf(info),
       commit: commitOf(info, replicas),
       ...(isStandalone(info) && { standalone: true }),

@@ -2,16 +2,19 @@
 // file.
 
 import { type Cause, cause, type Found } from '../../base/cause.ts';
+import { perdure } from '../../base/commands.ts';
 import { setOf } from '../../base/facts/owner.ts';
 import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
 import { reportsOf } from '../../base/facts/reports.ts';
 import { setFacts } from '../../base/facts/set-facts.ts';
-import type { Fix } from '../../base/finding.ts';
+import { type Fix, fix } from '../../base/finding.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { type Reason, reason } from '../../base/reason.ts';
 import { listed } from '../../base/text.ts';
 import type { World } from '../../base/world.ts';
+import { isNoFailover, noFailover } from '../../databases/failover-reasons.ts';
 import type { DataProblem } from '../../members/assess.ts';
+import { managerOf, whyManagerFails } from '../../members/failover-manager.ts';
 import { clients } from '../../members/reasons.ts';
 import { containerFor } from '../../members/select.ts';
 import { clientFixes } from '../client-fixes.ts';
@@ -32,6 +35,7 @@ const CAUSE_IDS: Readonly<Record<string, string>> = {
   MemberUnhealthy: 'member-unhealthy',
   MemberRecovering: 'member-unhealthy',
   ...Object.fromEntries(Object.keys(clients).map((code) => [code, 'clients-affected'])),
+  ...Object.fromEntries(Object.keys(noFailover).map((code) => [code, 'no-failover'])),
 };
 
 /** Sanitizes a reason, because it can contain text from the database. */
@@ -143,6 +147,35 @@ const clientsAffected = problemCause(
   },
 );
 
+/** What keeps a failover manager in another StatefulSet from replacing this set's leader. */
+function managerTrouble(set: StatefulSet, world: World): readonly Pick<Found, 'says' | 'ways'>[] {
+  const [data, manager] = [reportsOf(set, world), managerOf(set, world.observed.statefulSets)];
+  if (data === undefined || manager === undefined) return [];
+  const { name = '', namespace = '' } = manager.set.metadata;
+  const why = whyManagerFails(data, { name, data: reportsOf(manager.set, world), isGuess: manager.isGuess });
+  const ways = [fix('examine the failover manager', perdure(namespace, 'why', `sts/${name}`))];
+  return why === null ? [] : [{ says: quoted(why, world), ways }];
+}
+
+const failoverImpossible = cause({
+  id: 'no-failover',
+  kind: 'StatefulSet',
+  applies(set, world) {
+    const reported = (dataHealthOf(set, world)?.problems ?? []).map(({ why }) => why).filter(isNoFailover);
+    const distinct = [...new Map(reported.map((why) => [JSON.stringify(why), why])).values()];
+    return [...distinct.map((why) => ({ says: quoted(why, world) })), ...managerTrouble(set, world)].map(
+      (found): Found => ({
+        severity: 'warning',
+        rule: {
+          text: 'Replicas can be healthy while nothing would promote one. Sentinel needs its quorum, a majority of all Sentinels, and a replica whose priority is not 0.',
+          source,
+        },
+        ...found,
+      }),
+    );
+  },
+});
+
 const memberSilent = cause({
   id: 'member-silent',
   kind: 'StatefulSet',
@@ -185,5 +218,6 @@ export const DATA_CAUSES: readonly Cause[] = [
   clientsAffected,
   memberUnhealthy,
   memberLags,
+  failoverImpossible,
   memberSilent,
 ];

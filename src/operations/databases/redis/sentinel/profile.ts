@@ -15,6 +15,7 @@ import {
   type Sentinel,
   sentinelOf,
   whyMasterDown,
+  whyNoQuorum,
   whyNotLeave,
   whyNotStop,
   whyUnhealthy,
@@ -45,6 +46,7 @@ const reportOf = (sentinel: Sentinel, all: readonly Sentinel[]): Report => ({
   writes: { refusal: whyMasterDown(sentinel) },
   soleCopies: soleCopiesOf(mastersOnlyOf(sentinel, all).map((name) => `the configuration of master ${name}`)),
   mayStop: unless(whyNotStop(sentinel, all)),
+  notices: whyNoQuorum(sentinel).map((why) => ({ severity: 'warning', why })),
 });
 
 async function observe(session: Session): Promise<Record<string, Report>> {

@@ -2,7 +2,15 @@ import { describe, expect, it } from 'vitest';
 import type { Container, StatefulSet } from '../../../base/observed.ts';
 import RECORDED from '../testing/redis-7-sentinel.txt?raw' with { type: 'text' };
 import { redisSentinel } from './profile.ts';
-import { nextReset, type Sentinel, sentinelOf, whyNotLeave, whyNotStop, whyUnhealthy } from './verdicts.ts';
+import {
+  nextReset,
+  type Sentinel,
+  sentinelOf,
+  whyNoQuorum,
+  whyNotLeave,
+  whyNotStop,
+  whyUnhealthy,
+} from './verdicts.ts';
 
 type Master = Sentinel['masters'][number];
 
@@ -75,4 +83,12 @@ it.each<[Partial<Container>, boolean]>([
   [{ command: ['sh', '-c', 'redis-cli -h redis-sentinel -p 26379 ping; exec redis-server'] }, false],
 ])('%j runs a Sentinel: %s', (container, expected) => {
   expect(redisSentinel.matches!({ name: 'db', image: 'redis', ...container }, {} as StatefulSet)).toBe(expected);
+});
+
+it.each([
+  ['ab', 'c', 2, 0],
+  ['ab', 'c', 3, 1],
+  ['a', 'bc', 1, 1],
+])('the Sentinels %s, with %s down and a quorum of %i, lack the quorum for %i masters', (up, down, quorum, count) => {
+  expect(whyNoQuorum(sentinels(up, down, { quorum })[0]!)).toHaveLength(count);
 });

@@ -1,4 +1,5 @@
 import type { Reason } from '../../../base/reason.ts';
+import { noFailover } from '../../failover-reasons.ts';
 import { infoOf, versionIn } from '../info.ts';
 import { sentinel as why } from '../reasons.ts';
 
@@ -92,6 +93,16 @@ export function whyMasterDown({ masters }: Sentinel): Reason | null {
   return master === undefined ? null : why.MonitoredMasterDown({ master });
 }
 
+const votesNeeded = ({ quorum, peers }: Pick<Monitored, 'quorum' | 'peers'>): number =>
+  Math.max(quorum, Math.floor((peers.length + 1) / 2) + 1);
+
+/** The masters that this Sentinel and the peers that it reaches could not fail over. */
+export const whyNoQuorum = ({ masters }: Sentinel): readonly Reason[] =>
+  masters.flatMap((master) => {
+    const responding = 1 + master.peers.filter(({ down }) => !down).length;
+    return responding < votesNeeded(master) ? noFailover.FailoverQuorumLost({ leader: master.name, responding }) : [];
+  });
+
 /**
  * Returns a reason if the other Sentinels could not fail over without this Sentinel. A failover needs both the
  * configured quorum and a majority of the known Sentinels. A Sentinel that is down or gone still counts as known.
@@ -105,7 +116,7 @@ export function whyNotStop(
     if (down) return why.MonitoredMasterDown({ master });
     const isOwnView = masters.some((view) => view.peers === peers);
     const left = peers.filter((peer) => !peer.down && peer.id !== id).length + (isOwnView ? 0 : 1);
-    const needed = Math.max(quorum, Math.floor((peers.length + 1) / 2) + 1);
+    const needed = votesNeeded({ quorum, peers });
     if (left < needed) return why.SentinelQuorumAtRisk({ master, left, needed });
   }
   return undefined;

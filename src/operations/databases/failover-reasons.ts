@@ -1,0 +1,18 @@
+import { reasons } from '../base/reason.ts';
+import { counted } from '../base/text.ts';
+
+type Leader = { leader: string };
+
+/** Why no other member would take over if the leader failed. */
+export const noFailover = reasons({
+  FailoverManagerDown: (p: Leader & { name: string }) =>
+    `no member can take over from ${p.leader}: its failover manager sts/${p.name} is down, or does not reach it`,
+  FailoverManagerUnknown: (p: Leader & { name: string; error: string }) =>
+    `it is unknown whether a member can take over from ${p.leader}: its failover manager sts/${p.name} does not answer (${p.error})`,
+  FailoverQuorumLost: (p: Leader & { responding: number }) =>
+    `there is no automatic failover of ${p.leader}: with ${counted(p.responding, 'Sentinel')} in reach, there is no quorum`,
+  NoPromotableReplica: (p: Leader & { setting: string }) =>
+    `no member can take over from ${p.leader}: ${p.setting} is 0 on all its replicas`,
+});
+
+export const isNoFailover = ({ reason }: { readonly reason: string }): boolean => Object.hasOwn(noFailover, reason);
