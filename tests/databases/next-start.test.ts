@@ -4,6 +4,7 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { restartOf } from '../../src/operations/databases/day-two.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
+import { judgeReconnect } from '../../src/operations/databases/restart/reconnect.ts';
 import { has } from '../rig/process.ts';
 import { until } from '../rig/waiting.ts';
 import { postgresql } from './values/postgresql.ts';
@@ -41,6 +42,7 @@ async function started(profile: string, subject, facts = {}) {
       'db-0',
       async () => declared,
     );
+  const login = () => judgeReconnect(String(server.run(restartOf(profile).reconnect)), 'db-1');
   sh('mkdir bin');
   server.options.env.PATH = `${server.folder}/bin:${server.options.env.PATH}`;
   /** Runs a line of shell before each call of a program. */
@@ -48,7 +50,7 @@ async function started(profile: string, subject, facts = {}) {
     writeFileSync(`${server.folder}/bin/${program}`, `#!/bin/sh\n${line}\nPATH=\${PATH#*:} exec ${program} "$@"`, {
       mode: 0o755,
     });
-  return { server, check, sh, settings, intercept };
+  return { server, check, sh, settings, intercept, login };
 }
 
 describe.skipIf(!has('redis-server'))('Redis', () => {
@@ -86,6 +88,21 @@ describe.skipIf(!has('redis-server'))('Redis', () => {
       'SET a 1\nHSET h f 1\nHEXPIRE h 999 FIELDS 1 f\nXADD s * a 1\nCONFIG SET hz 11\nBGREWRITEAOF\nSET b 1\n',
     );
     await accepts(member);
+  });
+
+  it('finds a connected replica whose masterauth no longer works', async () => {
+    const master = await plain(APPENDS);
+    master.server.ask('ACL SETUSER copy on >old +psync +replconf\n');
+    const source = `--replicaof 127.0.0.1 ${master.server.ports[0]}`;
+    const replica = await plain(`${APPENDS} ${source} --masteruser copy --masterauth old`);
+    await reports(replica, /master_link_status:up/);
+    expect(replica.login()).toEqual(CLEAN);
+    master.server.ask('ACL SETUSER copy resetpass >new\n');
+    expect(replica.login().dangers).toEqual(one('WRONGPASS'));
+    replica.server.ask('CONFIG SET masterauth "" masteruser ""\n');
+    expect(replica.login()).toEqual(CLEAN);
+    master.server.ask('CONFIG SET requirepass other\n');
+    expect(replica.login().dangers).toEqual(one('NOAUTH'));
   });
 
   it('accepts both members after a Sentinel failover', async () => {
@@ -270,50 +287,64 @@ describe.skipIf(!has('redis-server'))('Redis', () => {
   });
 });
 
-it.skipIf(!has('mariadbd'))("finds MariaDB's edited datadir, deleted tablespace and MEMORY table", async () => {
-  const { server, check, sh, settings, intercept } = await started('mariadb', {
-    isUnprivileged: true,
-    ping: 'select 1',
-    shell: {
-      initialize: `mariadb-install-db --no-defaults --datadir="$DATA" --innodb-log-file-size=8M --auth-root-authentication-method=normal
+it.skipIf(!has('mariadbd'))(
+  "finds MariaDB's edited datadir, deleted tablespace, MEMORY table and dead login",
+  async () => {
+    const { server, check, sh, settings, intercept, login } = await started('mariadb', {
+      isUnprivileged: true,
+      ping: 'select 1',
+      shell: {
+        initialize: `mariadb-install-db --no-defaults --datadir="$DATA" --innodb-log-file-size=8M --auth-root-authentication-method=normal
         ln -s data link; printf '[mysqld]\ndatadir=%s\ninnodb-log-file-size=8M\n' "$HOME/link" >my.cnf`,
-      serve:
-        'mariadbd --defaults-file="$HOME/my.cnf" --bind-address=127.0.0.1 --port=$PERDURE_PORT --socket="$HOME/s" --tmpdir="$DATA" --general-log --general-log-file=all.log',
-      client: 'mariadb --no-defaults -uroot --socket="$HOME/s"',
-    },
-  });
-  server.ask('create database s; use s; create table t select 1 n; create table u select 1 n; drop table u');
-  sh('rm data/all.log; echo "datadir = $DATA/" >>my.cnf');
-  expect.soft(check()).toEqual(CLEAN);
-  for (const [tool, why] of [
-    ['ls', '/proc'],
-    ['stat', 'stat'],
-    ['mariadbd', '--print-defaults'],
-  ]) {
-    intercept(tool, 'exit 1');
-    expect.soft(check()).toEqual({ ...CLEAN, unknowns: one(why) });
-    sh('rm bin/*');
-  }
-  sh('chmod 0 data/*.pid');
-  expect.soft(check()).toEqual({ ...CLEAN, unknowns: [...one('datadir'), ...one('deleted')] });
-  intercept('mariadb', 'case $* in *information_schema*) echo "ERROR 2013 (HY000)" >&2; exit 1 ;; esac');
-  expect.soft(check).toThrow('2013');
-  await expect(settings()).rejects.toThrow('2013');
-  intercept('mariadb', 'case $* in *information_schema*) echo "ERROR 1142 (42000)" >&2; exit 1 ;; esac');
-  expect.soft(await settings()).toEqual({ ...CLEAN, unknowns: one('SET GLOBAL') });
-  sh('rm bin/*; chmod 600 data/*.pid; mkdir -m 0 data/lost+found');
-  expect.soft(check()).toEqual(CLEAN);
-  sh('rmdir data/lost+found');
-  sh('mkdir scratch');
-  server.ask(`create table s.y engine=MyISAM data directory='${server.folder}/scratch' select 1 n`);
-  expect.soft(check().dangers).toEqual(one('s/y.MYD -> '));
-  server.ask('drop table s.y');
-  sh('echo "datadir=$HOME/new one" >>my.cnf');
-  expect.soft(check().dangers).toEqual(one('/new one, so'));
-  server.ask('create table s.m engine=memory select 1 n');
-  sh('rm data/s/t.ibd; echo "[mysqld]" >my.cnf');
-  expect(check()).toEqual({ dangers: [...one('to the default'), ...one('s/t.ibd')], notes: one('s.m'), unknowns: [] });
-});
+        serve:
+          'mariadbd --defaults-file="$HOME/my.cnf" --bind-address=127.0.0.1 --port=$PERDURE_PORT --socket="$HOME/s" --tmpdir="$DATA" --general-log --general-log-file=all.log',
+        client: 'mariadb --no-defaults -uroot --socket="$HOME/s"',
+      },
+    });
+    server.ask(`create user copy@'127.0.0.1' identified by 'a b'; grant replication slave on *.* to copy@'127.0.0.1';
+    change master to master_host='127.0.0.1', master_port=${server.ports[0]}, master_user='copy', master_password='a b'`);
+    expect.soft(login()).toEqual(CLEAN);
+    server.ask("revoke replication slave on *.* from copy@'127.0.0.1'");
+    expect.soft(login().dangers).toEqual(one('lacks REPLICATION SLAVE'));
+    server.ask("alter user copy@'127.0.0.1' identified by 'other'");
+    expect.soft(login().dangers).toEqual(one('ERROR 1045'));
+    server.ask('create database s; use s; create table t select 1 n; create table u select 1 n; drop table u');
+    sh('rm data/all.log; echo "datadir = $DATA/" >>my.cnf');
+    expect.soft(check()).toEqual(CLEAN);
+    for (const [tool, why] of [
+      ['ls', '/proc'],
+      ['stat', 'stat'],
+      ['mariadbd', '--print-defaults'],
+    ]) {
+      intercept(tool, 'exit 1');
+      expect.soft(check()).toEqual({ ...CLEAN, unknowns: one(why) });
+      sh('rm bin/*');
+    }
+    sh('chmod 0 data/*.pid');
+    expect.soft(check()).toEqual({ ...CLEAN, unknowns: [...one('datadir'), ...one('deleted')] });
+    intercept('mariadb', 'case $* in *information_schema*) echo "ERROR 2013 (HY000)" >&2; exit 1 ;; esac');
+    expect.soft(check).toThrow('2013');
+    await expect(settings()).rejects.toThrow('2013');
+    intercept('mariadb', 'case $* in *information_schema*) echo "ERROR 1142 (42000)" >&2; exit 1 ;; esac');
+    expect.soft(await settings()).toEqual({ ...CLEAN, unknowns: one('SET GLOBAL') });
+    sh('rm bin/*; chmod 600 data/*.pid; mkdir -m 0 data/lost+found');
+    expect.soft(check()).toEqual(CLEAN);
+    sh('rmdir data/lost+found');
+    sh('mkdir scratch');
+    server.ask(`create table s.y engine=MyISAM data directory='${server.folder}/scratch' select 1 n`);
+    expect.soft(check().dangers).toEqual(one('s/y.MYD -> '));
+    server.ask('drop table s.y');
+    sh('echo "datadir=$HOME/new one" >>my.cnf');
+    expect.soft(check().dangers).toEqual(one('/new one, so'));
+    server.ask('create table s.m engine=memory select 1 n');
+    sh('rm data/s/t.ibd; echo "[mysqld]" >my.cnf');
+    expect(check()).toEqual({
+      dangers: [...one('to the default'), ...one('s/t.ibd')],
+      notes: one('s.m'),
+      unknowns: [],
+    });
+  },
+);
 
 it.skipIf(!existsSync(POSTGRES))("tells PostgreSQL's deleted relation from a dropped one", async () => {
   const { server, check } = await started('postgresql', { ...postgresql, programs: () => [POSTGRES] });
@@ -345,3 +376,31 @@ it.skipIf(!existsSync(POSTGRES))(
     expect(check().dangers).toEqual(one('pg_tblspc/'));
   },
 );
+
+it.skipIf(!existsSync(POSTGRES))('finds a streaming standby that could not log in again', async () => {
+  const subject = { ...postgresql, programs: () => [POSTGRES] };
+  const primary = await started('postgresql', subject);
+  const allow = async (rule: string) => {
+    const loaded = () => primary.server.ask('select pg_conf_load_time()');
+    const before = loaded();
+    primary.sh(`printf '%s\\n' 'local all all trust' '${rule}' >data/pg_hba.conf`);
+    primary.server.ask('select pg_reload_conf()');
+    await until('the rule is loaded', () => loaded() !== before);
+  };
+  await allow('host replication all 127.0.0.1/32 scram-sha-256');
+  primary.server.ask("create role copy login replication password 'a b'");
+  const initialize = `PGPASSWORD='a b' pg_basebackup -h 127.0.0.1 -p ${primary.server.ports[0]} -U copy -D "$DATA" -R -N -c fast`;
+  const { server, login } = await started('postgresql', { ...subject, shell: { ...subject.shell, initialize } });
+  await until('it streams', () => server.ask('select status from pg_stat_wal_receiver').includes('streaming'));
+  expect(login()).toEqual(CLEAN);
+  for (const [change, error] of [
+    ["password 'other'", 'password authentication failed'],
+    ['nologin', 'not permitted to log in'],
+    ['noreplication', 'walsender'],
+  ]) {
+    primary.server.ask(`alter role copy login replication password 'a b'; alter role copy ${change}`);
+    expect.soft(login().dangers).toEqual(one(error));
+  }
+  await allow('');
+  expect(login().dangers).toEqual(one('pg_hba.conf'));
+});

@@ -6,6 +6,7 @@ import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import { restartOf } from '../databases/day-two.ts';
 import type { Restart, SideEffects } from '../databases/restart/driver.ts';
+import { judgeReconnect } from '../databases/restart/reconnect.ts';
 import { driverOf } from '../members/driver.ts';
 import { containerFor } from '../members/index.ts';
 import type { DatabaseClient } from './database-client.ts';
@@ -67,6 +68,31 @@ export async function byNextStart(
   );
 }
 
+/** Tries the replication logins that a restart of `member` makes necessary: its own, and those of its followers. */
+export async function byReconnection(
+  database: DatabaseClient,
+  view: Queried,
+  member: string,
+): Promise<readonly SideEffects[]> {
+  const { profile, data } = view.snapshot;
+  const { reconnect } = restartOf(profile?.name);
+  if (reconnect === undefined || data === null || data.verdicts || !driverOf(profile!).runsScripts) return [];
+  const leads = reportOf(member, view.snapshot)?.role === 'leader';
+  const connected = data.members.filter(
+    ({ name, link }) =>
+      link?.known && link.value.receiving && (leads || name === member || link.value.upstream === member),
+  );
+  const tryLogin = (name: string): Promise<SideEffects> =>
+    database.exec(view, name, reconnect).then(
+      (printed) => judgeReconnect(printed, name),
+      ({ message }: Error) => ({
+        dangers: [`it is not known whether ${name} can connect to its source again: ${shortened(message)}`],
+        notes: [],
+      }),
+    );
+  return Promise.all(connected.map(({ name }) => tryLogin(name)));
+}
+
 /**
  * Why a leader would not come back with its data. This is too costly for every query, so a DataPolicy asks last, once
  * the other gates are open. It does not ask a follower, whose data is on the leader too.
@@ -81,6 +107,10 @@ export async function whyNextStartDiffers(
   if (pod === undefined || snapshot.spec.allowDataLoss || reportOf(member, snapshot)?.role !== 'leader') return null;
   // A custom profile may have the name of a built-in one, whose scripts need not work in its containers.
   if (snapshot.profile === undefined || !driverOf(snapshot.profile).runsScripts) return null;
-  const [error] = (await byNextStart(database, found, snapshot.facts.set, pod)).dangers;
+  const effects = [
+    await byNextStart(database, found, snapshot.facts.set, pod),
+    ...(await byReconnection(database, found, member)),
+  ];
+  const [error] = effects.flatMap(({ dangers }) => dangers);
   return error === undefined ? null : gate.NextStartDiffers({ error });
 }

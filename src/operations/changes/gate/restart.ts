@@ -19,6 +19,7 @@ import { releaseLog } from './keep-log.ts';
 import { untilPodIs } from './pod-start.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
 import { crashesOf, soak, whyUnsteady } from './soak.ts';
+import { StrandedWatch } from './stranded.ts';
 import { look, memberIn } from './view.ts';
 
 /**
@@ -26,6 +27,7 @@ import { look, memberIn } from './view.ts';
  * member's new writes.
  */
 export async function untilHealthy(run: Run, name: string, roles = new RoleWatch(run, name)): Promise<void> {
+  const stranded = new StrandedWatch(run, name);
   await waitUntil(run, `${name} is healthy`, async () => {
     await untilPodIs(run, name, 'Ready');
     const view = await look(run);
@@ -34,6 +36,7 @@ export async function untilHealthy(run: Run, name: string, roles = new RoleWatch
     // The next write may destroy the lost data, so the advice cannot wait for the timeout.
     if (recordsLoss(data?.history)) run.context.warn(LOSS_ADVICE);
     roles.note(view.snapshot);
+    await stranded.note(view.snapshot);
     return why?.message ?? null;
   });
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])

@@ -12,12 +12,13 @@ import { restartOf } from '../../databases/day-two.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';
 import { responds } from '../../members/verdicts.ts';
 import { sideEffectOf } from '../../policy/data-gates.ts';
-import { byNextStart } from '../../policy/next-start.ts';
+import { byNextStart, byReconnection } from '../../policy/next-start.ts';
 import { dataImage, imageOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyNotEmpty } from '../set/dropped-files.ts';
 import { endsWithPod } from '../set/volatile-paths.ts';
 import { waitUntil } from '../wait.ts';
+import { byFailoverManager } from './failover-manager.ts';
 import { byConfigMaps } from './frozen-config.ts';
 import { isChoked } from './full-volume.ts';
 import { lackOfNode, missingReference, podRejection } from './next-pod.ts';
@@ -109,11 +110,13 @@ async function sideEffectsOf(run: Run, view: View, members: readonly Member[], i
       await byConfigMaps(run, view, set, member.pod!),
       await byNextStart(databaseOf(run), view, set, member.pod!, endsWithPod),
     );
+    found.push(...(await byReconnection(databaseOf(run), view, member.name)));
+    found.push(...(await byFailoverManager(run, view, member.name)));
     if (!getsVolumes) obstacles.push(await lackOfNode(run, view, set, member.pod!));
   }
   for (const warning of found.flatMap(({ unknowns = [] }) => unknowns)) run.context.warn(warning);
   return {
-    dangers: [...obstacles.filter((each) => each !== undefined), ...found.flatMap(({ dangers }) => dangers)],
+    dangers: [...obstacles.filter((each) => each !== undefined), ...new Set(found.flatMap(({ dangers }) => dangers))],
     notes: found.flatMap(({ notes }) => notes),
   };
 }

@@ -11,6 +11,7 @@ import { heldPod } from '../gate/hold.ts';
 import { verdictFrom } from '../gate/judge.ts';
 import { Unschedulable } from '../gate/pod-start.ts';
 import { restart } from '../gate/restart.ts';
+import { Stranded } from '../gate/stranded.ts';
 import { recordUnreadyPod } from './first-start.ts';
 import { type Incoming, swapMember } from './swap.ts';
 
@@ -99,9 +100,9 @@ export async function restartOnVolumes(
     // It is safe to ignore an error here. Without the record, `perdure volumes use` assumes that the member may have
     // accepted writes on its new volumes.
     await recordUnreadyPod(run, kept).catch(() => {});
-    run.context.warn(
-      `${member} has its new volumes. The old ones are kept as ${setName(kept)}; to go back: ${commandFor('use', kept)}`,
-    );
+    // The old volumes are no further in the log.
+    const wayBack = error instanceof Stranded ? '' : `; to go back: ${commandFor('use', kept)}`;
+    run.context.warn(`${member} has its new volumes. The old ones are kept as ${setName(kept)}${wayBack}`);
     throw error;
   });
 }

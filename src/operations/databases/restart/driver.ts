@@ -7,10 +7,17 @@ export interface RestartDriver {
   /** Asks a server what it would load at its next start. */
   readonly nextStart?: StartCheck;
   /**
+   * Runs in a follower, and logs in to its source as its next connection would. Prints "rejected" and the server's
+   * error, or an "unknown" line, or nothing.
+   */
+  readonly reconnect?: readonly string[];
+  /**
    * Builds a command that keeps a server's log for a stopped follower, within the room that the server has. It runs the
    * shell code `lease` on its input, prints "intact" if it has kept the log until then, and releases the log as it ends.
    */
   readonly keepLog?: (lease: string) => readonly string[];
+  /** What a follower logs each time that its source no longer has the log that it needs. */
+  readonly logRemoved?: RegExp;
   /** For a server that may start with other data, and then overwrite the data that it had. */
   readonly copies?: DataCopies;
   /** For a server whose latest writes may be only in its memory, because its volume is full. */

@@ -10,6 +10,7 @@ const CHECKS: Readonly<Record<string, string>> = {
   corruption: 'the append-only file for corruption',
   length: 'the length of the append-only file',
   users: 'whether all users are saved',
+  login: 'the replication login',
   globals: 'what SET GLOBAL has changed',
 };
 

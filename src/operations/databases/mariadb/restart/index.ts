@@ -1,6 +1,7 @@
 import type { Restarts } from '../../database.ts';
 import { keepLogFor } from '../../mysql/restart/keep-log.ts';
 import { nextStartFor } from '../../mysql/restart/next-start.ts';
+import { reconnectFor } from '../../mysql/restart/reconnect.ts';
 import { settingsFor } from '../../mysql/restart/settings.ts';
 
 export const mariadbRestarts: Restarts = {
@@ -10,6 +11,7 @@ export const mariadbRestarts: Restarts = {
     mariadb: {
       settings: settingsFor('mariadb'),
       nextStart: nextStartFor('mariadb'),
+      reconnect: reconnectFor('mariadb'),
       keepLog: keepLogFor('mariadb'),
       resyncsFromLog: true,
     },

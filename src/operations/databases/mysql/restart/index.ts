@@ -1,6 +1,7 @@
 import type { Restarts } from '../../database.ts';
 import { keepLogFor } from './keep-log.ts';
 import { nextStartFor } from './next-start.ts';
+import { reconnectFor } from './reconnect.ts';
 import { settingsFor } from './settings.ts';
 
 export const mysqlRestarts: Restarts = {
@@ -10,6 +11,7 @@ export const mysqlRestarts: Restarts = {
     mysql: {
       settings: settingsFor('mysql'),
       nextStart: nextStartFor('mysql'),
+      reconnect: reconnectFor('mysql'),
       keepLog: keepLogFor('mysql'),
       resyncsFromLog: true,
       failoverManager: 'Group Replication',

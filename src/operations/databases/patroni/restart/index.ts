@@ -1,6 +1,7 @@
 import type { Restarts } from '../../database.ts';
-import { keepLog } from '../../postgresql/restart/keep-log.ts';
+import { keepLog, logRemoved } from '../../postgresql/restart/keep-log.ts';
 import { nextStart } from '../../postgresql/restart/next-start.ts';
+import { reconnect } from '../../postgresql/restart/reconnect.ts';
 import { settings } from '../../postgresql/restart/settings.ts';
 import { runsPatroni } from '../index.ts';
 
@@ -16,6 +17,8 @@ export const patroniRestarts: Restarts = {
     patroni: {
       settings: { ...settings, command: withPodLogin(settings.command) },
       nextStart: { ...nextStart, command: (restart) => withPodLogin(nextStart.command(restart)) },
+      reconnect: withPodLogin(reconnect),
+      logRemoved,
       keepLog: (lease) => withPodLogin(keepLog(lease)),
     },
   },

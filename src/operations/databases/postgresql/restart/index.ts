@@ -1,11 +1,12 @@
 import type { Restarts } from '../../database.ts';
-import { keepLog } from './keep-log.ts';
+import { keepLog, logRemoved } from './keep-log.ts';
 import { nextStart } from './next-start.ts';
+import { reconnect } from './reconnect.ts';
 import { settings } from './settings.ts';
 
 export const postgresqlRestarts: Restarts = {
   defaultDatabase: 'postgres',
   restart: {
-    postgresql: { settings, nextStart, keepLog, failoverManager: 'Patroni' },
+    postgresql: { settings, nextStart, reconnect, keepLog, logRemoved, failoverManager: 'Patroni' },
   },
 };

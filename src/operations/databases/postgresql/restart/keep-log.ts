@@ -18,3 +18,5 @@ export const keepLog: NonNullable<RestartDriver['keepLog']> = (lease) =>
     limitWal,
     script,
   ]);
+
+export const logRemoved = /requested WAL segment \w+ has already been removed/;
