@@ -1,11 +1,11 @@
 import type { Observed } from '../../base/observed.ts';
-import { changed, claim, healthy, NOW, pod, set } from '../../base/testing/objects.ts';
+import { changed, claim, healthy, NOW, over, pod, set } from '../../base/testing/objects.ts';
 import { at, type Case } from './cases.ts';
 
 const UPGRADE = 'perdure upgrade sts/web --image postgres:17 -n shop';
 const stopped = changed(healthy(), { statefulSets: [set({ spec: { replicas: 0 } })] }, ['web-0', 'web-1', 'web-2']);
 const deleted = { ...stopped, statefulSets: [] };
-const namespaces = [{ metadata: { name: 'shop' }, spec: {}, status: {} }];
+const namespaces: Observed['namespaces'] = [over({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'shop' } })];
 const loader = { ...pod(0), metadata: { namespace: 'shop', name: 'perdure-load-web', uid: 'loader' } };
 
 const withJournal = (world: Observed, kind: string, state: object, silentMs = 60_000): Observed => ({
