@@ -1,19 +1,21 @@
 // Generated changes on replicated real servers, each with a fault of the world around it: a node that loses power, a
-// member that hangs, pods that are refused, or a log that is recycled. Only the database's own client judges the outcome.
+// member that hangs, pods that are refused, or a log that is recycled. The oracle judges what the database's own client reads.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, it } from 'vitest';
 import { connectFaults } from '../../src/cluster/faults/remote.ts';
 import { SeededRandom } from '../../src/simulator/time/seeded-random.ts';
 import { startCli } from '../rig/cli.ts';
 import { imagesFile, kubectl } from '../rig/cluster.ts';
+import { harshNamespace, layoutFlag } from '../rig/harsh.ts';
 import { Kube } from '../rig/kubectl.ts';
 import { Perdure } from '../rig/perdure.ts';
 import { has } from '../rig/process.ts';
 import { retry, until } from '../rig/waiting.ts';
 import { storageClass } from './chart.ts';
+import { Oracle } from './oracle.ts';
 import { SETUPS } from './real-setups.ts';
 
 const { PERDURE_DATABASES = Object.keys(SETUPS).join(), PERDURE_SEED = '1', PERDURE_SLICE = '10' } = process.env;
@@ -51,9 +53,11 @@ const numbersIn = (text) => text.match(/^\d+$/gm)?.map(Number) ?? [];
 class FaultySequence {
   log = [];
   pods = [];
-  lost = new Set();
-  /** The lost writes that no fault explains. */
-  unexplained = [];
+  /** The writes that each member had when it was last read. */
+  stored = [];
+  oracle = new Oracle(() => this.stored);
+  judged = new Set();
+  lost = 0;
   longestDownMs = 0;
   isOver = false;
 
@@ -67,7 +71,7 @@ class FaultySequence {
   }
 
   attempt = (...args) => this.kube.try(args, { timeoutMs: 60_000 });
-  acknowledged = async () => numbersIn(await this.kube.ok(['logs', 'writer']));
+  acknowledged = async () => numbersIn(await this.kube.ok(['logs', 'deployment/writer']));
   read = async (member) =>
     new Set(numbersIn(await this.kube.ok(['exec', member, '--', ...this.setup.read], { timeoutMs: 20_000 })));
   isWhole = () => this.pods.length > 0 && this.pods.every(isUp);
@@ -91,9 +95,15 @@ class FaultySequence {
     const [{ image }] = set.spec.template.spec.containers;
     const containers = [{ name: 'writer', image, command: ['sh', '-c', this.setup.writer] }];
     const spec = { containers, nodeName: nodes[0], terminationGracePeriodSeconds: 0 };
-    await this.kube.ok(['create', 'namespace', this.namespace]);
-    const writer = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' }, spec };
-    await retry('the objects are created', () => this.kube.apply(...objects, writer));
+    const labels = { app: 'writer' };
+    const writer = {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata: { name: 'writer' },
+      spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } },
+    };
+    const all = harshNamespace(this.namespace, [...objects, writer], this.setup.excuses);
+    await retry('the objects are created', () => this.kube.apply(...all));
   }
 
   /** Follows the members' pods. A member is down while it is not Ready, and while its node has no power. */
@@ -167,8 +177,8 @@ class FaultySequence {
     this.deadNode = undefined;
   }
 
-  /** Waits until new writes reach every member, and returns the acknowledged writes that one of them lacks. */
-  async missing() {
+  /** Waits until a new write has reached every member, and returns the acknowledged writes up to it. */
+  async settle() {
     const before = Math.max(0, ...(await retry('the writer runs', this.acknowledged)));
     const check = async () => {
       const acknowledged = await this.acknowledged();
@@ -177,7 +187,8 @@ class FaultySequence {
       const stored = await Promise.all(this.members.map(this.read));
       const behind = this.members.filter((_, at) => !stored[at].has(fresh));
       if (behind.length > 0) throw new Error(`new writes do not reach ${behind}`);
-      return acknowledged.filter((write) => write <= fresh && stored.some((rows) => !rows.has(write)));
+      this.stored = stored;
+      return acknowledged.filter((write) => write <= fresh);
     };
     return retry('the database is whole', check, RECOVERY_MS);
   }
@@ -193,20 +204,33 @@ class FaultySequence {
     if ((await running) !== 0 && step.command !== 'switchover') {
       await until('the members are Ready', this.isWhole, 60_000).catch(() => {});
       if ((await this.command(args)) !== 0) {
-        await this.missing();
-        expect(await this.command(args), 'the command ends once the database is whole').toBe(0);
+        await this.settle();
+        const code = await this.command(args);
+        this.oracle.recovered({ obstacle: code !== 0 && `${step.command} still fails on a whole database` });
       }
     }
-    const lost = (await this.missing()).filter((write) => !this.lost.has(write));
-    for (const write of lost) this.lost.add(write);
-    if (!(this.setup.losesAtFailover && ['power-off', 'hang'].includes(step.fault))) this.unexplained.push(...lost);
+    this.judge(step, await this.settle());
+  }
+
+  judge({ command, fault }, acknowledged) {
+    const { oracle, stored } = this;
+    const isEverywhere = (write) => stored.every((rows) => rows.has(write));
+    for (const write of acknowledged.filter((each) => !this.judged.has(each))) {
+      this.judged.add(write);
+      oracle.acknowledged(write);
+    }
+    this.lost = acknowledged.filter((write) => !isEverywhere(write)).length;
+    if (this.setup.losesAtFailover && ['power-off', 'hang'].includes(fault)) oracle.excuse();
+    else oracle.destroyed(`what ${command} replaced`);
+    oracle.serves(acknowledged.filter(isEverywhere));
+    oracle.keepsDown(command, { forMs: this.longestDownMs });
   }
 
   async run(steps) {
     await this.install();
     const watching = this.watch();
     try {
-      await this.missing();
+      await this.settle();
       this.longestDownMs = 0;
       for (const step of steps) await this.step(step);
     } finally {
@@ -225,7 +249,7 @@ describe.skipIf(!canRun)('changes with faults', () => {
       { match: 'example/patroni', command: ['/usr/bin/patroni'], path: ['/usr/lib/postgresql/15/bin'] },
     ]);
     perdure = new Perdure();
-    await perdure.up('--nodes', `${1 + 2 * NAMES.length}`, '--loop-volumes', '--images', images);
+    await perdure.up('--nodes', `${1 + 2 * NAMES.length}`, layoutFlag(), '--loop-volumes', '--images', images);
     const kube = new Kube(kubectl, perdure.kubeconfig);
     await kube.apply(...['fast', 'cheap'].map(storageClass));
     nodes = (await kube.json(['get', 'nodes'])).items.map(({ metadata }) => metadata.name);
@@ -241,19 +265,20 @@ describe.skipIf(!canRun)('changes with faults', () => {
   it.concurrent.for(NAMES)('%s loses nothing', { timeout: seeds.length * 30 * 60_000 }, async (name, { expect }) => {
     for (const seed of seeds) {
       const sequence = new FaultySequence(name, seed);
-      const error = await sequence.run(generate(seed, SETUPS[name])).catch((each) => each);
+      const error =
+        (await sequence.run(generate(seed, SETUPS[name])).catch((each) => each)) ?? sequence.oracle.violation;
       const result = {
         setup: name,
         seed,
         writes: (await sequence.acknowledged().catch(() => [])).length,
-        lost: sequence.lost.size,
+        lost: sequence.lost,
         'longest down (s)': Math.round(sequence.longestDownMs / 1000),
         outcome: error ? 'failed' : 'whole',
       };
       results.push(result);
       console.log([JSON.stringify(result), ...sequence.log, error?.message ?? ''].join('\n  '));
       await sequence.attempt('delete', 'namespace', sequence.namespace, '--wait=false');
-      expect.soft([error?.message, sequence.unexplained], `seed ${seed}`).toEqual([undefined, []]);
+      expect.soft(error?.message, `seed ${seed}`).toBeUndefined();
     }
   });
 });

@@ -64,6 +64,7 @@ export const SETUPS = {
     ),
     read: ENGINES.postgresql.read,
     recycle: RECYCLE_WAL,
+    excuses: { network: 'Patroni keeps its lock in the API server' },
     switchesOver: true,
     // Without the strict mode, a leader that has lost its standby commits alone.
     losesAtFailover: true,
