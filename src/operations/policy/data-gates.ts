@@ -81,7 +81,7 @@ function whyLeaderUnknown(data: SetDataFacts, snapshot: PolicySnapshot): Reason 
  * Returns a reason if an unresponsive server may still be running. A server counts as down only if its container is not
  * running or its port is closed.
  */
-function whyNotProvenDown(pod: Pod, report: MemberFacts | undefined, snapshot: PolicySnapshot): Reason | null {
+export function whyNotProvenDown(pod: Pod, report: MemberFacts | undefined, snapshot: PolicySnapshot): Reason | null {
   if (isReady(pod)) return gate.ReadyButStateUnknown(errorOf(report));
   return isRunning(pod, snapshot) && report?.listening !== false ? gate.RunningButStateUnknown(errorOf(report)) : null;
 }

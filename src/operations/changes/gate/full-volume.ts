@@ -1,11 +1,13 @@
 // The usual gates wait for health, which a full volume prevents. These judge the restarts that give a member more room.
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { MemberFacts } from '../../base/member-facts.ts';
+import type { Reason } from '../../base/reason.ts';
 import { isDisconnected } from '../../members/health.ts';
 import { whyDiverged } from '../../members/lineage.ts';
 import { whyRestartDiscards } from '../../members/may-stop.ts';
-import { databaseGate, restartGate } from '../../policy/data-gates.ts';
+import { databaseGate, restartGate, whyNotProvenDown } from '../../policy/data-gates.ts';
 import { canSwitchOver } from '../../policy/gates.ts';
+import { allMembers } from '../../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { type Judge, judgeRestart, verdictFrom, whyBusy } from './judge.ts';
 
@@ -35,21 +37,31 @@ export const isRescued = (member: Member, snapshot: PolicySnapshot, { canRescue 
 const judgeAlone: Judge = ({ name }, snapshot) =>
   verdictFrom(whyBusy(snapshot) ?? databaseGate(snapshot) ?? snapshot.claimsAtRisk?.[name]);
 
-const itemsOf = ({ identity }: MemberFacts): number => (identity?.known && identity.value.items) || 0;
+const itemsOf = ({ identity }: MemberFacts): number | undefined => (identity?.known ? identity.value.items : undefined);
+
+function hasNoMoreItems(follower: MemberFacts, leader: MemberFacts): boolean {
+  const [own, leaders] = [itemsOf(follower), itemsOf(leader)];
+  return own !== undefined && leaders !== undefined && own <= leaders;
+}
 
 /**
- * Whether a follower is down, or has restarted and cannot reconnect. Its identity then says nothing, and it copies the
- * leader's data as soon as the leader has room, however that comes about.
+ * Why a follower may lose data of its own once the leader has room. One that is down, or has restarted and cannot
+ * reconnect, has an identity that says nothing. It copies the leader's data as soon as it can, however that comes about.
  */
-const isCutOff = (follower: MemberFacts, leader: MemberFacts): boolean =>
-  follower.role === null || (isDisconnected(follower) && itemsOf(follower) <= itemsOf(leader));
+function whyAtRisk(follower: MemberFacts, leader: MemberFacts, snapshot: PolicySnapshot): Reason | null {
+  if (follower.role === null) {
+    const pod = allMembers(snapshot).find(({ name }) => name === follower.name)?.pod;
+    return pod ? whyNotProvenDown(pod, follower, snapshot) : null;
+  }
+  return isDisconnected(follower) && hasNoMoreItems(follower, leader) ? null : whyDiverged(follower, snapshot.data!);
+}
 
 /** Its followers may be down or disconnected until it is cured, so they only must not have data of their own. */
 const judgeRescued: Judge = (member, snapshot) => {
   const { facts, status } = snapshot;
   const data = snapshot.data!;
   const leader = reportOf(member.name, snapshot)!;
-  const [diverged] = data.members.flatMap((each) => (isCutOff(each, leader) ? [] : (whyDiverged(each, data) ?? [])));
+  const [diverged] = data.members.flatMap((each) => whyAtRisk(each, leader, snapshot) ?? []);
   const closed =
     databaseGate(snapshot) ?? diverged ?? restartGate(member.pod!, { ...snapshot, acceptsSideEffects: true });
   if (closed !== null) return verdictFrom(closed);
