@@ -8,6 +8,7 @@ interface Options extends ReachOptions {
   readonly namespace?: string;
   readonly allNamespaces?: boolean;
   readonly force?: boolean;
+  readonly store?: string;
   readonly discard?: boolean;
   readonly accept?: readonly RiskId[];
 }
@@ -36,6 +37,7 @@ export function registerVolumes(program: Command): void {
   withAccept(subcommand('release', 'delete kept volumes'))
     .argument('<name>', NAME)
     .option('--force', 'even if they may have the only copy of some data')
+    .option('--store <store>', 'where the safety copy of a restore is; default: where it was written')
     .action(release);
 }
 
@@ -94,7 +96,7 @@ async function release(name: string, options: Options, command: Command): Promis
   const [{ releaseVolumes }] = await modules();
   const result = await operate(options, command, (context, own) =>
     releaseVolumes(
-      { namespace: options.namespace ?? own, name, force: options.force, accept: options.accept },
+      { namespace: options.namespace ?? own, name, force: options.force, store: options.store, accept: options.accept },
       context,
     ),
   );

@@ -883,19 +883,26 @@ describe('the writes that older data has replaced', () => {
     expect((await run(releaseVolumes, { name: copied })).deleted).toHaveLength(2);
   });
 
-  it('are not released once their safety copy has left its directory', async () => {
+  it('are not released unless their safety copy is found with all its files', async () => {
     await install();
     const { keptVolumes: name } = await restoreWithCopy();
     await ready();
     const { data } = await get(CONFIG_MAPS, `perdure-volumes-${name}`);
-    const copiedTo = (safetyCopy) =>
-      cluster.client.patch(here(CONFIG_MAPS), `perdure-volumes-${name}`, 'merge', {
-        data: { set: JSON.stringify({ ...JSON.parse(data.set), safetyCopy }) },
-      });
-    await copiedTo(`${import.meta.dirname}/db-before-restore`);
-    await expect(run(releaseVolumes, { name })).rejects.toThrow('db-before-restore is gone');
-    await copiedTo('s3://bucket/copy');
-    expect((await run(releaseVolumes, { name })).warnings.join()).toContain('s3://bucket/copy, which was not checked');
+    const release = async (safetyCopy, store = undefined) => {
+      const set = JSON.stringify({ ...JSON.parse(data.set), safetyCopy });
+      await cluster.client.patch(here(CONFIG_MAPS), `perdure-volumes-${name}`, 'merge', { data: { set } });
+      return run(releaseVolumes, { name, store });
+    };
+    const { store } = cluster;
+    const [copy] = (await store.list('')).keys();
+    await expect(release(`other://${copy}`)).rejects.toThrow('was not found');
+    await expect(release(`restic:/nowhere/${copy}`)).rejects.toThrow('only if you name it');
+    await expect(release(`s3://bucket/${copy}0`, store)).rejects.toThrow('it is not there');
+    const bytes = store.files.get(`${copy}/data`);
+    store.files.set(`${copy}/data`, bytes.subarray(1));
+    await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('cut short');
+    store.files.set(`${copy}/data`, bytes);
+    expect((await release(`s3://bucket/${copy}`, store)).deleted).toHaveLength(2);
   });
 
   it('need an override after going back, and so do older volumes once it was given', async () => {

@@ -57,7 +57,7 @@ export function commandOf(step, scene) {
     case 'use':
       return name === undefined ? null : changing(perdure.useVolumes, { name });
     default:
-      return name === undefined ? null : changing(perdure.releaseVolumes, { name });
+      return name === undefined ? null : changing(perdure.releaseVolumes, { name, store: scene.store });
   }
 }
 
@@ -75,7 +75,7 @@ export function commandIn(line, scene) {
     upgrade: () => changing(perdure.upgrade, { image: flag('image'), store: false }),
     rotate: () => changing(perdure.rotate, {}),
     use: () => changing(perdure.useVolumes, { name: second }),
-    release: () => changing(perdure.releaseVolumes, { name: second }),
+    release: () => changing(perdure.releaseVolumes, { name: second, store: scene.store }),
   };
   const command = verb === 'volumes' ? first : verb;
   return program === 'perdure' && command in known ? { step: { command }, call: known[command]() } : undefined;

@@ -11,12 +11,13 @@ import { type Acceptance, accepting, accepts, flagFor } from '../custody/risks.t
 import { uidsOf } from './claims.ts';
 import { observe, placeOf } from './custodian.ts';
 import { relatedSets } from './database.ts';
+import { whyCopyIsMissing } from './find-safety-copy.ts';
 import { abandonedJournal } from './journal.ts';
 import { unlessForbidden } from './manifests.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
 import type { RestoreState } from './restore/state.ts';
 import { type SwapLock, withSwapLock } from './restore/swap-lock.ts';
-import { stateOfCopy } from './stores/index.ts';
+import type { BackupStore } from './stores/index.ts';
 import { parkedBindings } from './swap/bindings.ts';
 import { withProofOf } from './swap/format-1.ts';
 import { liveVersionOf, nameOf } from './swap/objects.ts';
@@ -65,6 +66,8 @@ export interface UseVolumesOptions extends VolumesOptions {
 export interface ReleaseVolumesOptions extends VolumesOptions {
   /** Releases the kept volumes even if nothing proves that the database has superseded them. */
   readonly force?: boolean | undefined;
+  /** The store that has the safety copy of volumes that a restore replaced. Default: the one that the restore used. */
+  readonly store?: string | BackupStore | undefined;
 }
 
 export const isSwapping = (set: VolumeSet, all: readonly VolumeSet[]): boolean =>
@@ -207,14 +210,12 @@ async function permitFor(
     throw new OperationError(
       `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
     );
-  const { safetyCopy } = set;
-  const copy = safetyCopy && stateOfCopy(safetyCopy);
-  if (copy === 'gone')
+  const { safetyCopy: address, namespace } = set;
+  const missing = address && (await whyCopyIsMissing(context, { address, namespace }, options.store));
+  if (missing)
     throw new OperationError(
-      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${safetyCopy} is gone. To delete it anyway, ${override}`,
+      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${address} was not found: ${missing}. Name the store that has it with --store. To delete the volumes anyway, ${override}`,
     );
-  if (copy === 'unknown')
-    context.warn(`the writes that the restore replaced are left only in ${safetyCopy}, which was not checked`);
   return 'proved';
 }
 

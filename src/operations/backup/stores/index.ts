@@ -1,9 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { basename, dirname, resolve } from 'node:path';
 import { OperationError } from '../../base/context.ts';
 import { DirectoryStore } from './directory-store.ts';
-import { type BackupStore, DESCRIPTION } from './store.ts';
+import type { BackupStore } from './store.ts';
 
 export { type BackupStore, DESCRIPTION } from './store.ts';
 
@@ -33,6 +33,9 @@ async function resticStore(repository: string): Promise<BackupStore> {
   const { ResticStore } = await import('./restic-store.ts');
   return new ResticStore(repository.replace(/(?<=.)\/+$/, ''), process.env);
 }
+
+/** Whether opening this address could run a program, or send a password, that the address itself chooses. */
+export const needsTrust = (address: string): boolean => address.startsWith(RESTIC);
 
 /** Whether an address names a claim. A local directory of that name takes precedence. */
 export const isClaimAddress = (address: string): boolean =>
@@ -67,13 +70,4 @@ export async function storeOf(address: string): Promise<{ readonly store: Backup
   const parts = partsOfAddress(address);
   if (parts.length === 1) throw new OperationError(`${address} is a bucket: name a backup in it`);
   return { store: await s3Store(parts.slice(0, -1)), name: parts.at(-1) ?? '' };
-}
-
-/**
- * Whether a backup that a record in the cluster names is still there. Only a directory of this host is looked at: other
- * users may write such a record, and must not choose where this user's credentials go.
- */
-export function stateOfCopy(address: string): 'present' | 'gone' | 'unknown' {
-  if (!isAbsolute(address) || !existsSync(dirname(address))) return 'unknown';
-  return existsSync(join(address, DESCRIPTION)) ? 'present' : 'gone';
 }
