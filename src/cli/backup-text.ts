@@ -62,7 +62,8 @@ export function backupLines(result: BackupResult): readonly string[] {
   const { path, status, existed, deleted = [], left = [], unreplaced = [], deletedLogPieces = 0 } = result;
   const { holdsUntil, inventory, contents } = status;
   const what = inventory === undefined ? 'the log' : scopeOf(result);
-  const summary = `${path}: ${storedBytes(result)} bytes from ${sourceOf(result)}, ${what} until ${holdsUntil}`;
+  const when = status.consistency === 'live' ? `as read after ${holdsUntil}` : `until ${holdsUntil}`;
+  const summary = `${path}: ${storedBytes(result)} bytes from ${sourceOf(result)}, ${what} ${when}`;
   if (inventory === undefined) return [summary];
   const { objectCount, total, objects = [] } = contents ?? {};
   const rows = objects.length > 0 && objects.every(({ count }) => count === null) ? '' : ` with ${total} rows or keys`;

@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import { contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
-import { listed, shellQuote } from '../../base/text.ts';
+import { listed } from '../../base/text.ts';
 import type { Backup, SavedVolume } from '../format.ts';
 import { isWithin } from '../proof/survey.ts';
 import { whileReading } from '../retention/markers.ts';
-import { extractInto, isSqliteFile, untar } from '../stores/local-files.ts';
+import { extractInto, untar } from '../stores/local-files.ts';
 import { withProgress } from '../transfer/progress.ts';
 import { ordinalIn } from './choose-volumes.ts';
 import { type BackupChoice, findBackup } from './find.ts';
@@ -77,24 +77,20 @@ export async function extract(
   const { volume, inner } = locate(stored.backup, options.path, options.member);
   const { archive, restic, claim } = volume;
   context.report({ kind: 'step', step: 'extract', description: `extract ${options.path} from claim ${claim}` });
-  const fill = async (directory: string): Promise<string> => {
+  const fill = async (directory: string, suffix = ''): Promise<string> => {
     if (archive === undefined) {
-      const path = posix.join('/', volume.volume, inner);
+      const path = posix.join('/', volume.volume, inner + suffix);
       await stored.store.repository!.extract(restic!.snapshot, path, directory);
       return path;
     }
     // Read the archive once to verify its checksum, so that tar never gets a damaged archive.
-    for await (const _ of withProgress(context, stored.stored(archive), archive.bytes));
-    await untar(() => withProgress(context, stored.data(archive), archive.source.bytes), inner, directory);
-    return inner;
+    if (!stored.verified.has(archive.file))
+      for await (const _ of withProgress(context, stored.stored(archive), archive.bytes));
+    await untar(() => withProgress(context, stored.data(archive), archive.source.bytes), inner + suffix, directory);
+    return inner + suffix;
   };
   const restored = await whileReading(context, stored, () =>
     extractInto(options.to, posix.basename(options.path), fill),
   ).catch(failedTo(context, `${options.path} could not be extracted`));
-  // A file that its owner may not read is no reason to fail a finished restore.
-  if (await isSqliteFile(restored).catch(() => false))
-    context.warn(
-      `${options.path} is a SQLite database. Without its -wal or -journal file, it may lack committed writes or have uncommitted ones. Restore its directory instead: --path ${shellQuote(posix.dirname(options.path))}`,
-    );
   return { path: stored.address, claim, restored };
 }

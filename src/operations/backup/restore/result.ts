@@ -145,14 +145,12 @@ export function resultOf(run: Run): RestoreResult {
   const did = stopped === undefined ? (commands === undefined ? 'became Ready' : 'answered') : { stopped };
   const subject = `${namespace}/${set.metadata.name}`;
   return {
-    ...{
-      path: stored.address,
-      namespace,
-      logPieces,
-      checks: found.checks,
-      ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
-      ...(swap && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
-    },
+    path: stored.address,
+    namespace,
+    logPieces,
+    checks: found.checks,
+    ...(safetyCopy && safetyCopy !== stored.address && { safetyCopy }),
+    ...(swap && { keptVolumes: `${set.metadata.name}-${swap.kept}` }),
     ...summaryOf({
       backup: withOmissions(stored.backup, found.missing),
       at,
@@ -183,8 +181,15 @@ export function applicationResult(
     result.checks.map((check) => ({ ...check, detail: `${referenceTo(run.target.set)}: ${check.detail}` })),
   );
   const summary = summaryOf({
-    ...{ backup, checks, at, test, startedAt, subject: `${namespace}/${backup.spec.statefulSet}` },
-    ...{ holdsUntil: backup.status.holdsUntil, rpoFrom: 'description', did: stopped ? { stopped } : 'became Ready' },
+    backup,
+    checks,
+    at,
+    test,
+    startedAt,
+    subject: `${namespace}/${backup.spec.statefulSet}`,
+    holdsUntil: backup.status.holdsUntil,
+    rpoFrom: 'description',
+    did: stopped ? { stopped } : 'became Ready',
     rtoSeconds: Math.max(...parts.map(({ result }) => result.rtoSeconds)),
     evidence: weakestEvidence(withData.map(({ result }) => result.evidence)),
   });

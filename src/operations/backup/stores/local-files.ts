@@ -33,14 +33,19 @@ async function runTar(archive: AsyncIterable<Buffer>, path: string, directory: s
   if (status !== 0) throw new Error(errors.trim().split('\n').slice(0, 5).join('\n'));
 }
 
+function unlessAbsent(error: Error): void {
+  if (!/not found in archive/i.test(error.message)) throw error;
+}
+
 /**
  * Calls `unpack`, which fills a temporary directory and returns a path inside it. Moves that path to `name` in the
- * directory `to`, and returns the new path.
+ * directory `to`, and returns the new path. A SQLite database is complete only with its WAL or journal, so `unpack` is
+ * then called for these suffixes too.
  */
 export async function extractInto(
   to: string,
   name: string,
-  unpack: (directory: string) => Promise<string>,
+  unpack: (directory: string, suffix?: string) => Promise<string>,
 ): Promise<string> {
   if (existsSync(to) && (await readdir(to)).length > 0)
     throw new Error(`${to} is not empty, and a restore never overwrites`);
@@ -54,6 +59,11 @@ export async function extractInto(
     // to a file on this host.
     const isOwn = parent !== '' && isInside(parent, await realpath(temporary));
     if (!isOwn || (await lstat(found).catch(() => null)) === null) throw new Error('the backup has no such path');
+    // A file that its owner may not read is no reason to fail.
+    const suffixes = (await isSqliteFile(found).catch(() => false)) ? ['-wal', '-journal'] : [];
+    for (const suffix of suffixes) await unpack(root, suffix).catch(unlessAbsent);
+    for (const suffix of suffixes)
+      if (existsSync(found + suffix)) await rename(found + suffix, join(to, name + suffix));
     await rename(found, join(to, name));
     return join(to, name);
   } finally {
@@ -63,7 +73,7 @@ export async function extractInto(
 
 const SQLITE_HEADER = Buffer.from('SQLite format 3\0');
 
-export async function isSqliteFile(path: string): Promise<boolean> {
+async function isSqliteFile(path: string): Promise<boolean> {
   if (!(await lstat(path)).isFile()) return false;
   const file = await open(path);
   const { buffer } = await file.read(Buffer.alloc(SQLITE_HEADER.length)).finally(() => file.close());

@@ -20,7 +20,7 @@ import { readSnapshotsBack } from './read-back.ts';
 import type { Group } from './select.ts';
 import { betweenHooks, type Session } from './session.ts';
 import { claimFromSnapshot, cloneTopology, cutSnapshot, SnapshotRejected } from './snapshots.ts';
-import { copyDatabases } from './sqlite.ts';
+import { checkDatabases, copyDatabases } from './sqlite.ts';
 
 /** The backup into which the copies of the volumes are written. */
 export interface Into {
@@ -52,6 +52,15 @@ async function prepareSqlite(context: Context, mover: Mover, { name, volume }: C
   }
 }
 
+/** restic reads files where they are, so no consistent copy can take their place. */
+async function warnOfSqlite(context: Context, mover: Mover, { name, volume }: Claim): Promise<void> {
+  const found = (await checkDatabases(mover, volume, 'list')).filter(({ verdict }) => verdict === 'no-sqlite');
+  for (const { path } of found)
+    context.warn(
+      `the copy of SQLite database ${path.slice(volume.length + 1)} on claim ${name} may be torn, because restic reads it while it is in use. Use snapshots, a hook or another kind of store`,
+    );
+}
+
 async function copy(
   { context, movers }: Session,
   into: Into,
@@ -63,7 +72,9 @@ async function copy(
   const { name, volume } = claim;
   const { metadata, status } = claim.claim;
   context.report({ kind: 'step', step: 'copy-volume', description: `copy claim ${name}` });
+  const isLive = methodFor(claim) === 'live-volume' && !hasPreHook;
   if (movers.access !== null) {
+    if (isLive) await warnOfSqlite(context, mover, claim);
     const tags = into.store.repository!.tagsOf(into.name, `snapshot.${name}`);
     const order = {
       host: `${metadata.namespace}.${name}`,
@@ -75,7 +86,7 @@ async function copy(
     uploads.push(upload);
     return { entries, restic };
   }
-  if (methodFor(claim) === 'live-volume' && !hasPreHook) await prepareSqlite(context, mover, claim);
+  if (isLive) await prepareSqlite(context, mover, claim);
   const capacity = quantityValue(status?.capacity?.storage ?? '0');
   const { hasChanged, ...copied } = await saveArchive(mover, volume, name, into.write, capacity);
   if (hasChanged && methodFor(claim) !== 'live-volume') throw new Error('its files changed, although no pod uses it');

@@ -1,6 +1,6 @@
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -39,7 +39,9 @@ async function busyVolume(mode: string) {
   const mover = { text: async ([program, ...args]) => (await promisify(execFile)(program, here(args))).stdout };
   const write = (_file, { command }) => mover.text(['sh', '-c', UNPACK, 'sh', `/volumes/data/${NAME}`, ...command]);
   return {
-    ...{ copy: join(home, 'volumes/copy'), mover, writer },
+    copy: join(home, 'volumes/copy'),
+    mover,
+    writer,
     save: () => saveArchive(mover, 'data', 'data', write, 1),
     check: async () => outcomeOfDatabases(await checkDatabases(mover, 'copy')),
   };
@@ -65,6 +67,24 @@ describe.runIf(canRun)('a busy SQLite database', () => {
     writeFileSync(join(copy, NAME), readFileSync(join(copy, NAME)).fill(0, 2 ** 20, 2 ** 21));
     expect(await check()).toMatchObject({ result: 'failed' });
   });
+});
+
+it.runIf(canRun)('does not pass a volume with a file that the mover cannot read', async () => {
+  const home = mkdtempSync(join(tmpdir(), 'perdure-sqlite-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  chmodSync(home, 0o755);
+  const header = Buffer.alloc(512).fill('SQLite format 3', 0, 15);
+  writeFileSync(join(home, 'open'), header);
+  writeFileSync(join(home, 'closed'), header, { mode: 0 });
+  const user = process.getuid() === 0 ? { uid: 65534 } : {};
+  const text = async ([program, ...args]) =>
+    (await promisify(execFile)(program, args.with(-2, home), { ...user, cwd: home })).stdout;
+  expect(await checkDatabases({ text }, 'data', 'list')).toEqual(
+    expect.arrayContaining([
+      expect.objectContaining({ path: 'data/open', verdict: 'no-sqlite' }),
+      { path: 'data/.', verdict: 'unknown', detail: expect.stringContaining('closed') },
+    ]),
+  );
 });
 
 it('does not pass a database that nothing could open', () => {

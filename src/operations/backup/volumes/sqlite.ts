@@ -33,9 +33,14 @@ export interface DatabaseVerdict {
   readonly detail: string;
 }
 
-/** Opens each database as its application would, which may change its files. */
-export async function checkDatabases(mover: Mover, volume: string): Promise<readonly DatabaseVerdict[]> {
-  const printed = await mover.text(['sh', '-c', compact(checkScript), 'sh', 'check-sqlite', `${VOLUMES}/${volume}`]);
+/** Opens each database as its application would, which may change its files. With `list`, it only finds them. */
+export async function checkDatabases(
+  mover: Mover,
+  volume: string,
+  mode: 'check' | 'list' = 'check',
+): Promise<readonly DatabaseVerdict[]> {
+  const command = ['sh', '-c', compact(checkScript), 'sh', 'check-sqlite', `${VOLUMES}/${volume}`, mode];
+  const printed = await mover.text(command);
   return rowsOf(printed).map(([path, word, detail = '']) => {
     const verdict = (['ok', 'damaged', 'no-sqlite'] as const).find((each) => each === word) ?? 'unknown';
     return { path: `${volume}/${path}`, verdict, detail: verdict === 'no-sqlite' ? 'no mover has SQLite' : detail };
