@@ -12,6 +12,7 @@ export class Violation extends Error {
   }
 }
 
+const covers = (windows, time) => windows.some(({ from, until }) => from <= time && time <= until);
 const some = (writes) => `${writes.length} acknowledged writes (${writes.slice(0, 3).join(', ')} …)`;
 
 export class Oracle {
@@ -181,5 +182,53 @@ export class Oracle {
     if (isJobLeft || (terminal === 'completed' ? job !== terminal : mustComplete && job === 'completed'))
       this.fail('false-success', `the Job of ${command} was ${job}, but its next terminal ${terminal}`);
     if (hasPermissions) this.fail('left-behind', `the Job of ${command} still has its permissions`);
+  }
+
+  // The rules of backups and the log. Times are in milliseconds, and a window or failover has `from` and `until`.
+
+  /** A time inside a reported window was asked for. */
+  recoverable(at, { failure }) {
+    if (failure) this.fail('false-window', `${new Date(at).toISOString()} is in a window, but ${failure}`);
+  }
+
+  /** A failover may have `lost` some of the writes that were `acknowledged` by then. Those that are `stored` must return. */
+  recoveredTo(at, rows, { acknowledged, lost, stored }) {
+    const expected = acknowledged.filter((row) => rows.includes(row) || stored.has(row) || !lost.includes(row));
+    if (rows.join() !== expected.join())
+      this.fail('wrong-data', `${new Date(at).toISOString()} has …${rows.slice(-4)} instead of …${expected.slice(-4)}`);
+  }
+
+  /** A restore to a point in time has succeeded. Only the end of the log is measured. */
+  restoredFromLog({ password, secret, isVerified, isLatest }) {
+    if (password !== secret) this.fail('locked-out', `the Secret has ${secret}, not ${password}`);
+    if (isVerified && !isLatest) this.fail('false-success', 'it is verified at a time that was not measured');
+  }
+
+  /** An undisturbed log run that began at this time has succeeded. */
+  shipped(began, { windows, failovers }) {
+    if (!covers([...windows, ...failovers], began))
+      this.fail('false-success', 'the log was shipped, but its time is in no window');
+  }
+
+  /** The retention of one owner has deleted a backup. */
+  pruned(name, { by, owner }) {
+    if (by !== owner) this.fail('not-owner', `${by} deleted ${name} of ${owner}`);
+  }
+
+  /** Retention has kept a backup that keeps its log. `before` has the windows that there were until then. */
+  retained(name, endedAt, before, { windows, failovers }) {
+    if (before.some(({ from }) => from === endedAt) && !covers([...windows, ...failovers], endedAt))
+      this.fail('log-pruned', `${name} is kept, but its log is not`);
+  }
+
+  /** Retention holds a backup for this reason code. Only another database's backups make that right. */
+  held(name, code, { hasOtherDatabase }) {
+    if (code.startsWith('Other') && !hasOtherDatabase) this.fail('history-broken', `retention holds ${name}: ${code}`);
+  }
+
+  /** A third cluster has chosen a backup, after a source that was replaced came back. */
+  chose(name, { replacement, offersHistories }) {
+    if (name !== replacement && !offersHistories)
+      this.fail('wrong-history', `${name} is restored, and its replacement is not mentioned`);
   }
 }

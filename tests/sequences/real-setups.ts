@@ -25,7 +25,8 @@ function chart(engine, image, edit) {
   const values = { ...firstValues({ engine, replicas: 2 }), image };
   const set = structuredClone(withServer(statefulSet('db', values, { engine }), engine));
   const { command } = set.spec.template.spec.containers[0];
-  command[2] = edit(command[2]);
+  // The first files are written without fsync, and must survive a power cut.
+  command[2] = edit(command[2]).replace(/exec (postgres|\/usr)/, 'sync -f /data; $&');
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { password: 'first' } };
   return [secret, service('db', 'app'), set];
 }
@@ -38,7 +39,8 @@ const MARIADB_REPLICATION = `set -- "$@" --log-bin=log --sync-binlog=1 --binlog-
 
 /**
  * `recycle` makes a leader drop the log that it does not have to keep; it runs in every member. `losesAtFailover` means
- * that the database itself may lose acknowledged writes when its leader hangs or dies.
+ * that the database itself may lose acknowledged writes when its leader hangs or dies. A `knownFailure` is not fixed
+ * yet, and is counted apart if its script succeeds in the follower.
  */
 export const SETUPS = {
   postgresql: {
@@ -95,5 +97,10 @@ export const SETUPS = {
     ),
     read: ENGINES.mariadb.read,
     recycle: `[ "$POD" != db-0 ] || ${IN_MARIADB} -e 'flush logs; do sleep(7); flush logs; do sleep(7); flush logs'`,
+    knownFailure: {
+      title: 'a leader that loses power while its replica is down purges the log that was held, as it starts',
+      fault: 'power-off',
+      showsIn: `${IN_MARIADB.replace('-NB', '')} -e 'show slave status\\G' | grep -q 'Last_IO_Errno: 1236'`,
+    },
   },
 };

@@ -194,9 +194,10 @@ class RealSequence {
     const status = code === 0 ? 'completed' : code < 0 ? 'killed' : isRefused ? 'refused' : 'failed';
     counts[`${this.setup.engine} ${status}`] = (counts[`${this.setup.engine} ${status}`] ?? 0) + 1;
     if (command in CAUSES && !isRefused) this.oracle.expect(CAUSES[command]);
+    if (command === 'restore' && code === 0) this.hasSafetyCopy = true;
     if (code === 0 && command === 'release') {
       this.copies.delete(args[2]);
-      this.oracle.destroyed(args[2], { isRelease: true, isAccepted: args.includes('--accept') });
+      this.oracle.destroyed(args[2], { isAccepted: args.includes('--accept') });
     } else if (code === 0 && signal === undefined && (this.isServing || command in CAUSES))
       await this.read().catch(({ message }) => this.oracle.fail('false-success', `${command}: ${message}`));
     if (code !== 0 && !isRefused) this.unfinished.push({ step: { command }, args });
@@ -215,8 +216,12 @@ class RealSequence {
     this.log.push(`  ${rows?.length ?? 'no'} rows of ${acknowledged.length}`);
     if (rows === null) return;
     for (const name of await this.kept())
-      if (!this.copies.has(name))
-        this.copies.set(name, [...this.rows, ...acknowledged.filter((each) => each > Math.max(0, ...this.rows))]);
+      if (!this.copies.has(name)) {
+        const held = [...this.rows, ...acknowledged.filter((each) => each > Math.max(0, ...this.rows))];
+        this.copies.set(name, held);
+        if (this.hasSafetyCopy) this.copies.set(`safety copy of ${name}`, [...held]);
+      }
+    this.hasSafetyCopy = false;
     this.rows = rows;
     if (this.isUserAtFault) oracle.expect('accident');
     oracle.serves(rows);

@@ -44,13 +44,9 @@ class HistorySequence {
     return { backups: backups.filter(({ spec }) => !spec.uid.startsWith(NAMESAKE)), windows, failovers };
   }
 
-  /** A failover may have taken away some of the writes that were acknowledged by then, unless they are in the store. */
   expectRows(rows, at) {
     const { rows: acknowledged, lost = [] } = this.database.states.findLast(({ time }) => time <= at);
-    const stored = rowsIn(this.scene.store);
-    const expected = acknowledged.filter((row) => rows.includes(row) || stored.has(row) || !lost.includes(row));
-    if (rows.join() !== expected.join())
-      this.oracle.fail('wrong-data', `${timeText(at)} has …${rows.slice(-4)} instead of …${expected.slice(-4)}`);
+    this.oracle.recoveredTo(at, rows, { acknowledged, lost, stored: rowsIn(this.scene.store) });
   }
 
   choiceFor = (at) => ({ backup: { store: this.scene.store, name: 'db' }, namespace, at: timeText(at) });
@@ -64,7 +60,7 @@ class HistorySequence {
       replay(data, timeText(at));
       this.expectRows(data.rows, at);
     } catch (error) {
-      this.oracle.fail('false-window', `${timeText(at)} is in a window, but ${error.message}`);
+      this.oracle.recoverable(at, { failure: error.message });
     }
   }
 
@@ -111,25 +107,20 @@ class HistorySequence {
     const outcome = await this.run(step, (store, context) => perdure.backup({ ...options, store }, context));
     const left = namesIn(this.scene.store, /^db-\d/);
     for (const name of left) if (!this.owners.has(name)) this.owners.set(name, rules.owner);
-    for (const name of names)
-      if (!left.includes(name) && this.owners.get(name) !== rules.owner)
-        this.oracle.fail('not-owner', `${rules.owner} deleted ${name} of ${this.owners.get(name)}`);
+    for (const name of names.filter((each) => !left.includes(each)))
+      this.oracle.pruned(name, { by: rules.owner, owner: this.owners.get(name) });
     if (before) await this.expectWindowsKept(before);
-    const change = outcome.result?.retention?.backups.find((each) => /^Other/.test(each.change?.reason));
-    if (change && !this.wasReplaced && !this.hasTwin)
-      this.oracle.fail('history-broken', `retention holds ${change.name}: ${change.change.message}`);
+    for (const { name, change } of outcome.result?.retention?.backups ?? [])
+      if (change) this.oracle.held(name, change.reason, { hasOtherDatabase: this.wasReplaced || this.hasTwin });
     return outcome;
   }
 
   /** A schedule's backup keeps its log. */
   async expectWindowsKept(before) {
-    const { backups, windows, failovers } = await this.list();
-    for (const { metadata, spec, status, state } of backups) {
-      const from = Date.parse(status.endedAt);
-      const old = before.windows.find((each) => each.from === from);
-      if (old && spec.keepsLog && state === 'Stored' && !covers([...windows, ...failovers], from))
-        this.oracle.fail('log-pruned', `${metadata.name} is kept, but its log is not`);
-    }
+    const after = await this.list();
+    for (const { metadata, spec, status, state } of after.backups)
+      if (spec.keepsLog && state === 'Stored')
+        this.oracle.retained(metadata.name, Date.parse(status.endedAt), before.windows, after);
   }
 
   prune = (step) => this.backup(step, { pruneOnly: true });
@@ -143,10 +134,7 @@ class HistorySequence {
     );
     if (outcome.status !== 'completed') return outcome;
     this.isPasswordSaved = true;
-    if (this.isCrowded) return outcome;
-    const { windows, failovers } = await this.list();
-    if (!covers([...windows, ...failovers], began))
-      this.oracle.fail('false-success', 'the log was shipped, but its time is in no window');
+    if (!this.isCrowded) this.oracle.shipped(began, await this.list());
     return outcome;
   }
 
@@ -170,20 +158,18 @@ class HistorySequence {
     const call = (_store, context) => perdure.restore(options, context);
     const lastRow = Math.max(...database.states.map((each) => each.rows.at(-1) ?? 0));
     let outcome = await this.run(step, call);
-    if (outcome.status === 'killed') outcome = await this.run({ command: step.command }, call);
-    // A restore that is killed after its last step has nothing to resume.
-    const wasDone = step.fault?.kind === 'kill' && /already has statefulset/.test(outcome.said);
+    const wasKilled = outcome.status === 'killed';
+    if (wasKilled) outcome = await this.run({ command: step.command }, call);
+    // A restore that is killed after its last step has nothing to resume. Its rows are judged like any other's.
+    const wasDone = wasKilled && !inPlace && outcome.status === 'refused' && database.serving;
     if (outcome.status !== 'completed' && !wasDone)
-      return oracle.fail('false-window', `${timeText(at)} is not restored: ${outcome.said}`) ?? outcome;
+      return oracle.recoverable(at, { failure: `it is not restored: ${outcome.said}` }) ?? outcome;
     const { rows, password } = database.leader.data;
     this.expectRows(
       rows.filter((row) => row <= lastRow),
       at,
     );
-    if (password !== database.secret())
-      oracle.fail('locked-out', `the Secret has ${database.secret()}, not ${password}`);
-    if (outcome.result?.verified && !isLatest)
-      oracle.fail('false-success', 'it is verified at a time that was not measured');
+    oracle.restoredFromLog({ password, secret: database.secret(), isVerified: outcome.result?.verified, isLatest });
     database.observe();
     return outcome;
   }
@@ -204,8 +190,8 @@ class HistorySequence {
       const choice = { ...this.choiceFor(0), at: undefined };
       const found = await findBackup(choice).catch(() => undefined);
       const name = found?.stored.backup.metadata.name ?? replacement;
-      if (name !== replacement && !(await doubtsAbout(found, choice)).join().includes('--history'))
-        this.oracle.fail('wrong-history', `${name} is restored, and its replacement is not mentioned`);
+      const offersHistories = name !== replacement && (await doubtsAbout(found, choice)).join().includes('--history');
+      this.oracle.chose(name, { replacement, offersHistories });
     }
     await scene.store.remove(replacement, (await scene.store.list(replacement)).get(replacement));
   }
@@ -247,7 +233,8 @@ class HistorySequence {
     if (command) this.outcomes.push({ command, status });
     this.isShipping =
       command === 'log' ? status === 'completed' && !this.isCrowded : this.isShipping && action === 'password';
-    if (!(await scene.until(() => database.serving, 60_000))) this.oracle.fail('dead-end', 'clients reach no leader');
+    const isServing = await scene.until(() => database.serving, 60_000);
+    this.oracle.recovered({ obstacle: !isServing && 'clients reach no leader' });
     database.write();
     await scene.pass(STEP_MS);
   }
