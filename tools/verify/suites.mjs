@@ -81,6 +81,7 @@ export const SUITES = [
     path,
   ]),
   suite('e2e', 45, vitest('e2e'), { install: clients(), env: { PERDURE_DRILL_KILLS: '20' } }),
+  suite('reasons', 10, vitest('reasons', '--testNamePattern=^(?!.*wording)'), { covers: ENGINE }),
   suite('gitops', 15, vitest('gitops'), { covers: ENGINE }),
   suite('hosts', 120, vitest('hosts')),
   suite('store-crashes', 10, vitest('slow', 'tests/store/store-crash.test.ts'), { env: { STORE_CRASH_ROUNDS: '200' } }),
