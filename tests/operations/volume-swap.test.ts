@@ -17,7 +17,7 @@ import {
 import { forbidden } from '../../src/schema/status.ts';
 import { SIMULATED_PROFILE } from '../../src/simulator/backup/rows.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
-import { intercepted, isWrite, killed } from '../rig/simulated/interrupt.ts';
+import { intercepted, isWrite, killed, STRIDE } from '../rig/simulated/interrupt.ts';
 
 const { STATEFUL_SETS, DEPLOYMENTS, PODS, CONFIG_MAPS, SECRETS, NAMESPACES, NODES } = resources;
 const { PERSISTENT_VOLUME_CLAIMS: CLAIMS, PERSISTENT_VOLUMES: VOLUMES } = resources;
@@ -214,7 +214,7 @@ it('loads while the old data is in service, and keeps that until it is released'
 describe('after every write', { timeout: 1_200_000 }, () => {
   it('a killed restore is finished by the next, and the old data is kept', async () => {
     let count = 1;
-    for (; ; count++) {
+    for (; ; count += STRIDE) {
       await install(workload(DELETING));
       if (!(await killedAfter(count, restore, inPlace()))) break;
       await run(restore, inPlace());
@@ -228,7 +228,7 @@ describe('after every write', { timeout: 1_200_000 }, () => {
 
   it('a restore that is killed, also while it undoes itself, leaves the old data at most one command away', async () => {
     let count = 1;
-    for (; ; count++) {
+    for (; ; count += STRIDE) {
       await install(workload(DELETING));
       if (!(await killedAfter(count, restore, inPlace(), failingAt('check')))) break;
       await cluster.advance(30_000);
@@ -245,7 +245,7 @@ describe('after every write', { timeout: 1_200_000 }, () => {
   });
 
   it('a restore whose response is lost ends on the old data or the restored data', async () => {
-    for (let count = 1, made = 1; made >= count - 1; count++) {
+    for (let count = 1, made = 1; made >= count - STRIDE; count += STRIDE) {
       await install();
       made = 0;
       const losing = intercepted(async (call, verb, args) => {
@@ -262,7 +262,7 @@ describe('after every write', { timeout: 1_200_000 }, () => {
   });
 
   it('a killed return to kept volumes is finished by the next, and loses neither version', async () => {
-    for (let count = 1; ; count++) {
+    for (let count = 1; ; count += STRIDE) {
       await install();
       const { keptVolumes: name } = await run(restore, inPlace());
       await ready();
@@ -401,7 +401,7 @@ it('takes the stale claims of former members out of service', async () => {
 });
 
 it('loses nothing, whenever a GitOps controller applies the workload again', { timeout: 600_000 }, async () => {
-  for (let count = 15, made = count; made >= count - 1; count++) {
+  for (let count = 15, made = count; made >= count - STRIDE; count += STRIDE) {
     await install();
     made = 0;
     const syncing = (context) =>

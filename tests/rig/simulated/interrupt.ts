@@ -41,3 +41,6 @@ export const crashLooping = (name: string) => (context) =>
       Object.assign(each, { restartCount: 3, state: { running } });
     return pods;
   })(context);
+
+/** Kill tables strike at every write, unless CI shortens them. */
+export const STRIDE = Number(process.env.PERDURE_KILL_STRIDE ?? 1);
