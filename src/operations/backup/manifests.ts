@@ -29,6 +29,7 @@ import { DATA_PROFILES } from '../databases/profile.ts';
 import { withClaimMetadata } from './claim-metadata.ts';
 import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
+import { ownPolicies } from './own-policies.ts';
 import { withSchedules } from './saved-schedules.ts';
 import { isDeployment } from './workload.ts';
 
@@ -165,11 +166,7 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
     ...(await read(here(SECRETS), withSecrets ? [...secrets, ...pulls, ...logins] : [])),
     ...(await read(here(SERVICES))).filter((service) => isServiceOf(typed, pods, service)),
     ...(await read(here(POD_DISRUPTION_BUDGETS))).filter(selectsBy('selector')),
-    // Skip a NetworkPolicy that selects all pods. It belongs to the namespace, and would isolate whatever else runs in
-    // the target.
-    ...(await tryRead(here(NETWORK_POLICIES)))
-      .filter(selectsBy('podSelector'))
-      .filter(({ spec }) => !labelSelectorMatcher(spec.podSelector).matches({})),
+    ...ownPolicies((await tryRead(here(NETWORK_POLICIES))).filter(selectsBy('podSelector'))),
     ...namedClaims,
     withSchedules(withClaimMetadata(withoutPolicyPartition(set, policies.length > 0), claims), schedules),
     ...policies,
