@@ -4,7 +4,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { canRun } from '../rig/backups/site.ts';
 import { imagesFile, startCluster } from '../rig/cluster.ts';
+import { readManifests } from '../rig/database.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
+import { install } from '../rig/install.ts';
 import { root } from '../rig/paths.ts';
 import { until } from '../rig/waiting.ts';
 
@@ -29,7 +31,9 @@ it.skipIf(!canRun || ![PATRONI, PROGRAMS].every(existsSync))(
             "select count(*), bool_or(sync_state = 'sync') from pg_stat_replication where state = 'streaming'",
           )) === '2|t',
       );
-    await kube.ok(['apply', '-f', join(root, 'examples/patroni/patroni.yaml')]);
+    await install(kube, readManifests(join(root, 'examples/patroni/patroni.yaml')), {
+      writer: 'it must know exactly which rows the cut-off standby lacks',
+    });
     await kube.ok(['delete', 'datapolicy', 'pg']);
     await streams();
     await until('pg-0 is an asynchronous standby', async () => {

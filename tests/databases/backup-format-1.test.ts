@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { kubectl } from '../rig/cluster.ts';
 import { psqlIn, restore } from '../rig/databases/commands.ts';
+import { diskFlags } from '../rig/harsh.ts';
 import { canBuild, importImage } from '../rig/images/database-images.ts';
 import { Kube } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
@@ -26,7 +27,7 @@ describe.skipIf(!kubectl || !IMAGES.every(canBuild))('backups written by release
     store = mkdtempSync(join(tmpdir(), 'perdure-format-1-'));
     execFileSync('tar', ['-xJf', join(FIXTURES, 'store.tar.xz'), '-C', store]);
     perdure = new Perdure();
-    await perdure.up();
+    await perdure.up(...diskFlags());
     for (const image of IMAGES) await importImage(perdure, image);
   });
   afterAll(async () => {

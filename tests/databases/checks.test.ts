@@ -8,28 +8,29 @@ import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
 import { hasPostgres } from '../rig/databases/postgres.ts';
 import { fromConda, imagesOf } from '../rig/images/releases.ts';
+import { install } from '../rig/install.ts';
 
 const redis = fromConda('redis-server=7.4.0', 'redis-server');
+const EXCUSES = { writer: 'only the counts of an idle source must match exactly' };
 
-const set = (name: string, container: object): string =>
-  JSON.stringify({
-    apiVersion: 'apps/v1',
-    kind: 'StatefulSet',
-    metadata: { name },
-    spec: {
-      selector: { matchLabels: { app: name } },
-      template: {
-        metadata: { labels: { app: name } },
-        spec: { containers: [{ name, volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }] },
-      },
-      volumeClaimTemplates: [
-        {
-          metadata: { name: 'data' },
-          spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
-        },
-      ],
+const set = (name: string, container: object) => ({
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  metadata: { name },
+  spec: {
+    selector: { matchLabels: { app: name } },
+    template: {
+      metadata: { labels: { app: name } },
+      spec: { containers: [{ name, volumeMounts: [{ name: 'data', mountPath: '/data' }], ...container }] },
     },
-  });
+    volumeClaimTemplates: [
+      {
+        metadata: { name: 'data' },
+        spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } },
+      },
+    ],
+  },
+});
 
 /** Each check of a restore fails when what it looks at is wrong. */
 describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the checks of a restore', () => {
@@ -70,7 +71,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
       args: '--dir /data --appendonly yes --repl-diskless-sync no'.split(' '),
       readinessProbe: { tcpSocket: { port: 6379 }, periodSeconds: 1 },
     });
-    await cluster.kube.ok(['apply', '-f', '-'], { input: pg + cache });
+    await install(cluster.kube, [pg, cache], EXCUSES);
     for (const name of ['pg', 'cache']) await cluster.kube.ok(['rollout', 'status', `sts/${name}`]);
     await sql(
       "create table t (id int primary key, note text); insert into t select generate_series(1, 1000), 'a-known-value'",
@@ -175,9 +176,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres || redis === null)('the ch
   it('fails if the restored Redis evicts keys', async () => {
     const args = '--dir /data --maxmemory 2mb --maxmemory-policy volatile-lru --repl-diskless-sync no'.split(' ');
     const readinessProbe = { tcpSocket: { port: 6379 }, periodSeconds: 1 };
-    await cluster.kube.ok(['apply', '-f', '-'], {
-      input: set('small', { image: 'redis:7.4.0', args, readinessProbe }),
-    });
+    await install(cluster.kube, [set('small', { image: 'redis:7.4.0', args, readinessProbe })], EXCUSES);
     await cluster.kube.ok(['rollout', 'status', 'sts/small']);
     const input = `CONFIG SET maxmemory 0\nEVAL "for n = 1, 3000 do redis.call('setex', n, 9000, ('x'):rep(1000)) end" 0\n`;
     await cluster.kube.ok(['exec', '-i', 'small-0', '--', 'redis-cli'], { input });

@@ -8,10 +8,12 @@ import { perdure } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, restore } from '../rig/databases/commands.ts';
 import { Operated } from '../rig/databases/operated.ts';
+import { install } from '../rig/install.ts';
 import { has } from '../rig/process.ts';
 import { soon } from '../rig/soon.ts';
 
 const PASSWORD = 'only-in-a-secret';
+const EXCUSES = { writer: 'it tests logins and the order of an update, which a lag would change' };
 const API = 'perdure.dev/v1alpha1';
 
 describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
@@ -72,11 +74,15 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
       const options = ['--dir', '/data', '--appendonly', 'yes', '--requirepass', PASSWORD, '--masterauth', PASSWORD];
       const redis = (...more) => ({ image: 'redis:7', command: ['redis-server', ...options, ...more] });
       const spec = { sets: ['replicas', 'primary'], observeSeconds: 1, idleSeconds: 1, rollout: { soakSeconds: 0 } };
-      await cluster.kube.apply(
-        login,
-        ...workload('primary', 1, redis()),
-        ...workload('replicas', 2, redis('--replicaof', 'primary-0.primary', '6379')),
-        { apiVersion: API, kind: 'DataPolicy', metadata: { name: 'cache' }, spec },
+      await install(
+        cluster.kube,
+        [
+          login,
+          ...workload('primary', 1, redis()),
+          ...workload('replicas', 2, redis('--replicaof', 'primary-0.primary', '6379')),
+          { apiVersion: API, kind: 'DataPolicy', metadata: { name: 'cache' }, spec },
+        ],
+        EXCUSES,
       );
       const db = await Operated.in(cluster, 'cache');
       await soon(() => db.facts('silent')).toEqual(Array(3).fill(expect.stringContaining('NOAUTH')));
@@ -132,16 +138,20 @@ describe.skipIf(kubectl === undefined)('a DataPolicy', () => {
       command: ['node', '-e', server],
       readinessProbe: { tcpSocket: { port: 8443 }, periodSeconds: 1 },
     };
-    await cluster.kube.apply(
-      login,
-      {
-        apiVersion: 'v1',
-        kind: 'Secret',
-        metadata: { name: 'certs' },
-        stringData: { ...pem('server'), ...pem('other') },
-      },
-      ...workload('orders', 1, container, [{ name: 'certs', secret: { secretName: 'certs' } }]),
-      { apiVersion: API, kind: 'DataPolicy', metadata: { name: 'orders' }, spec: { connection } },
+    await install(
+      cluster.kube,
+      [
+        login,
+        {
+          apiVersion: 'v1',
+          kind: 'Secret',
+          metadata: { name: 'certs' },
+          stringData: { ...pem('server'), ...pem('other') },
+        },
+        ...workload('orders', 1, container, [{ name: 'certs', secret: { secretName: 'certs' } }]),
+        { apiVersion: API, kind: 'DataPolicy', metadata: { name: 'orders' }, spec: { connection } },
+      ],
+      EXCUSES,
     );
     const db = await Operated.in(cluster, 'orders');
     const file = join(directory, 'orders.yaml');

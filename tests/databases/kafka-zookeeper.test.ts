@@ -6,6 +6,7 @@ import { readManifests } from '../rig/database.ts';
 import { zookeeperImage } from '../rig/databases/zookeeper.ts';
 import { signalServer } from '../rig/host/signal.ts';
 import { kafkaRelease, LEAN_JVM } from '../rig/images/kafka/release.ts';
+import { install } from '../rig/install.ts';
 import { root } from '../rig/paths.ts';
 import { soon } from '../rig/soon.ts';
 import { describeTrial, imageOf } from '../rig/trials/trial.ts';
@@ -42,7 +43,7 @@ function singleZooKeeper() {
 describeTrial({
   ...{ profile: 'kafka', variant: 'zookeeper', folder: 'kafka', version: VERSION },
   images: [imageOf(IMAGE, kafkaRelease(VERSION), { env: LEAN_JVM }), zookeeperImage('3.8.4')],
-  beforeApply: ({ kube }) => kube.apply(...singleZooKeeper()),
+  beforeApply: ({ kube }) => install(kube, singleZooKeeper()),
   adapt({ kind, data, spec }) {
     if (kind === 'ConfigMap') data.KAFKA_HEAP_OPTS = '-Xms128m -Xmx256m';
     if (kind !== 'StatefulSet') return;

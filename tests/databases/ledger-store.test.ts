@@ -37,7 +37,7 @@ describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {
-    cluster = await startCluster();
+    cluster = await startCluster({ hasRealDisks: false });
   });
   afterEach(async ({ task }) => {
     await db.tellOf(task);

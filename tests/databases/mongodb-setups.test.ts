@@ -6,6 +6,7 @@ import { perdure } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, restore } from '../rig/databases/commands.ts';
 import { mongoImage } from '../rig/databases/mongodb.ts';
+import { install, makeRoomToScale } from '../rig/install.ts';
 import { has } from '../rig/process.ts';
 import { soon } from '../rig/soon.ts';
 import { eventually } from '../rig/waiting.ts';
@@ -53,8 +54,9 @@ describe.skipIf(!kubectl || !image || !has('openssl'))('MongoDB outside a replic
       template: { metadata: { labels }, spec: { containers } },
       volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
     };
-    const input = JSON.stringify({ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name }, spec });
-    return cluster.kube.ok(['apply', '-f', '-'], { input });
+    return install(cluster.kube, [{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name }, spec }], {
+      writer: 'it tests how set-ups are recognised',
+    });
   }
   const member = async (name: string) =>
     JSON.parse(await perdure('why', `sts/${name}`, '--kubeconfig', cluster.kubeconfig, '-o', 'json')).data?.members[0];
@@ -91,6 +93,7 @@ describe.skipIf(!kubectl || !image || !has('openssl'))('MongoDB outside a replic
   it.for(['shardsvr', 'configsvr'])('keeps the majority of a %s set, and does not dump it', async (role) => {
     const { kube } = cluster;
     await start(role, `exec mongod --${role} --replSet ${role} --dbpath /data/db --bind_ip_all`);
+    await makeRoomToScale(kube, role, 3);
     await kube.ok(['scale', `sts/${role}`, '--replicas=3']);
     await kube.ok(['rollout', 'status', `sts/${role}`]);
     const port = role === 'shardsvr' ? 27018 : 27019;

@@ -4,8 +4,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { perdure } from '../rig/cli.ts';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
+import { readManifests } from '../rig/database.ts';
 import { backUp, psqlIn, restore, type Saved } from '../rig/databases/commands.ts';
 import { fromConda } from '../rig/images/releases.ts';
+import { install, startClient } from '../rig/install.ts';
 import type { Kube } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
 import { recordIfPassed } from '../rig/trials/result.ts';
@@ -22,6 +24,11 @@ interface Row {
   readonly sent: number;
   readonly acknowledged?: number;
 }
+
+const EXCUSES = {
+  quota: "the example's CronJobs need more than the spare room",
+  network: 'the example brings its own NetworkPolicy, which does not limit the egress that its CronJobs need',
+};
 
 const WRITER = {
   ...{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'writer' } },
@@ -122,7 +129,7 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
     writeFileSync(images, JSON.stringify({ images: entries }));
     cluster = await startCluster({ images });
     ({ kube } = cluster);
-    await kube.ok(['apply', '-f', join(EXAMPLE, 'patroni.yaml')]);
+    await install(kube, readManifests(join(EXAMPLE, 'patroni.yaml')), EXCUSES);
   });
   beforeEach(({ skip, onTestFailed }) => {
     skip(hasFailed, 'a step before it failed');
@@ -139,7 +146,7 @@ describe.skipIf(kubectl === undefined || lacks !== '')(`Patroni in three zones, 
   it('runs a member in each zone, and is backed up', async () => {
     await settled(kube, 3);
     await sql(kube, 'create table ledger (n int primary key)');
-    await kube.ok(['apply', '-f', '-'], { input: JSON.stringify(WRITER) });
+    await startClient(kube, WRITER);
     expect(new Set((await field(kube, `pods -l ${MEMBERS}`, '.items[*].spec.nodeName')).split(' ')).size).toBe(3);
     await nothingIsLost();
     base = await backUp(kube, 'sts/pg', store, '--with-secrets');

@@ -6,9 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { perdure } from '../rig/cli.ts';
 import { kubectl, startCluster } from '../rig/cluster.ts';
+import { parseManifests } from '../rig/database.ts';
 import { backUp, psqlIn, restore } from '../rig/databases/commands.ts';
 import { hasPostgres } from '../rig/databases/postgres.ts';
 import { loadRegression, REGRESS } from '../rig/databases/postgres-regression.ts';
+import { install as installObjects } from '../rig/install.ts';
 import { eventually, until } from '../rig/waiting.ts';
 
 const manifests = (keeps, storageClass, size) => `
@@ -63,8 +65,9 @@ describe.skipIf(kubectl === undefined || !hasPostgres)("PostgreSQL's log", () =>
   /** Installs a server, and takes its first backup. */
   async function install(name, keeps = '48MB', storageClass = 'standard', size = '2Gi') {
     const [kube, copy, store] = [cluster.kube.in(name), cluster.kube.in(`${name}-copy`), join(home, name)];
-    await kube.ok(['create', 'namespace', name]);
-    await kube.ok(['apply', '-f', '-'], { input: manifests(keeps, storageClass, size) });
+    await installObjects(kube, parseManifests(manifests(keeps, storageClass, size)), {
+      writer: 'it controls what is in each segment of the log',
+    });
     await kube.ok(['rollout', 'status', 'sts/db']);
     const sql = (text, where = kube) => psqlIn(where, 'db-0', text);
     const save = async (...flags) => {

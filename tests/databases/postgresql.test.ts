@@ -79,7 +79,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
   beforeAll(async () => {
     home = mkdtempSync(join(tmpdir(), 'perdure-log-'));
     store = join(home, 'store');
-    cluster = await startCluster();
+    cluster = await startCluster({ hasRealDisks: false });
     ({ kube } = cluster);
     await kube.ok(['apply', '-f', '-', '-f', join(root, 'examples/backups/definitions.yaml')], { input: DB });
     await kube.ok(['rollout', 'status', 'sts/db']);

@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { Operated } from '../rig/databases/operated.ts';
 import { imagesOf } from '../rig/images/releases.ts';
+import { install, makeRoomToScale } from '../rig/install.ts';
 import { has } from '../rig/process.ts';
 import { soon } from '../rig/soon.ts';
 
@@ -42,7 +43,10 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
       ],
       ['perdure.dev/v1alpha1', 'DataPolicy', { labelRoles: true, observeSeconds: 2 }],
     ].map(([apiVersion, kind, spec]) => ({ apiVersion, kind, metadata: { name }, spec }));
-    await db.kube.apply(...items);
+    await install(db.kube, items, {
+      restricted: "Debian's MariaDB needs root to create its socket's directory",
+      writer: 'it reads the facts of members that are in a known state',
+    });
   }
   const run = (ordinal, ...command) => db.kube.ok(['exec', `${db.name}-${ordinal}`, '--', ...command]);
   const refusal = async (ordinal) =>
@@ -109,6 +113,7 @@ describe.skipIf(kubectl === undefined)('the profile of', () => {
     );
     await soon(async () => (await db.facts('role')).sort()).toEqual(['follower', 'leader']);
     expect(await refusal(0)).toContain('2 of 3 voters respond, and the quorum needs all of them');
+    await makeRoomToScale(db.kube, 'zookeeper', 3);
     await db.kube.ok(['scale', 'sts/zookeeper', '--replicas=3']);
     await soon(() => db.facts('mayStop')).toEqual([true, true, true]);
     expect(await refusal(0)).toBe('');

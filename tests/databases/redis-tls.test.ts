@@ -9,6 +9,7 @@ import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, restore } from '../rig/databases/commands.ts';
 import { Operated } from '../rig/databases/operated.ts';
 import { fromConda, imagesOf, KEPT } from '../rig/images/releases.ts';
+import { install } from '../rig/install.ts';
 import { soon } from '../rig/soon.ts';
 import { recordIfPassed } from '../rig/trials/result.ts';
 
@@ -69,6 +70,8 @@ function manifests([name, { script, env, connection }]) {
   ];
 }
 
+const EXCUSES = { writer: 'it tests how the TLS settings are found, which load does not change' };
+
 describe.skipIf(!kubectl || !valkey)('Valkey with TLS only and client certificates', () => {
   recordIfPassed({
     profile: 'redis',
@@ -85,7 +88,7 @@ describe.skipIf(!kubectl || !valkey)('Valkey with TLS only and client certificat
     execFileSync('openssl', [...request, '-keyout', key, '-out', cert], { stdio: 'ignore' });
     await cluster.kube.ok(['create', 'secret', 'tls', 'tls', `--cert=${cert}`, `--key=${key}`]);
     const items = Object.entries(CASES).flatMap(manifests);
-    await cluster.kube.apply(...items);
+    await install(cluster.kube, items, EXCUSES);
   });
   afterAll(() => cluster?.remove());
 
@@ -103,18 +106,22 @@ describe.skipIf(!kubectl || !valkey)('Valkey with TLS only and client certificat
       exec valkey-server ${OPTIONS} --tls-replication yes --protected-mode no --dir /data --appendonly yes "$@"`;
     const volumeMounts = ['data', 'tls'].map((name) => ({ name, mountPath: `/${name}` }));
     const db = await Operated.in(cluster, 'pair');
-    await db.kube.apply(
-      ...statefulSet('pair', {
-        replicas: 2,
-        container: { image: 'valkey', command: ['sh', '-c', script], volumeMounts },
-        pod: { terminationGracePeriodSeconds: 30, volumes: [{ name: 'tls', secret: { secretName: 'tls' } }] },
-      }),
-      {
-        apiVersion: 'perdure.dev/v1alpha1',
-        kind: 'DataPolicy',
-        metadata: { name: 'pair' },
-        spec: { observeSeconds: 2, rollout: { soakSeconds: 1 } },
-      },
+    await install(
+      db.kube,
+      [
+        ...statefulSet('pair', {
+          replicas: 2,
+          container: { image: 'valkey', command: ['sh', '-c', script], volumeMounts },
+          pod: { terminationGracePeriodSeconds: 30, volumes: [{ name: 'tls', secret: { secretName: 'tls' } }] },
+        }),
+        {
+          apiVersion: 'perdure.dev/v1alpha1',
+          kind: 'DataPolicy',
+          metadata: { name: 'pair' },
+          spec: { observeSeconds: 2, rollout: { soakSeconds: 1 } },
+        },
+      ],
+      EXCUSES,
     );
     const client = 'valkey-cli --no-raw -p 6380 --tls --cacert /tls/tls.crt --cert /tls/tls.crt --key /tls/tls.key';
     const cli = (namespace: string, pod: string, input: string) =>

@@ -22,7 +22,10 @@ describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load',
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {
-    cluster = await startCluster({ images: imagesOf('redis', { [`redis:${OLD}`]: older, [`redis:${NEW}`]: newer }) });
+    cluster = await startCluster({
+      images: imagesOf('redis', { [`redis:${OLD}`]: older, [`redis:${NEW}`]: newer }),
+      hasRealDisks: false,
+    });
     db = await Operated.in(cluster, 'redis');
     await db.applyExample();
   });

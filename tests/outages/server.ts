@@ -7,7 +7,7 @@ import { PassThrough } from 'node:stream';
 import type { HttpClient } from '../../src/client/http.ts';
 import type { Cluster } from '../rig/cluster.ts';
 import { Database } from '../rig/database.ts';
-import { manifestOf } from '../rig/kubectl.ts';
+import { install } from '../rig/install.ts';
 import { until } from '../rig/waiting.ts';
 
 type Repair = () => Promise<unknown>;
@@ -108,26 +108,27 @@ export const single =
       storageClassName: 'troubles',
       resources: { requests: { storage: '1Gi' } },
     };
-    const create = (...items: object[]) =>
-      db.kube.ok(['create', '--validate=false', '-f', '-'], { input: manifestOf(items) });
-    await create(
-      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
-      { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None', selector: labels } },
-      {
-        apiVersion: 'apps/v1',
-        kind: 'StatefulSet',
-        metadata,
-        spec: {
-          serviceName: 'db',
-          selector: { matchLabels: labels },
-          template: { metadata: { labels }, spec: pod },
-          volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+    await install(
+      db.kube,
+      [
+        { apiVersion: 'v1', kind: 'Service', metadata, spec: { clusterIP: 'None', selector: labels } },
+        {
+          apiVersion: 'apps/v1',
+          kind: 'StatefulSet',
+          metadata,
+          spec: {
+            serviceName: 'db',
+            selector: { matchLabels: labels },
+            template: { metadata: { labels }, spec: pod },
+            volumeClaimTemplates: [{ metadata: { name: 'data' }, spec: claim }],
+          },
         },
-      },
+      ],
+      { writer: 'a provocation counts the connections and locks, so it starts its own clients' },
     );
     await until('the pod is Ready', () => db.isReady('db-0'));
     await prepare(db);
     const spec = { observeSeconds: 600, idleSeconds: 3600, connection: { timeoutSeconds: 90 } };
-    await create({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata, spec });
+    await db.kube.apply({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata, spec });
     return db;
   };

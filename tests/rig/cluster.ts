@@ -1,6 +1,6 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { noLoopDevices } from './host/loop-devices.ts';
+import { diskFlags, type Excuses } from './harsh.ts';
 import { KEPT } from './images/releases.ts';
 import { Kube, newestKubectl } from './kubectl.ts';
 import { root } from './paths.ts';
@@ -25,7 +25,9 @@ export interface Cluster {
 export interface ClusterOptions {
   /** An images.yaml. */
   readonly images?: string;
-  /** Volumes belong to root and contain lost+found. If the host allows loop devices, they also have their claim's size. */
+  /** Only `disks` concerns the cluster. */
+  readonly excuses?: Excuses;
+  /** False gives Perdure's own default: open volumes without a size. */
   readonly hasRealDisks?: boolean;
 }
 
@@ -49,7 +51,7 @@ const running = (kubeconfig: string): Cluster => ({
  * Three nodes in three zones, on which DataPolicies are carried out. That is a new Perdure, unless the environment names the test
  * bed (`bed.sh run` does), the data directory of a running Perdure, or upstream's binaries.
  */
-export async function startCluster({ images, hasRealDisks }: ClusterOptions = {}): Promise<Cluster> {
+export async function startCluster({ images, excuses, hasRealDisks = true }: ClusterOptions = {}): Promise<Cluster> {
   const { PERDURE_BED_STATE: bed, PERDURE_RUNNING: dataDir, PERDURE_UPSTREAM: upstream } = process.env;
   if (bed) return { ...running(join(bed, 'admin.conf')), storage: { provisioner: 'bed.test/shared' } };
   if (dataDir) return { ...running(join(dataDir, 'kubeconfig')), dataDir };
@@ -60,7 +62,7 @@ export async function startCluster({ images, hasRealDisks }: ClusterOptions = {}
     '-f',
     join(root, 'examples', kind, 'definition.yaml'),
   ]);
-  const disks = hasRealDisks ? ['--volume-layout=disk', ...(noLoopDevices() === null ? ['--loop-volumes'] : [])] : [];
+  const disks = hasRealDisks ? diskFlags(excuses) : [];
   await perdure.up(
     '--nodes',
     '3',

@@ -8,6 +8,7 @@ import { PODS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { perdure } from './cli.ts';
 import type { Cluster } from './cluster.ts';
+import { makeRoomToScale } from './install.ts';
 import type { Kube } from './kubectl.ts';
 import { Writer } from './writer.ts';
 
@@ -17,10 +18,9 @@ export const connect = async ({ kubeconfig }: Cluster) =>
   new HttpClient(await parseKubeconfig(readFileSync(kubeconfig, 'utf8')));
 
 /** The objects of a YAML file, as kubectl reads it. They share no value, even where it has anchors. */
-export const readManifests = (path: string) =>
-  parseAllDocuments(readFileSync(path, 'utf8'), { version: '1.1' }).map((document) =>
-    JSON.parse(JSON.stringify(document.toJS())),
-  );
+export const readManifests = (path: string) => parseManifests(readFileSync(path, 'utf8'));
+export const parseManifests = (yaml: string) =>
+  parseAllDocuments(yaml, { version: '1.1' }).map((document) => JSON.parse(JSON.stringify(document.toJS())));
 
 /** The codes in `details.causes` of a denied request. Empty if it was allowed. */
 export const causesOf = (request: Promise<unknown>): Promise<string[]> =>
@@ -65,7 +65,11 @@ export class Database {
   configure = (spec: object) => this.api.patch(this.in(DATA_POLICIES), this.policy, 'merge', { spec });
   replicas = async () => (await this.api.get(this.in(STATEFUL_SETS), this.set)).spec.replicas;
   change = (spec: object, set = this.set) => this.api.patch(this.in(STATEFUL_SETS), set, 'merge', { spec });
-  scale = (replicas: number, set = this.set) => this.change({ replicas }, set);
+
+  scale = async (replicas: number, set = this.set) => {
+    await makeRoomToScale(this.kube, set, replicas);
+    return this.change({ replicas }, set);
+  };
 
   /** The causes for which an eviction is refused. If there are none, the pod is evicted. */
   evict = (name: string, deleteOptions?: object) =>

@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { PODS } from '../../src/client/resources.ts';
 import type { Database } from './database.ts';
 import { KEPT } from './images/releases.ts';
+import { startClient } from './install.ts';
 import { retry, until } from './waiting.ts';
 
 export interface WriterClient {
@@ -55,7 +56,7 @@ export class Writer {
     const script = `until [ -e uploaded ]; do sleep 0.2; done; exec node trial-writer.mjs ./${basename(client.adapter)} idle`;
     const env = Object.entries(client.env ?? {}).map(([name, value]) => ({ name, value }));
     const volumeMounts = [{ name: 'files', mountPath: '/writer' }];
-    await this.#db.api.create(this.#db.in(PODS), {
+    await startClient(this.#db.kube, {
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name: 'writer' },

@@ -5,6 +5,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { perdure } from '../rig/cli.ts';
+import { makeRoom } from '../rig/install.ts';
 import { until } from '../rig/waiting.ts';
 import { PASSWORD } from './databases/common.ts';
 import type { Attempt, Outcome } from './disruptions.ts';
@@ -14,6 +15,7 @@ const UNSUPPORTED =
   /does not rejoin by itself|has no switchover|takes its roles from its own configuration|rotate supports only|Sentinel monitors|runs Sentinel/;
 
 export async function change({ stage, insists }: Attempt, ...args: string[]): Promise<Outcome> {
+  await makeRoom(stage.kube);
   const before = await stage.pods();
   const where = ['--kubeconfig', stage.cluster.kubeconfig, '-n', stage.kube.namespace];
   const timeout = `--timeout=${(insists ? 3 : 1) * (stage.subject.slow ? 3 : 1)}m`;

@@ -3,7 +3,7 @@ import { NAMESPACES, PODS } from '../../src/client/resources.ts';
 import type { Cluster } from '../rig/cluster.ts';
 import { Database } from '../rig/database.ts';
 import { Faults } from '../rig/faults.ts';
-import { manifestOf } from '../rig/kubectl.ts';
+import { install } from '../rig/install.ts';
 import { DEADLINE_MS, until } from '../rig/waiting.ts';
 import { Witness } from '../rig/witness.ts';
 import { manifestsOf } from './manifests.ts';
@@ -29,11 +29,6 @@ export class Stage extends Database {
     );
   }
 
-  #apply = (items: object[]) =>
-    this.kube.ok(['create', '--validate=false', '-f', '-'], {
-      input: manifestOf(items),
-    });
-
   #ready = () =>
     until(
       'all pods are Ready and up to date',
@@ -43,15 +38,12 @@ export class Stage extends Database {
 
   async install() {
     const objects = manifestsOf(this.subject);
-    await this.#apply([
-      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: this.kube.namespace } },
-      ...objects.slice(0, -1),
-    ]);
+    await install(this.kube, objects.slice(0, -1));
     await this.#ready();
     await this.writer.startIdle(this.subject.client);
     await this.subject.prepare?.(this);
     await this.healthy();
-    await this.#apply(objects.slice(-1));
+    await this.kube.apply(objects.at(-1));
     await until('the policy has queried the members', async () => (await this.status()).members !== undefined);
   }
 

@@ -25,7 +25,7 @@ const WRITE = `trap exit TERM; while :; do printf '%s\\n' 'insert into busy defa
 export const home = mkdtempSync(join(tmpdir(), 'perdure-shop-'));
 export let cluster: Cluster;
 export async function start(options = {}) {
-  cluster = await startCluster({ hasRealDisks: true, ...options });
+  cluster = await startCluster(options);
 }
 afterAll(async () => {
   await cluster?.remove();

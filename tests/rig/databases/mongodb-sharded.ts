@@ -1,6 +1,7 @@
 // A small sharded MongoDB: a config server, a shard of three members, a shard of one, and a router.
 import type { Database } from '../database.ts';
 import { addStartHook, HOOK_SETTINGS } from '../faults.ts';
+import { install } from '../install.ts';
 import { retry, until } from '../waiting.ts';
 import { adapterOf } from '../writer.ts';
 
@@ -61,8 +62,7 @@ function objectsOf(db: Database, name: string, image: string): object[] {
 /** Starts and fills the cluster. Only the shard `second` has a user of its own. */
 export async function startSharded(db: Database, image: string): Promise<void> {
   const items = [FILLABLE, HOOK_SETTINGS, ...Object.keys(SIZES).flatMap((name) => objectsOf(db, name, image))];
-  await db.kube.ok(['create', 'namespace', db.kube.namespace]);
-  await db.kube.ok(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
+  await install(db.kube, items);
   await db.writer.startIdle({
     adapter: adapterOf('mongodb-sharded'),
     packages: ['mongodb@6.22.0'],

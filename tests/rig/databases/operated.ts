@@ -7,6 +7,7 @@ import { PODS } from '../../../src/client/resources.ts';
 import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
 import { perdure } from '../cli.ts';
 import type { Cluster } from '../cluster.ts';
+import { startClient } from '../install.ts';
 import { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
 import { soon } from '../soon.ts';
@@ -95,7 +96,7 @@ export class Operated {
       `--from-file=${join(import.meta.dirname, '../writers/writer.mjs')}`,
     ]);
     const volumeMounts = [{ name: 'script', mountPath: '/script' }];
-    await this.#client.create(this.#in(PODS), {
+    await startClient(this.kube, {
       apiVersion: 'v1',
       kind: 'Pod',
       metadata: { name: 'writer' },

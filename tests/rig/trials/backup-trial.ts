@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../cluster.ts';
 import { connect, Database } from '../database.ts';
 import { backUp, restore } from '../databases/commands.ts';
+import { install } from '../install.ts';
 import { soon } from '../soon.ts';
 import { steps } from '../steps.ts';
 import { retry } from '../waiting.ts';
@@ -75,7 +76,6 @@ export function describeBackup(trial: BackupTrial): void {
       cluster = await startCluster({
         images: imagesFile(`backup-${profile}`, [trial.image, ...(trial.otherImages ?? [])]),
       });
-      await cluster.kube.ok(['create', 'namespace', 'source']);
       source = Object.assign(
         new Database(cluster, await connect(cluster), { namespace: 'source', policy: profile, set: profile }),
         {
@@ -94,7 +94,7 @@ export function describeBackup(trial: BackupTrial): void {
           },
         },
       );
-      await source.kube.apply(...trial.manifests());
+      await install(source.kube, trial.manifests());
       await source.writer.startIdle(trial.client);
     });
     afterAll(async () => {

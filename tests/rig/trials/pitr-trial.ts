@@ -7,6 +7,7 @@ import { type Cluster, imagesFile, kubectl, startCluster } from '../cluster.ts';
 import { connect, Database, readManifests } from '../database.ts';
 import { backUp, restore } from '../databases/commands.ts';
 import { Faults } from '../faults.ts';
+import { install } from '../install.ts';
 import type { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
 import { eventually } from '../waiting.ts';
@@ -79,7 +80,7 @@ export function describePitr(trial: PitrTrial): void {
       spec.replicas = 2;
       spec.template.spec.containers[0].image = image.match;
       for (const object of objects) trial.adapt(object);
-      await kube.apply(...objects);
+      await install(kube, objects, { writer: 'after the backup, every transaction must have a known time' });
     });
     beforeEach(({ skip }) => void (failed && skip()));
     afterEach(({ task }) => {

@@ -6,8 +6,10 @@ import { PROFILES } from '../../../src/operations/databases/index.ts';
 import { fingerprintOf } from '../../../tools/profile-fingerprint.mjs';
 import { type Cluster, imagesFile, kubectl, startCluster } from '../cluster.ts';
 import { readManifests } from '../database.ts';
+import type { Excuses } from '../harsh.ts';
 import { observationCost } from '../host/cpu.ts';
 import { KEPT } from '../images/releases.ts';
+import { install } from '../install.ts';
 import { root } from '../paths.ts';
 import { soon } from '../soon.ts';
 import { succeeds } from '../waiting.ts';
@@ -35,6 +37,7 @@ export interface Trial {
   readonly adapt?: (object) => void;
   /** Runs before the manifests are applied: imports images, or creates Secrets. */
   readonly beforeApply?: (cluster: Cluster) => Promise<unknown>;
+  readonly excuses?: Excuses;
   /** The `version` fact of every member. */
   readonly version: string;
   /** The rolling update goes to this image. Default: it restarts the members with the same one. */
@@ -78,7 +81,7 @@ export const imageOf = (match: string, program: string | null, fields: object = 
   program === null ? null : { match, command: [program], path: [dirname(program)], expose: [KEPT], ...fields };
 
 export async function startTrial(
-  trial: Pick<Trial, 'profile' | 'name' | 'set' | 'manifests' | 'images' | 'adapt' | 'beforeApply'>,
+  trial: Pick<Trial, 'profile' | 'name' | 'set' | 'manifests' | 'images' | 'adapt' | 'beforeApply' | 'excuses'>,
 ): Promise<TrialSet> {
   const { profile, name = profile, set = name, manifests = [join(root, 'examples', name, `${name}.yaml`)] } = trial;
   const images = imagesFile(`trial-${name}`, trial.images);
@@ -88,10 +91,10 @@ export async function startTrial(
       object.spec = { ...object.spec, observeSeconds: 2, rollout: { ...object.spec?.rollout, soakSeconds: 2 } };
     trial.adapt?.(object);
   }
-  const cluster = await startCluster({ images });
+  const cluster = await startCluster({ images, excuses: trial.excuses });
   try {
     await trial.beforeApply?.(cluster);
-    await cluster.kube.apply(...items);
+    await install(cluster.kube, items, trial.excuses);
     return await TrialSet.of(cluster, name, set, MODE !== 'no-policy');
   } catch (error) {
     await cluster.remove();
@@ -242,6 +245,7 @@ export function describeTrial(trial: Trial): void {
       });
     if (MODE === 'short') return;
 
+    // Not earlier: the facts have exact positions, and a lag would hide the profile's own reason for the refusal.
     step('takes writes', [], () => t.writer.start(trial.client));
     const after: Record<string, Hook | undefined> = {
       rollout: () => expectVersion(trial.upgrade?.version ?? trial.version),
