@@ -21,7 +21,6 @@ export const EXPECTED_SKIPS = [
   otherKind('src/operations/changes/volumes/copy', /fails if the copy differs in/),
   otherKind('src/operations/members/contract', /is a valid DataProfile/),
   otherKind('tests/databases/mysql-dump', /^a dump of mysql .*(server's socket|a file system's own directories)/),
-  otherKind('tests/databases/values', /^(etcd|mongodb),.*proves a durable write/),
   otherKind('tests/databases/mysql-log', /^the binary log of mysql .*(versioned|innodb_strict_mode|at a marker)/),
   otherKind(
     'tests/databases/values',

@@ -7,6 +7,7 @@ import { backUp, restore } from '../rig/databases/commands.ts';
 import { Operated } from '../rig/databases/operated.ts';
 import { fromConda, fromGo, imagesOf } from '../rig/images/releases.ts';
 import { soon } from '../rig/soon.ts';
+import { WITH_DURABLE_WRITE } from '../rig/trials/restore-trial.ts';
 import { recordIfPassed } from '../rig/trials/result.ts';
 
 const [OLD, NEW] = ['3.4.16', '3.5.21'];
@@ -78,7 +79,7 @@ describe.skipIf(!kubectl || !older || !newer)('examples/etcd under write load', 
     const { header, kvs } = await db.post(0, 2379, 'v3/kv/range', everything);
     const { path } = await backUp(db.kube, 'sts/etcd', store);
     const copy = await Operated.in(cluster, 'etcd', 'copy');
-    expect(await restore(copy.kube, path)).toMatchObject({ verified: true });
+    expect(await restore(copy.kube, path)).toMatchObject({ verified: true, checks: WITH_DURABLE_WRITE });
     await copy.settled(3, NEW);
     for (const ordinal of [0, 1, 2]) {
       const restored = await copy.post(ordinal, 2379, 'v3/kv/range', { ...everything, revision: header.revision });

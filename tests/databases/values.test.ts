@@ -41,15 +41,12 @@ for (const [name, subject] of Object.entries({ postgresql, redis, valkey, mariad
       expect(compareContents(backup.contents, [], restored, false)).toMatchObject({ result: 'passed' });
     });
 
-    it.runIf(subject.commands.durableWrite)(
-      'proves a durable write only if it persists data, and changes nothing',
-      () => {
-        // PostgreSQL runs without fsync here, and Redis without save points.
-        const expected = { postgresql: 'unknown', redis: 'skipped', valkey: 'skipped' }[name] ?? 'passed';
-        expect(writeOf(copy, subject)).toBe(expected);
-        expect(copy.count()).toEqual(restored);
-      },
-    );
+    it('proves a durable write only if it persists data, and changes nothing', () => {
+      // PostgreSQL runs without fsync here, and Redis without save points.
+      const expected = { postgresql: 'unknown', redis: 'skipped', valkey: 'skipped' }[name] ?? 'passed';
+      expect(writeOf(copy, subject)).toBe(expected);
+      expect(copy.count()).toEqual(restored);
+    });
 
     it('fails the check for one changed value of any type', () => {
       copy.ask(subject.change);

@@ -5,6 +5,7 @@ import { kubectl } from '../rig/cluster.ts';
 import { restore } from '../rig/databases/commands.ts';
 import { ZOOKEEPER_CLIENT, zookeeperImage } from '../rig/databases/zookeeper.ts';
 import { BackupSource, destroy } from '../rig/trials/backup-source.ts';
+import { WITH_DURABLE_WRITE } from '../rig/trials/restore-trial.ts';
 import { recordIfPassed } from '../rig/trials/result.ts';
 
 const [OLD, NEW] = ['3.8.4', '3.9.3'];
@@ -54,7 +55,10 @@ describe.skipIf(!kubectl || images.includes(null))('the backup of ZooKeeper', ()
     await call('suspend');
     path = saved.path;
     expect(saved).toMatchObject({ warnings: [], status: { inventory: { notSaved: [] } } });
-    expect(await restore(rig.source.kube, path, '--test')).toMatchObject({ verified: true });
+    expect(await restore(rig.source.kube, path, '--test')).toMatchObject({
+      verified: true,
+      checks: WITH_DURABLE_WRITE,
+    });
   });
 
   it('is restored beside its source as another ensemble, but not in the same namespace', async () => {

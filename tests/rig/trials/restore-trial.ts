@@ -8,6 +8,11 @@ import type { Kube } from '../kubectl.ts';
 import { soon } from '../soon.ts';
 import type { TrialSet } from './trial-set.ts';
 
+/** Matches the checks of a restore that has proved a durable write. */
+export const WITH_DURABLE_WRITE = expect.arrayContaining([
+  expect.objectContaining({ name: 'durable-write', result: 'passed' }),
+]);
+
 /** Scripts for the database's own client, about a database named `shop`. */
 interface RestoreTrial {
   run(kube: Kube, pod: string, script: string): Promise<unknown>;
@@ -50,7 +55,7 @@ export async function restoresUnderLoad(t: TrialSet, trial: RestoreTrial): Promi
     const [after] = await pairs(kube, leader);
 
     const tested = await restore(kube, path, '--test', '--database', 'shop', '--query', trial.query);
-    const passed = ['checksum', 'placement', 'contents', trial.verifier, 'read', 'query'];
+    const passed = ['checksum', 'placement', 'contents', trial.verifier, 'read', 'query', 'durable-write'];
     expect(tested).toMatchObject({
       verified: true,
       evidence: expect.stringMatching(/^(values|bytes)$/),

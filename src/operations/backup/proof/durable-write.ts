@@ -15,3 +15,15 @@ export function outcomeOfWrite(printed: string): Outcome {
   }
   return { result: 'unknown', detail: 'the server did not report that the write was synced' };
 }
+
+/**
+ * The outcome for a profile without a `durableWrite`. A server that was given its data through its own write path has
+ * proved that it can write, if that data was then found in it.
+ */
+export function outcomeWithoutWrite(isLoadedByServer: boolean, contents: Outcome | undefined): Outcome {
+  if (!isLoadedByServer)
+    return { result: 'skipped', detail: 'not proved, because the profile has no write that leaves no trace' };
+  return contents?.result === 'passed'
+    ? { result: 'passed', detail: "the restored data went through the server's own write path, and was read back" }
+    : { result: 'skipped', detail: 'not proved, because the data that the server wrote was not compared' };
+}

@@ -6,7 +6,7 @@ import type { Backup, Contents, Counted } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { outcomeOfError } from '../proof/check-errors.ts';
 import { allowingDeletions, compareContents, compareReadings, countedIn, type Outcome } from '../proof/contents.ts';
-import { DURABLE_WRITE, outcomeOfWrite } from '../proof/durable-write.ts';
+import { DURABLE_WRITE, outcomeOfWrite, outcomeWithoutWrite } from '../proof/durable-write.ts';
 import type { Check } from '../proof/evidence.ts';
 import { surveyOf } from '../proof/survey.ts';
 import { type Member, rowsOf } from '../transfer/member.ts';
@@ -237,12 +237,13 @@ async function noteDoubts(run: DatabaseRun): Promise<void> {
 
 /** Runs last, because a server that has loaded the wrong data must not write it over the restored files. */
 async function checkDurableWrite(run: DatabaseRun, member: Member): Promise<void> {
-  const { durableWrite } = run.target.commands;
+  const { durableWrite, load } = run.target.commands;
   const unknown = (detail: string): Outcome => ({ result: 'unknown', detail });
   const prove = async (): Promise<Outcome> => {
     if (!run.verify) return skipped('--no-verify');
-    if (durableWrite === undefined) return skipped('not proved, because the profile has no write that leaves no trace');
-    return outcomeOfWrite(await member.text(durableWrite));
+    if (durableWrite !== undefined) return outcomeOfWrite(await member.text(durableWrite));
+    const compared = run.found.checks.find(({ name }) => name === 'contents');
+    return outcomeWithoutWrite(load === undefined, compared);
   };
   await check(run, DURABLE_WRITE, 'placement', prove, unknown);
   const { result, detail } = run.found.checks.at(-1)!;

@@ -2,6 +2,7 @@ import type { BackupProfile } from '../backup-profile.ts';
 import { CREDENTIALS, ROWS, shell, WATCHDOG } from '../shell/script.ts';
 import connect from './connect.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
+import durableWrite from './durable-write.sh?raw' with { type: 'text' };
 import load from './load.sh?raw' with { type: 'text' };
 import login from './login.sh?raw' with { type: 'text' };
 import save from './save.sh?raw' with { type: 'text' };
@@ -21,9 +22,15 @@ const FLAGS = {
 };
 
 /** Patterns that extract flag values from the server's command line, keyed by the variable that the scripts read. */
-export const discover = Object.fromEntries(
-  Object.entries(FLAGS).map(([name, flag]) => [`PERDURE_ETCD_${name}`, `(?:^|\\s)--?${flag}[= ]\\s*["']?([^\\s"']+)`]),
-);
+export const discover = {
+  ...Object.fromEntries(
+    Object.entries(FLAGS).map(([name, flag]) => [
+      `PERDURE_ETCD_${name}`,
+      `(?:^|\\s)--?${flag}[= ]\\s*["']?([^\\s"']+)`,
+    ]),
+  ),
+  PERDURE_ETCD_NO_FSYNC: String.raw`(?:^|\s)--?(unsafe-no-fsync)(?!=[fF0])`,
+};
 
 /** Builds a command that runs in the container of the running server. */
 const inServer = (script: string, ...args: readonly string[]): readonly string[] =>
@@ -50,6 +57,7 @@ export const etcdBackup: BackupProfile = {
   load: onFiles(load, '{host}', '{members}', '{token}'),
   read: inServer("etcdctl get '' --from-key"),
   checks: [{ name: 'snapshot-status', stage: 'files', command: onFiles(CHECK_FILE) }],
+  durableWrite: inServer(durableWrite),
   query: inServer('etcdctl get --print-value-only -- "$1"', '{query}'),
   shares: [
     {

@@ -3,6 +3,7 @@ import { assign, shell } from '../../shell/script.ts';
 import { LOGIN, withConnect } from '../client.ts';
 import count from './count.js?raw' with { type: 'text' };
 import dump from './dump.sh?raw' with { type: 'text' };
+import durableWrite from './durable-write.js?raw' with { type: 'text' };
 import header from './header.js?raw' with { type: 'text' };
 import helpers from './helpers.js?raw' with { type: 'text' };
 import stages from './load.js?raw' with { type: 'text' };
@@ -47,6 +48,7 @@ export const mongodbBackup: BackupProfile = {
   log: oplog,
   read: DUMP,
   checks: [{ name: 'validate', stage: 'server', command: inServer(VALIDATE) }],
+  durableWrite: inServer(durableWrite),
   query: shell(
     [
       ...LOGIN,

@@ -2,8 +2,9 @@
 // because otherwise empty members could form the quorum.
 import { type BackupDriver, type ClusterAccess, type ClusterBackup, JoinedOtherCluster } from '../../cluster-backup.ts';
 import { ROWS, shell } from '../../shell/script.ts';
-import { escaped } from '../protocol.ts';
+import { CONNECT, escaped, REQUESTS } from '../protocol.ts';
 import { askClientPort, counterOf, entriesIn, epochOf, inServer, type Server } from '../server.ts';
+import DURABLE_WRITE from './durable-write.sh?raw' with { type: 'text' };
 import FINISH from './finish.sh?raw' with { type: 'text' };
 import LOG from './log.sh?raw' with { type: 'text' };
 import { inOrder, leaderIn, logsFrom, outsiderIn, snapshotsIn, zxidOf } from './plan.ts';
@@ -204,5 +205,6 @@ export const clusterBackup: ClusterBackup = {
   keepsPosition: false,
   verbatim: true,
   survey: SURVEY,
+  durableWrite: inServer(ROWS + DURABLE_WRITE, CONNECT, REQUESTS),
   namesPeers: (line) => /\bserver\.[\d$]|_SERVERS=|\b[23]888\b/.test(line),
 };
