@@ -22,10 +22,7 @@ describe.skipIf(!kubectl || !older || !newer)('examples/redis under write load',
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {
-    cluster = await startCluster({
-      images: imagesOf('redis', { [`redis:${OLD}`]: older, [`redis:${NEW}`]: newer }),
-      hasRealDisks: false,
-    });
+    cluster = await startCluster({ images: imagesOf('redis', { [`redis:${OLD}`]: older, [`redis:${NEW}`]: newer }) });
     db = await Operated.in(cluster, 'redis');
     await db.applyExample();
   });

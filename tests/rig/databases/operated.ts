@@ -7,7 +7,8 @@ import { PODS } from '../../../src/client/resources.ts';
 import { DATA_POLICIES } from '../../../src/operations/base/data-policy.ts';
 import { perdure } from '../cli.ts';
 import type { Cluster } from '../cluster.ts';
-import { startClient } from '../install.ts';
+import { readManifests } from '../database.ts';
+import { install, startClient } from '../install.ts';
 import { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
 import { soon } from '../soon.ts';
@@ -61,9 +62,9 @@ export class Operated {
       )
       .join(' ');
 
-  /** An example as it is, with a policy that is in a hurry. */
+  /** An example, with a policy that is in a hurry. */
   async applyExample() {
-    await this.kube.ok(['apply', '-f', join(root, 'examples', this.name)]);
+    await install(this.kube, readManifests(join(root, 'examples', this.name, `${this.name}.yaml`)));
     await this.configure({ observeSeconds: 2, rollout: { soakSeconds: 2 } });
   }
 
