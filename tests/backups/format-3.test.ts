@@ -30,6 +30,7 @@ describe.skipIf(!restic || !minio)('a backup in format 3', () => {
       region: 'us-east-1',
       forcePathStyle: true,
       defaultsMode: 'standard',
+      requestHandler: { httpsAgent: { ca: site.ca.certificate } },
     });
     for (const Key of readdirSync(at(name), { recursive: true }).map((file) => `${name}/${file}`))
       if (statSync(at(Key)).isFile())

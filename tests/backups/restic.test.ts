@@ -102,7 +102,7 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
     const own = `${repository}-damaged`;
     const { path } = await site.run('backup', 'sts/files', `restic:${own}`, '-n', 'shop');
     const curl =
-      'curl -fsS --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD"';
+      'curl -fsS --cacert "$RESTIC_CACERT" --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H "x-amz-content-sha256: UNSIGNED-PAYLOAD"';
     const packs = shell('for id in $(restic list index); do restic cat index $id; echo; done', {
       RESTIC_REPOSITORY: own,
     })

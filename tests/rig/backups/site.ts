@@ -12,6 +12,7 @@ import { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
 import { Perdure } from '../perdure.ts';
 import { has } from '../process.ts';
+import { PrivateCa } from '../servers/private-ca.ts';
 
 export const canRun = kubectl !== undefined && process.getuid() === 0 && has('python3') && existsSync('/bin/busybox');
 export const resticPath = (): string | null => fromConda('restic=0.18.1', 'restic');
@@ -63,6 +64,7 @@ export class Site {
     RESTIC_CACHE_DIR: join(this.home, 'cache'),
   };
 
+  readonly ca = new PrivateCa();
   readonly #excuses: Excuses;
 
   constructor(excuses: Excuses = {}) {
@@ -158,20 +160,32 @@ export class Site {
       ...{ MINIO_ROOT_USER: S3_KEYS.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: S3_KEYS.AWS_SECRET_ACCESS_KEY },
       ...{ MINIO_UPDATE: 'off', MINIO_CALLHOME_ENABLE: 'off', MINIO_BROWSER: 'off', MINIO_CI_CD: 'on' },
     }).map(([name, value]) => ({ name, value }));
-    const readinessProbe = { httpGet: { port: 9000, path: '/minio/health/cluster' }, periodSeconds: 1 };
-    const container = {
-      image: 'minio',
-      command: ['sh', '-c', 'mkdir -p /data/backups; exec minio server /data'],
-      env,
-      readinessProbe,
-    };
     const service = {
       apiVersion: 'v1',
       kind: 'Service',
       metadata: { name: 's3' },
       spec: { selector: { app: 'minio' }, ports: [{ port: 9000 }] },
     };
-    const [headless, set] = statefulSet('minio', { container });
+    const kube = await this.deploy(namespace, [service]);
+    const { clusterIP } = (await kube.json(['get', 'service', 's3'])).spec;
+    const scheme = this.#excuses.privateCa ? 'http' : 'https';
+    const { key, certificate } = this.ca.certify(clusterIP);
+    const stringData = scheme === 'https' ? { 'private.key': key, 'public.crt': certificate } : {};
+    const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'tls' }, stringData };
+    const httpGet = { scheme: scheme.toUpperCase(), port: 9000, path: '/minio/health/cluster' };
+    const container = {
+      image: 'minio',
+      command: [
+        'sh',
+        '-c',
+        'mkdir -p /data/backups; mkdir -p /tmp/tls; cp /tls/p* /tmp/tls; exec minio server -S /tmp/tls /data',
+      ],
+      env,
+      readinessProbe: { httpGet, periodSeconds: 1 },
+      volumeMounts: ['data', 'tls'].map((name) => ({ name, mountPath: `/${name}` })),
+    };
+    const pod = { volumes: [{ name: 'tls', secret: { secretName: 'tls' } }] };
+    const [headless, set] = statefulSet('minio', { container, pod });
     const limited = {
       ...{ apiVersion: 'storage.k8s.io/v1', kind: 'StorageClass', metadata: { name: 'limited' } },
       ...{
@@ -182,9 +196,11 @@ export class Site {
     };
     if (size !== undefined)
       set.spec.volumeClaimTemplates[0].spec = { ...claimTemplate('data', size).spec, storageClassName: 'limited' };
-    const kube = await this.deploy(namespace, [limited, headless, set, service]);
-    Object.assign(this.env, S3_KEYS);
-    return `http://${(await kube.json(['get', 'service', 's3'])).spec.clusterIP}:9000`;
+    await this.deploy(namespace, [limited, secret, headless, set]);
+    const bundle = join(this.home, 'ca.crt');
+    writeFileSync(bundle, this.ca.certificate);
+    Object.assign(this.env, S3_KEYS, { AWS_CA_BUNDLE: bundle, RESTIC_CACERT: bundle });
+    return `${scheme}://${clusterIP}:9000`;
   }
 }
 
