@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { parseAllDocuments } from 'yaml';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { Operated } from '../rig/databases/operated.ts';
-import { manifestOf } from '../rig/kubectl.ts';
+import { install } from '../rig/install.ts';
 import { root } from '../rig/paths.ts';
 import { soon } from '../rig/soon.ts';
 import { recordIfPassed } from '../rig/trials/result.ts';
@@ -24,7 +24,7 @@ function manifests() {
   app.readinessProbe = { httpGet: { path: '/live', port: 8080 }, periodSeconds: 1, timeoutSeconds: 5 };
   const policy = { observeSeconds: 1, rollout: { soakSeconds: 1 }, services: { leader: `${SET}-leader` } };
   items.push({ apiVersion: 'perdure.dev/v1alpha1', kind: 'DataPolicy', metadata: { name: SET }, spec: policy });
-  return manifestOf(items);
+  return items;
 }
 
 describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
@@ -37,7 +37,7 @@ describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
   let cluster: Cluster;
   let db: Operated;
   beforeAll(async () => {
-    cluster = await startCluster({ hasRealDisks: false });
+    cluster = await startCluster();
   });
   afterEach(async ({ task }) => {
     await db.tellOf(task);
@@ -48,8 +48,7 @@ describe.skipIf(kubectl === undefined)('ledger-store under write load', () => {
   let started = 0;
   async function start(leader) {
     db = await Operated.in(cluster, SET, `ledger-${++started}`);
-    await db.kube.ok(['create', 'namespace', db.kube.namespace]);
-    await db.kube.ok(['apply', '-f', '-'], { input: manifests() });
+    await install(db.kube, manifests());
     await db.settled(3, OLD);
     await db.startWriting();
     if (leader !== 0) await soon(() => db.post(0, 8080, 'hand-over', { to: `${SET}-${leader}` })).toBeDefined();
