@@ -2,6 +2,7 @@
 import { compareQuantity, quantityValue } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { latestEvent } from '../../backup/latest-event.ts';
 import { permissions } from '../../backup/permissions.ts';
 import { podsIn, usersOf } from '../../backup/pods/claims.ts';
 import { volumesOf } from '../../backup/proof/volumes.ts';
@@ -47,6 +48,13 @@ function growthOf(
   return { state: condition(/^(FileSystemResizePending|NodeResizeError)$/) ? 'node' : 'controller', error };
 }
 
+/** A node that can grow a file system only at its next mount says so in an event, and leaves the claim's status as it is. */
+function nodeFailureOf({ context, options: { namespace } }: Run, claim: KubeObject): Promise<string | undefined> {
+  const pending = claim.status.conditions.find(({ type }: { type: string }) => type === 'FileSystemResizePending');
+  const subject = { namespace, kind: 'PersistentVolumeClaim', name: nameOf(claim) };
+  return latestEvent(context, { ...subject, reason: 'VolumeResizeFailed', since: pending?.lastTransitionTime });
+}
+
 async function untilGrown(
   run: Run,
   name: string,
@@ -57,7 +65,8 @@ async function untilGrown(
   const { context, options } = run;
   let [pendingSince, hasRestarted] = [requestedAt, false];
   await waitUntil(run, `claim ${name} has ${size}`, async () => {
-    const { state, error } = growthOf(await claimInService(run, name), size);
+    const claim = await claimInService(run, name);
+    const { state, error } = growthOf(claim, size);
     if (state === 'done') return null;
     if (state === 'infeasible')
       throw new OperationError(
@@ -79,16 +88,17 @@ async function untilGrown(
       context.warn(`no pod uses claim ${name}, so its file system grows when it is next mounted`);
       return null;
     }
+    const failure = error ?? (await nodeFailureOf(run, claim));
     if (
       member !== undefined &&
       !hasRestarted &&
-      (error !== undefined || context.clock.monotonic() - pendingSince > ONLINE_MS)
+      (failure !== undefined || context.clock.monotonic() - pendingSince > ONLINE_MS)
     ) {
       context.warn(`the file system of ${name} does not grow while it is mounted, so ${member} has to restart`);
       await restart(run, member, { cure: {} });
       hasRestarted = true;
     }
-    return `the node has not expanded the file system of ${name} yet${detail(error)}`;
+    return `the node has not expanded the file system of ${name} yet${detail(failure)}`;
   });
 }
 
