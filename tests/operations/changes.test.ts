@@ -458,6 +458,38 @@ describe('with a storage driver', () => {
     await expectWhole();
   });
 
+  it.for([
+    ['has just reported', 0, true],
+    ['reported before this expansion', -60_000, false],
+  ])('whose node %s that it needs a new mount, resize acts on that only if it is news', async ([
+    ,
+    offsetMs,
+    isPrompt,
+  ]) => {
+    await install({ replicas: 1 });
+    const [pod] = await uids(PODS);
+    const timeAt = (ms) => new Date(cluster.now() + ms).toISOString().replace(/\.\d+/, '');
+    const conditions = [{ type: 'FileSystemResizePending', lastTransitionTime: timeAt(0) }];
+    const involvedObject = { kind: 'PersistentVolumeClaim', name: 'data-db-0', namespace };
+    await add('v1', 'Event', 'failed', {
+      involvedObject,
+      reason: 'VolumeResizeFailed',
+      lastTimestamp: timeAt(offsetMs),
+    });
+    const pending = (each) =>
+      each?.metadata?.name === 'data-db-0'
+        ? { ...each, status: { phase: 'Bound', capacity: { storage: '2Gi' }, conditions } }
+        : each;
+    const untilRemounted = intercepted(async (call, verb) => {
+      const answer = await call();
+      if (!(await reader.list(here(PODS))).items.some(({ metadata }) => metadata.uid === pod)) return answer;
+      return verb === 'list' ? { ...answer, items: answer.items.map(pending) } : pending(answer);
+    });
+    const resized = run(resize, { to: '3Gi', timeoutMs: 120_000 }, untilRemounted);
+    if (isPrompt) expect((await resized).restarts).toHaveLength(1);
+    else await expect(resized).rejects.toThrow('has not expanded the file system');
+  });
+
   it('that expands only offline, resize advises --move, which works', async () => {
     await install({ replicas: 1 });
     const message = 'rpc error: code = FailedPrecondition desc = volume is published';
@@ -568,6 +600,32 @@ describe('move', () => {
     await expectWhole();
     expect((await get(PODS, 'db-0')).spec.nodeName).toBe(node);
     expect((await run(move, { node, member: '0' })).steps).toEqual([]);
+  });
+
+  it.for([
+    [{ pods: '3' }, true],
+    [{ 'requests.memory': '160Mi' }, true],
+    [{ pods: '4' }, false],
+  ])('moves to another node under a quota of %j', async ([hard, isOffline]) => {
+    const resources = { requests: { memory: '64Mi' } };
+    const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+    await install({ pod: { containers: [{ name: 'db', image: 'app:1', resources, volumeMounts }] } });
+    await add('v1', 'ResourceQuota', 'tight', { spec: { hard } });
+    await cluster.advance(5000);
+    const node = await freeNode();
+    const { risks } = await run(move, { node, member: '0' });
+    await expectWhole();
+    expect((await get(PODS, 'db-0')).spec.nodeName).toBe(node);
+    expect(risks.some((risk) => risk.includes('ResourceQuota tight'))).toBe(isOffline);
+  });
+
+  it('refuses if a stopped member makes no room for the second mover, unless one mover is enough', async () => {
+    await install();
+    await add('v1', 'ResourceQuota', 'tight', { spec: { hard: { 'count/pods': '3' } } });
+    await cluster.advance(5000);
+    await expectRefused(move, { node: await freeNode(), member: '0' }, /two mover pods.*tight limits count\/pods/);
+    await run(move, { storageClass: 'fast' });
+    await expectWhole();
   });
 
   it('stops no member for a node that was cordoned during the copy', async () => {

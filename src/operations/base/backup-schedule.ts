@@ -9,6 +9,9 @@ export const BACKUPS: ResourceId = { ...GROUP, resource: 'backups' };
 /** An annotation for BackupSchedules. Each new value starts a backup, and then its restore test. */
 export const RUN_NOW_ANNOTATION = 'perdure.dev/run-now';
 
+/** The label on a Job and its pods that holds their schedule's UID. */
+export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
+
 export const TASKS = ['backup', 'log', 'test'] as const;
 export type Task = (typeof TASKS)[number];
 

@@ -1,9 +1,9 @@
 import type { KubeObject } from '../../schema/object.ts';
+import { SCHEDULE_LABEL } from '../base/backup-schedule.ts';
 import { selects } from '../base/facts/selects.ts';
 import type { Pod } from '../base/observed.ts';
 import type { Reason } from '../base/reason.ts';
 import { namesOf } from '../base/text.ts';
-import { SCHEDULE_LABEL } from '../schedules/job.ts';
 import { gap } from './reasons.ts';
 
 const allowsAll = ({ to = [], ports = [] }: { to?: readonly object[]; ports?: readonly object[] }): boolean =>

@@ -4,12 +4,11 @@ import type { KubeObject } from '../../schema/object.ts';
 import { withStore } from '../backup/claim-store/with-store.ts';
 import { podsIn, usersOf } from '../backup/pods/claims.ts';
 import { until } from '../backup/pods/wait.ts';
-import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
+import { BACKUP_SCHEDULES, type BackupSchedule, SCHEDULE_LABEL } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
 import type { Reason } from '../base/reason.ts';
 import { deleteObject } from '../custody/effects.ts';
 import { describeObject } from '../operator/install/owned.ts';
-import { SCHEDULE_LABEL } from '../schedules/job.ts';
 import { readExisting, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
 

@@ -16,6 +16,7 @@ import {
   type BackupSchedule,
   covers,
   RUN_NOW_ANNOTATION,
+  SCHEDULE_LABEL,
   subjectOf,
   TASKS,
   type Task,
@@ -25,7 +26,7 @@ import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { waitsForBackup } from '../policy/backup-gate.ts';
 import { decideSchedule, type JobState } from './decide.ts';
 import { type Dependencies, isNewerThanBackup } from './dependencies.ts';
-import { jobFor, SCHEDULE_LABEL } from './job.ts';
+import { jobFor } from './job.ts';
 import { forPlatform } from './job-platform.ts';
 import { jobStateOf } from './job-state.ts';
 import { writeScheduleMetrics } from './metrics.ts';

@@ -3,7 +3,7 @@ import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { JOB_USER } from '../backup/pods/helper-pod.ts';
 import { constraintOf, forOpenShift } from '../backup/pods/openshift.ts';
-import { SCHEDULE_LABEL } from './job.ts';
+import { SCHEDULE_LABEL } from '../base/backup-schedule.ts';
 
 /**
  * On OpenShift, leaves a Job's user to the platform. The operator may not create pods, even in a dry run, so it

@@ -12,13 +12,19 @@ import {
 } from '../backup/pods/helper-pod.ts';
 import { scheduleOwner } from '../backup/retention/owner.ts';
 import { partSizes } from '../backup/stores/s3-parts.ts';
-import { type ActiveRun, type BackupSchedule, durationMs, subjectOf, type Task } from '../base/backup-schedule.ts';
+import {
+  type ActiveRun,
+  type BackupSchedule,
+  durationMs,
+  SCHEDULE_LABEL,
+  subjectOf,
+  type Task,
+} from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { containerCommand } from './loaded-package.ts';
 import type { Subject } from './subject.ts';
 
-/** The labels on a Job that hold its schedule's UID and its task. */
-export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
+/** The label on a Job that holds its task. */
 const TASK_LABEL = 'perdure.dev/task';
 const KEY_DIRECTORY = '/key';
 /**

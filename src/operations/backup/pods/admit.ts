@@ -1,8 +1,10 @@
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus, StatusError } from '../../../schema/status.ts';
+import { SCHEDULE_LABEL } from '../../base/backup-schedule.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
-import type { StatefulSet } from '../../base/observed.ts';
+import { isDone } from '../../base/facts/pod-facts.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { helperAnnotations } from './helper-pod.ts';
 import { helperLabels, selectorsIn } from './labels.ts';
 import { withoutMarks } from './marks.ts';
@@ -94,6 +96,13 @@ export const admitted = (
   firstAdmitted(context, workload.metadata.namespace ?? '', candidates(context, workload, variants));
 
 const QUOTA_POLL_MS = 2000;
+const SCHEDULED_JOB_MS = 10 * 60_000;
+
+/** The pods of schedules' Jobs that take up quota. They give it back by themselves. */
+export async function scheduledJobPods({ client }: Context, namespace: string): Promise<readonly KubeObject[]> {
+  const { items } = await client.list<KubeObject>({ ...PODS, namespace }, { labelSelector: SCHEDULE_LABEL });
+  return items.filter((pod) => !isDone(pod as unknown as Pod));
+}
 
 /** Admission checks quotas last, so such a pod has passed everything else. */
 export const exceedsQuota = (error: unknown): boolean =>
@@ -101,20 +110,33 @@ export const exceedsQuota = (error: unknown): boolean =>
 
 /**
  * Like `admitted`, but retries after a quota error, because a ResourceQuota still counts the previous helper pod for a
- * moment after that pod is deleted.
+ * moment after that pod is deleted. It also waits for a schedule's Job to end, unless the pod `isUrgent`.
  */
 export async function admittedWithin(
   context: Context,
   workload: StatefulSet,
   variants: readonly KubeObject[],
   patienceMs: number,
+  isUrgent = false,
 ): Promise<KubeObject> {
-  const end = context.clock.monotonic() + patienceMs;
+  const { clock } = context;
+  const began = clock.monotonic();
+  let end = began + patienceMs;
+  let awaited: string | undefined;
   for (;;)
     try {
       return await admitted(context, workload, variants);
     } catch (error) {
-      if (!exceedsQuota(error) || context.clock.monotonic() >= end) throw error;
+      if (!exceedsQuota(error)) throw error;
+      const mayWait = !isUrgent && clock.monotonic() < began + SCHEDULED_JOB_MS - patienceMs;
+      const [job] = mayWait ? await scheduledJobPods(context, workload.metadata.namespace ?? '') : [];
+      if (job !== undefined) {
+        const { name } = job.metadata;
+        if (name !== awaited)
+          context.report({ kind: 'waiting', reason: `a quota has no room until pod ${name} has ended` });
+        awaited = name;
+        end = clock.monotonic() + patienceMs;
+      } else if (clock.monotonic() >= end) throw error;
       await pause(context, QUOTA_POLL_MS);
     }
 }

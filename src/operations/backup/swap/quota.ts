@@ -1,3 +1,4 @@
+import { isInScope, usageOf } from '../../../api/shared/quota-usage.ts';
 import { formatQuantity, quantityMilli, quantityOf, quantityValue } from '../../../base/quantity.ts';
 import { RESOURCE_QUOTAS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
@@ -31,7 +32,7 @@ export const demandOf = ({ spec }: KubeObject): Demand => ({
   claims: 1,
 });
 
-const quotasIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
+export const quotasIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
   (await client.list<KubeObject>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden))?.items ?? [];
 
 const POD_RESOURCE = /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
@@ -46,6 +47,30 @@ export function whyNoPodFits({ metadata, spec, status }: KubeObject): string | u
     const used = status.used?.[key] ?? '0';
     if (POD_RESOURCE.test(key) && quantityMilli(used) > quantityMilli(hard))
       return `a stopped member could not start again, because ResourceQuota ${metadata.name} limits ${key} to ${hard}, and ${used} is used`;
+  }
+  return undefined;
+}
+
+const POD = { group: '', plural: 'pods' };
+
+/**
+ * Why `pods` together do not fit a quota, once the `stopped` pods have ended. Those still exist, so `count/pods` goes on
+ * counting them. All pods must have the defaults of admission.
+ */
+export function whyPodsExceed(
+  quota: KubeObject,
+  pods: readonly KubeObject[],
+  stopped: readonly KubeObject[],
+): string | undefined {
+  const ended = stopped.map((pod) => ({ ...pod, status: { phase: 'Succeeded' } }));
+  for (const [key, hard] of Object.entries<string>(quota.status?.hard ?? {})) {
+    const total = (all: readonly KubeObject[]): number =>
+      all
+        .filter((pod) => isInScope(quota, POD, pod))
+        .reduce((sum, pod) => sum + quantityMilli(usageOf(POD, pod, 0)[key] ?? '0'), 0);
+    const used = quota.status.used?.[key] ?? '0';
+    if (total(pods) > 0 && quantityMilli(used) + total([...pods, ...ended]) - total(stopped) > quantityMilli(hard))
+      return `ResourceQuota ${quota.metadata.name} limits ${key} to ${hard}, and ${used} is used`;
   }
   return undefined;
 }

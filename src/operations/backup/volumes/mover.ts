@@ -8,12 +8,12 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { create, type Recorded } from '../created.ts';
 import { isMissing } from '../manifests.ts';
 import { admittedWithin, exceedsQuota } from '../pods/admit.ts';
-import { HelperLost } from '../pods/lost.ts';
+import { checkHelpers, HelperLost } from '../pods/lost.ts';
 import { type Found, labelOfUsers, readLabel, withLabel } from '../pods/selinux.ts';
 import { addressOf, runs, untilGone, untilPod } from '../pods/wait.ts';
 import type { MoverAccess } from '../stores/store.ts';
-import { helperAt, type Member } from '../transfer/member.ts';
-import type { Secrets } from '../transfer/transfer.ts';
+import { containerAt, type Member } from '../transfer/member.ts';
+import { CommandFailed, type Secrets } from '../transfer/transfer.ts';
 import { ALIVE_FILE, MOVER, type MoverSpec, moverPods, SCRATCH } from './mover-pod.ts';
 
 const IMAGES = { tar: 'debian:12-slim', restic: 'restic/restic:0.18.1' };
@@ -29,6 +29,11 @@ export interface MoverOptions extends TransferOptions {
   readonly startTimeoutMs?: number | undefined;
   /** How long to wait for a pod that is stuck on scheduling, its image or a volume. Default: 40 s. */
   readonly pendingTimeoutMs?: number | undefined;
+}
+
+interface Settings extends MoverOptions {
+  /** A member is down until these movers have run. */
+  readonly isUrgent?: boolean;
 }
 
 /** Thrown if a mover pod was rejected or did not start. */
@@ -67,18 +72,26 @@ type Wanted = Pick<MoverSpec, 'mounts' | 'readOnly' | 'node' | 'within' | 'place
 const lacksImage = ({ status }: Pod): boolean =>
   status.containerStatuses?.some(({ state }) => /Image/.test(state?.waiting?.reason ?? '')) ?? false;
 
+/** Explains why a mover that is not root could not open a file. */
+const withOwnershipAdvice = (error: unknown): unknown =>
+  error instanceof CommandFailed && /permission denied/i.test(error.message)
+    ? new CommandFailed(
+        `${error.message}\nMovers may not run as root here, so they run as the workload's user. In its pod template, set securityContext.fsGroup, or set runAsUser to the owner of the files`,
+      )
+    : error;
+
 /** Starts the mover pods of one operation on one workload. */
 export class Movers {
   readonly #run: Recorded;
   readonly #set: StatefulSet;
-  readonly #options: MoverOptions;
+  readonly #options: Settings;
   readonly #running = new Set<Mover>();
   #asRoot: boolean | undefined;
   #triesAgentImage = true;
   /** The settings with which the movers reach a restic repository. If null, the movers run tar. */
   readonly access: MoverAccess | null;
 
-  constructor(run: Recorded, set: StatefulSet, options: MoverOptions, access: MoverAccess | null) {
+  constructor(run: Recorded, set: StatefulSet, options: Settings, access: MoverAccess | null) {
     this.#run = run;
     this.#set = set;
     this.#options = options;
@@ -102,6 +115,7 @@ export class Movers {
     wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>,
     label: Found = 'none',
     image = this.#options.moverImage ?? IMAGES[this.access === null ? 'tar' : 'restic'],
+    isSmallest = false,
   ): Promise<KubeObject> {
     const { context, journal } = this.#run;
     const set = await this.#workload();
@@ -115,12 +129,12 @@ export class Movers {
       reachesStore: this.access !== null,
       token: journal.state.token,
     }).map((each) => withLabel(each, label));
-    return admittedWithin(context, set, variants, this.#options.pendingTimeoutMs ?? PENDING_MS).catch(
-      (error: Error) => {
-        context.signal.throwIfAborted();
-        throw new MoverUnavailable(`a mover pod was rejected: ${error.message}`);
-      },
-    );
+    if (isSmallest) variants.reverse();
+    const { pendingTimeoutMs = PENDING_MS, isUrgent } = this.#options;
+    return admittedWithin(context, set, variants, pendingTimeoutMs, isUrgent).catch((error: Error) => {
+      context.signal.throwIfAborted();
+      throw new MoverUnavailable(`a mover pod was rejected: ${error.message}`);
+    });
   }
 
   /**
@@ -137,6 +151,18 @@ export class Movers {
       return tryAs(false);
     });
     return this.#asRoot;
+  }
+
+  /**
+   * Returns the least that two movers at once would take: the pod that starts first, and the smallest that is admitted.
+   * Both have the defaults of admission.
+   * @throws MoverUnavailable
+   */
+  async pair(): Promise<readonly KubeObject[]> {
+    const wanted = { asRoot: await this.admit(), mounts: [], readOnly: true };
+    const pods = { ...PODS, namespace: this.#set.metadata.namespace ?? '' };
+    const both = [await this.#pod(wanted), await this.#pod(wanted, 'none', undefined, true)];
+    return Promise.all(both.map((pod) => this.#run.context.client.create<KubeObject>(pods, pod, { dryRun: true })));
   }
 
   /**
@@ -226,7 +252,12 @@ export class Movers {
     };
     beat();
     const mover: Mover = {
-      ...helperAt(context, place, async (command) => ({ command, secrets: await secretsOf(this.access) })),
+      ...containerAt(
+        context,
+        place,
+        async (command) => ({ command, secrets: await secretsOf(this.access) }),
+        (error) => checkHelpers(context, place)(this.#asRoot ? error : withOwnershipAdvice(error)),
+      ),
       scratch: SCRATCH,
       address: () => addressOf(context, namespace, name),
       stop: async (wait = false) => {

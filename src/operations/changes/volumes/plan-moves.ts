@@ -17,6 +17,7 @@ import { steadyCheck } from '../gate/restart.ts';
 import { whyUnsteady } from '../gate/soak.ts';
 import { memberIn, type View } from '../gate/view.ts';
 import { isRecent } from './first-start.ts';
+import { whyReaderWaits } from './mover-room.ts';
 import { checkNewClaims } from './quota.ts';
 import { type CopyOptions, type Relocation, relocate } from './relocate.ts';
 import { rescuePlace } from './rescue.ts';
@@ -59,8 +60,8 @@ export async function moveOf(
   storage: Storage,
   to: Relocation['to'] = {},
 ): Promise<Relocation> {
-  const isExclusive = (await whyAnyExclusive(context, claims)) !== undefined;
-  return { member, claims: claims.map((claim) => copyOf(claim, storage)), to, isExclusive };
+  const isOffline = (await whyAnyExclusive(context, claims)) !== undefined;
+  return { member, claims: claims.map((claim) => copyOf(claim, storage)), to, isOffline };
 }
 
 /** Plans the moves. `where` describes the destination, and completes the phrase "copy the claim to". */
@@ -83,16 +84,21 @@ export async function planMoves(
   for (const { member, claims } of relocations) await checkSwap(run, memberIn(view, member), claims.map(nameOf));
   for (const { member, claims } of relocations)
     for (const claim of claims) await checkFits(run, memberIn(view, member).pod!, claim);
-  const asRoot = await new Movers(run, view.snapshot.facts.set, options, null)
-    .admit()
-    .catch((error: Error) => refuse(error.message));
+  const movers = new Movers(run, view.snapshot.facts.set, options, null);
+  const asRoot = await movers.admit().catch((error: Error) => refuse(error.message));
+  const waits = new Map<string, string>();
+  for (const each of relocations) {
+    const why = await whyReaderWaits(run, movers, memberIn(view, each.member), each);
+    if (why !== undefined) waits.set(each.member, why);
+  }
   const canRescue: NonNullable<Cure['canRescue']> = ({ name, pod }, snapshot) => {
     const { claims } = relocations.find(({ member }) => member === name)!;
     return pod !== null && rescuePlace(pod, claims.map(nameOf), snapshot) !== undefined;
   };
   const cure = { canRescue, followsRescue: isRescued(members[0]!, view.snapshot, { canRescue }) };
   const steps = members.map(({ name }): Step => {
-    const relocation = relocations.find(({ member }) => member === name)!;
+    const wanted = relocations.find(({ member }) => member === name)!;
+    const relocation = { ...wanted, isOffline: wanted.isOffline || waits.has(name) };
     return {
       name: 'move',
       description: `copy ${listed(relocation.claims.map(nameOf))} to ${where}, and restart ${name} on the copy`,
@@ -106,9 +112,12 @@ export async function planMoves(
     risks: [
       KEEPS_VOLUMES,
       ...suggestJob(run.context, requestedBytes(relocations.flatMap(({ claims }) => claims))),
-      ...(relocations.some(({ isExclusive }) => isExclusive)
+      ...(relocations.some(({ isOffline }) => isOffline)
         ? ['a claim that only one pod can mount is copied entirely while its member is down']
         : []),
+      ...[...new Set(waits.values())].map(
+        (why) => `all data is copied while its member is down, because a second mover does not fit before that: ${why}`,
+      ),
       ...(asRoot ? [] : ["movers may not run as root here, so the workload's user will own all files"]),
     ],
     needs: [...permissions(pods, 'create', 'delete'), ...permissions({ ...pods, subresource: 'exec' }, 'create')],

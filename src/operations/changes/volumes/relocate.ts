@@ -44,15 +44,15 @@ export interface Relocation {
   /** The new claims, as they will be once the member uses them. */
   readonly claims: readonly KubeObject[];
   readonly to: Destination;
-  /** True if the pods that copy the data (movers) cannot mount the old claims while the member runs. */
-  readonly isExclusive: boolean;
+  /** True if the old claims are read only once the member has stopped, because no mover could mount them before. */
+  readonly isOffline: boolean;
 }
 
 const volumesOf = (run: Run, claims: readonly string[]): Promise<readonly (KubeObject | null)[]> =>
   Promise.all(claims.map(async (name) => volumeOf(run.context, await claimInService(run, name))));
 
 /** Whether the new volumes can be provisioned on the member's own node, so that the member stays where it is. */
-async function staysPut({ context }: Run, { claims, to }: Relocation): Promise<boolean> {
+export async function staysPut({ context }: Run, { claims, to }: Relocation): Promise<boolean> {
   const classes = await Promise.all(claims.map((claim) => classOf(context, claim)));
   return (
     !isGiven(to) &&
@@ -107,13 +107,13 @@ export async function withCopies(
   const node = pod.spec.nodeName;
   const isBeside = node !== undefined && (await staysPut(run, relocation));
   // Where possible, use a single mover that mounts both the old and the new volume, because that copies fastest.
-  const isShared = isBeside && !relocation.isExclusive;
+  const isShared = isBeside && !relocation.isOffline;
   const isDirect = !isShared && context.transfer !== 'api-server';
   const staying = await volumesOf(
     run,
     claimNames(pod).filter((name) => !names.includes(name)),
   );
-  const readers = new Movers(run, typed(set), options, null);
+  const readers = new Movers(run, typed(set), { ...options, isUrgent: relocation.isOffline }, null);
   const writers = new Movers(
     { ...run, adaptPod: async (mover) => placedLike(mover, typed(set), member, node) },
     typed(set),
@@ -149,7 +149,7 @@ export async function withCopies(
     const volumes = await Promise.all(staged.map((claim) => volumeOf(context, claim)));
     if (volumes.includes(null)) throw new OperationError(`a new claim of ${member} has lost its volume`);
     await checkConfined(run, relocation, [...volumes, ...staying]);
-    const early = relocation.isExclusive ? null : await connect(target, volumes);
+    const early = relocation.isOffline ? null : await connect(target, volumes);
     let install: (() => Promise<unknown>) | undefined;
     await use({
       incoming: { id, bindings: claims.map((claim, index) => bindingOf(claim, volumes[index]!, staged[index])) },

@@ -80,7 +80,7 @@ export async function cutOver(
   const { context, journal } = run;
   const { namespace } = run.options;
   const member = firstMember(typed(planned.set));
-  await withCopies(run, planned.set, { member, claims, to: {}, isExclusive: false }, options, async (copies) => {
+  await withCopies(run, planned.set, { member, claims, to: {}, isOffline: false }, options, async (copies) => {
     const { id, bindings } = copies.incoming;
     // Mounting a volume may change the group and mode of its files. So start the converter pod, which mounts the new
     // volumes, before any files are copied to them.

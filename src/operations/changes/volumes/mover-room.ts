@@ -1,0 +1,35 @@
+// A copy to another node takes two movers, and a quota may have room for only one beside the members.
+import type { KubeObject } from '../../../schema/object.ts';
+import { scheduledJobPods } from '../../backup/pods/admit.ts';
+import { quotasIn, whyPodsExceed } from '../../backup/swap/quota.ts';
+import type { Movers } from '../../backup/volumes/mover.ts';
+import type { Member } from '../../base/facts/set-facts.ts';
+import { type Run, refuse } from '../change.ts';
+import { type Relocation, staysPut } from './relocate.ts';
+
+/**
+ * Why the mover that reads a member's old volumes has to wait for the member's place in a quota. Undefined if it need
+ * not wait.
+ * @throws OperationError if that place is not enough
+ */
+export async function whyReaderWaits(
+  run: Run,
+  movers: Movers,
+  { name, pod }: Member,
+  relocation: Relocation,
+): Promise<string | undefined> {
+  const { context, options } = run;
+  if ((await quotasIn(context, options.namespace)).length === 0) return undefined;
+  if (!relocation.isOffline && pod?.spec.nodeName && (await staysPut(run, relocation))) return undefined;
+  const pair = await movers.pair().catch((error: Error) => refuse(error.message));
+  const [quotas, jobs] = await Promise.all([
+    quotasIn(context, options.namespace),
+    scheduledJobPods(context, options.namespace),
+  ]);
+  const whyExceeded = (stopped: readonly KubeObject[]): string | undefined =>
+    quotas.flatMap((quota) => whyPodsExceed(quota, pair, [...jobs, ...stopped]) ?? [])[0];
+  const whyNever = whyExceeded(pod === null ? [] : [pod as unknown as KubeObject]);
+  if (whyNever !== undefined)
+    refuse(`the copy needs two mover pods, which do not fit even while ${name} is down: ${whyNever}. Raise the quota`);
+  return whyExceeded([]);
+}
