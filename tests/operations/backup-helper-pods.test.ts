@@ -1,9 +1,11 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withStore } from '../../src/operations/backup/claim-store/with-store.ts';
+import { CommandFailed } from '../../src/operations/backup/transfer/transfer.ts';
 import { Movers } from '../../src/operations/backup/volumes/mover.ts';
 import { planVolumes } from '../../src/operations/backup/volumes/plan.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { backup, backupApplication, planRestore, restore } from '../../src/operations/index.ts';
+import { fittedToQuota } from '../../src/operations/protect/job-room.ts';
 import { jobFor } from '../../src/operations/schedules/job.ts';
 import { readSubject } from '../../src/operations/schedules/subject.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -117,6 +119,53 @@ it.for([
 ] as const)('starts a mover under %s', async ([, kind, spec, memory]) => {
   await given(object('v1', kind, 'rule', { spec }));
   expect((await mover()).spec.containers[0].resources.limits.memory).toBe(memory);
+});
+
+it.for([
+  ['restricted', true],
+  ['baseline', false],
+])('under the Pod Security level %s, explains what a mover may not read only if it is not root', async ([
+  level,
+  isExplained,
+]) => {
+  const labels = { 'pod-security.kubernetes.io/enforce': level };
+  await cluster.client.patch(resources.NAMESPACES, 'default', 'merge', { metadata: { labels } });
+  const set = await get(resources.STATEFUL_SETS, 'db');
+  const journal = { state: { token: 'token', created: [] }, save: async () => {} };
+  const exec = () => Promise.reject(new CommandFailed('tar: ./a: Cannot open: Permission denied'));
+  const { message } = await cluster.operate(async (context) => {
+    const run = { context: contextOf({ ...context, client: { ...context.client, exec } }), journal };
+    const started = await new Movers(run, set, {}, null).start({ mounts: [], readOnly: true });
+    return started.run(['tar']).catch((error) => error);
+  });
+  expect([message.includes('Cannot open'), message.includes('fsGroup')]).toEqual([true, isExplained]);
+});
+
+it.for([
+  [{ 'limits.memory': '9Gi' }, undefined, []],
+  [{ 'limits.memory': '2500Mi' }, { cpu: '1', memory: '384Mi' }, [/384Mi of memory/]],
+  [{ 'limits.cpu': '2200m' }, { cpu: '100m', memory: '1Gi' }, [/100m of cpu/]],
+  [{ pods: '2' }, undefined, [/cannot start.*tight/]],
+])("fits a new schedule's Jobs into a quota of %j", async ([hard, limits, expected]) => {
+  await given(object('v1', 'ResourceQuota', 'tight', { spec: { hard } }));
+  const set = await get(resources.STATEFUL_SETS, 'db');
+  const schedule = {
+    metadata: { name: 'db', namespace: 'default' },
+    spec: { store: 's3://b', serviceAccountName: 'jobs', backup: {} },
+  };
+  const warnings = [];
+  const { spec } = await cluster.operate((context) =>
+    fittedToQuota({ ...contextOf(context), warn: (text) => warnings.push(text) }, set, schedule),
+  );
+  expect([spec.resources?.limits, warnings]).toEqual([limits, expected.map((each) => expect.stringMatching(each))]);
+});
+
+it("waits for a schedule's Job that has the last place in a quota", async () => {
+  const metadata = { name: 'job', labels: { 'perdure.dev/backup-schedule': 'uid' } };
+  const spec = { activeDeadlineSeconds: 120, containers: [{ name: 'job', image: 'job:1' }] };
+  await given({ apiVersion: 'v1', kind: 'Pod', metadata, spec });
+  await given(object('v1', 'ResourceQuota', 'tight', { spec: { hard: { pods: '3' } } }));
+  expect((await mover()).spec.containers[0].name).toBe('mover');
 });
 
 describe('a restore in place', () => {

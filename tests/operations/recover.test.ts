@@ -11,7 +11,10 @@ import { KEY_FILE } from '../rig/backups/site.ts';
 import { statefulSet } from '../rig/simulated/scenario.ts';
 
 vi.mock('../../src/operations/protect/first-backup.ts', () => ({ firstBackup: async () => ({ gaps: [] }) }));
-vi.mock('../../src/operations/protect/gates.ts', () => ({ readGates: async () => ({ gaps: [] }) }));
+vi.mock('../../src/operations/protect/gates.ts', async (original) => ({
+  ...(await original()),
+  readGates: async () => ({ gaps: [] }),
+}));
 vi.mock('../../src/operations/protect/preflight.ts', async (original) => ({
   ...(await original()),
   checkOperator: async () => [],

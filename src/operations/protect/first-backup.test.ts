@@ -32,3 +32,14 @@ it('drops a log that fails only if the user did not ask for it', async () => {
   for (const asked of [{ logSchedule: LOG.schedule }, { saved: {} }])
     expect(await outcome({ error: 'no', ...asked })).toEqual(['failed', undefined, 'RunFailed']);
 });
+
+it('says why a Job has no pod', async () => {
+  const status = { tasks: { backup: { active: { job: 'db-backup-1' } } } };
+  const items = { events: [{ message: 'exceeded quota: tight' }] };
+  const client = {
+    get: async () => ({ metadata: {}, spec: {}, status }),
+    list: async ({ resource }) => ({ items: items[resource] ?? [] }),
+  };
+  const { gaps } = await firstBackup(contextOf({ client }), { timeoutMs: 0 }, 'db', true);
+  expect(gaps[0].message).toContain('exceeded quota: tight');
+});

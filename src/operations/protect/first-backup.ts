@@ -1,6 +1,7 @@
 import { rfc3339Micro } from '../../base/time.ts';
 import { NETWORK_POLICIES } from '../../client/resources.ts';
 import type { Inventory } from '../backup/format.ts';
+import { latestEvent } from '../backup/latest-event.ts';
 import { unlessForbidden } from '../backup/manifests.ts';
 import { podsIn } from '../backup/pods/claims.ts';
 import { BACKUP_SCHEDULES, BACKUPS, type BackupSchedule, RUN_NOW_ANNOTATION, TASKS } from '../base/backup-schedule.ts';
@@ -66,14 +67,19 @@ async function omissionsOf({ client }: Context, namespace: string, path: string)
   return inventory.notSaved.map(({ name, reason: why }) => gap.NotSaved({ name, why }));
 }
 
-/** Returns a message that points to `perdure why` if a pod of the schedule's active Jobs is still Pending. */
+/** Says why an active Job of the schedule has not started: its pod is Pending, or was rejected. */
 async function whyPending(context: Context, { metadata, status }: BackupSchedule): Promise<string | undefined> {
-  const jobs = TASKS.flatMap((task) => status?.tasks?.[task]?.active?.job ?? []);
-  const pod = (await podsIn(context, metadata.namespace ?? '')).find(
-    (each) => each.status.phase === 'Pending' && each.metadata.ownerReferences?.some(({ name }) => jobs.includes(name)),
-  );
-  const name = pod?.metadata.name;
-  return pod && `pod ${name} has not started. See: perdure why pod/${name} -n ${metadata.namespace}`;
+  const { namespace = '' } = metadata;
+  const pods = await podsIn(context, namespace);
+  for (const job of TASKS.flatMap((task) => status?.tasks?.[task]?.active?.job ?? [])) {
+    const own = pods.filter((each) => each.metadata.ownerReferences?.some(({ name }) => name === job));
+    const pending = own.find((each) => each.status.phase === 'Pending')?.metadata.name;
+    if (pending) return `pod ${pending} has not started. See: perdure why pod/${pending} -n ${namespace}`;
+    const rejection =
+      own.length === 0 && (await latestEvent(context, { namespace, kind: 'Job', name: job, reason: 'FailedCreate' }));
+    if (rejection) return `Job ${job} has no pod: ${rejection}`;
+  }
+  return undefined;
 }
 
 /**

@@ -61,6 +61,17 @@ async function healthGaps(context: Context, options: ProtectOptions, own: string
   return [(healthy?.status === 'False' ? gap.DatabaseUnhealthy : gap.HealthUnknown)({ why: why() })];
 }
 
+/** Reads the database's health again if it was unknown. A member that was slow at first may have answered since. */
+export async function withLaterHealth(
+  context: Context,
+  options: ProtectOptions,
+  policy: string,
+  gaps: readonly Reason[],
+): Promise<readonly Reason[]> {
+  const known = gaps.filter(({ reason }) => reason !== 'HealthUnknown');
+  return known.length === gaps.length ? gaps : [...(await healthGaps(context, options, policy)), ...known];
+}
+
 /**
  * Waits until the DataPolicy `policy` is in effect, and finds out which disruptions it checks.
  * @throws OperationError

@@ -17,8 +17,9 @@ import { whyBackupsFail } from './backup-method.ts';
 import { TEST_LABEL } from './backup-objects.ts';
 import { BLOCKING_BUDGET_CAUSES } from './drains.ts';
 import { firstBackup } from './first-backup.ts';
-import { type Gates, readGates } from './gates.ts';
+import { type Gates, readGates, withLaterHealth } from './gates.ts';
 import { annotate } from './identify.ts';
+import { fittedToQuota } from './job-room.ts';
 import { defaultLog, LogRefused, whyNoLog } from './log.ts';
 import { loginRole } from './login-role.ts';
 import { isMarked, manifestOf, marked } from './manifests.ts';
@@ -32,13 +33,20 @@ import { gap } from './reasons.ts';
 import { undo } from './undo.ts';
 import { isSuspect } from './verdict.ts';
 
+const isSchedule = ({ kind }: KubeObject): boolean => kind === 'BackupSchedule';
+
 async function makePlan(context: Context, options: ProtectOptions): Promise<ProtectPlan> {
   const ofOperator = await checkOperator(context, options);
   const facts = await readFacts(context, options);
   const log = isLogOpen(options, facts) ? await defaultLog(context, facts.set, options) : {};
   const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
-  const wanted = [...(await loginRole(context, facts, policy)), ...unmarked].map(marked);
+  const isNew = (object: KubeObject): boolean =>
+    isSchedule(object) && !facts.schedules.some(({ metadata }) => metadata.name === object.metadata.name);
+  const fitted = await Promise.all(
+    unmarked.map((each) => (isNew(each) ? fittedToQuota(context, facts.set, each as BackupSchedule) : each)),
+  );
+  const wanted = [...(await loginRole(context, facts, policy)), ...fitted].map(marked);
   await untilCollected(context, await readNamespace(context, options.namespace), wanted);
   const found = await Promise.all(wanted.map((object) => readExisting(context, object)));
   const leaving = wanted.find((_, index) => found[index]?.metadata.deletionTimestamp);
@@ -107,7 +115,6 @@ type Effects = Pick<ProtectResult, 'gatesRollouts' | 'gatesDrains' | 'backup' | 
 /** The gaps of a plan that may explain why its schedule failed. */
 const POSSIBLE_CAUSES: readonly string[] = ['NoProfile', 'MemberNotQueried'] satisfies (keyof typeof gap)[];
 
-const isSchedule = ({ kind }: KubeObject): boolean => kind === 'BackupSchedule';
 /** Whether the plan's objects stay only if its schedule works. */
 const isOnTrial = ({ create }: ProtectPlan, { keepsFailed }: Order): boolean => create.some(isSchedule) && !keepsFailed;
 
@@ -120,11 +127,12 @@ async function observe(context: Context, options: ProtectOptions, plan: ProtectP
   const first = isOnTrial(plan, options)
     ? await proveSchedule(context, options, schedule, !gaps.some(isSuspect))
     : await firstBackup(context, options, schedule, plan.create.some(isSchedule));
+  const ofGates = plan.policy === null ? gaps : await withLaterHealth(context, options, plan.policy, gaps);
   return {
     ...effects,
     backup: first.backup,
     manifests: plan.manifests.map((each) => (first.spec && isSchedule(each) ? { ...each, spec: first.spec } : each)),
-    unprotected: [...gaps, ...first.gaps],
+    unprotected: [...ofGates, ...first.gaps],
   };
 }
 
