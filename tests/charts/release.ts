@@ -77,7 +77,7 @@ export class Release extends Database {
   }
 
   async install(): Promise<void> {
-    const { build, builds = {}, objects, prepare, packages, upgrade } = this.subject;
+    const { build, builds = {}, objects, upgrade } = this.subject;
     if (build) {
       const images = [await this.image(), ...(upgrade ? [await this.image(upgrade.tag)] : [])];
       await importAs(this.cluster.dataDir, images, build);
@@ -92,6 +92,11 @@ export class Release extends Database {
       await this.kube.apply(...objects());
     }
     await this.helm('install', '--create-namespace');
+    await this.startWriter();
+  }
+
+  async startWriter(): Promise<void> {
+    const { prepare, packages } = this.subject;
     await this.writer.startIdle({ adapter: join(import.meta.dirname, 'clients/timed.mjs'), packages });
     await this.settled();
     if (prepare) await this.exec(`${this.set}-0`, ['sh', '-c', prepare]);

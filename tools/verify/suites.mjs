@@ -21,6 +21,7 @@ const SPECIAL = {
   'backups/job-kills': { minutes: 90 },
   'backups/upgrade': { minutes: 45 },
   'backups/upgrade-postgresql': { minutes: 45 },
+  'charts/harsh': { minutes: 45, needs: ['PERDURE_CHARTS', 'PERDURE_CHART_IMAGES'] },
   'cluster/adoption': { needs: ['PERDURE_CHARTS'] },
   'databases/mariadb-suite': { minutes: 30, env: { PERDURE_MYSQL_TEST: '/usr/share/mysql/mysql-test' } },
   'databases/operator': { needs: ['PERDURE_UPSTREAM'] },
