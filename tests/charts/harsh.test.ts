@@ -71,7 +71,7 @@ if (!CHARTS || !IMAGES)
 
 describe.skipIf(!CHARTS || !IMAGES)('in a harsh namespace,', () => {
   beforeAll(async () => {
-    cluster = await startCluster({ images: imagesFile('harsh-charts', [minioEntry()]), hasRealDisks: true });
+    cluster = await startCluster({ images: imagesFile('harsh-charts', [minioEntry()]) });
     for (const archive of readdirSync(IMAGES))
       await perdure('image', 'load', join(IMAGES, archive), '--data-dir', cluster.dataDir);
     store = await startStore(cluster);
