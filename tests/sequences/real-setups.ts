@@ -32,7 +32,7 @@ function chart(engine, image, edit) {
 }
 
 /** Each member logs from an empty position, so the replica needs no copy of the primary's first files. */
-const MARIADB_REPLICATION = `set -- "$@" --log-bin=log --sync-binlog=1 --binlog-expire-logs-seconds=5 --relay-log=relay --server-id=1\${POD#db-}
+const MARIADB_REPLICATION = `set -- "$@" --log-bin=log --sync-binlog=1 --sync-master-info=1 --sync-relay-log-info=1 --relay-log-recovery --binlog-expire-logs-seconds=5 --relay-log=relay --server-id=1\${POD#db-}
   printf '%s\\n' "change master to master_host='db-0.db', master_user='writer', master_use_gtid=slave_pos, master_connect_retry=1;" 'start slave;' >/tmp/follow.sql
   if [ "$POD" != db-0 ]; then set -- "$@" --read-only; [ -e /data/db/master.info ] || set -- "$@" --init-file=/tmp/follow.sql; fi
   exec`;
