@@ -47,7 +47,9 @@ scan() {
   grep -zFf "$work.linked" "$work.now" | sort -zu -o "$work.changed" - "$work.changed"
   # Send every directory, even if it is unchanged. Replacing a file on the target changes the modification time of its
   # directory, and tar has to set that time back.
-  grep -z '^d' "$work.now" | cat - "$work.changed" | fields 4- | sort -zu >"$work.send"
+  # The target's lost+found belongs to root, so another user sends only what is in it.
+  [ "$(id -u)" = 0 ] && foreign='' || foreign=./lost+found
+  grep -z '^d' "$work.now" | cat - "$work.changed" | fields 4- | sort -zu | grep -zvxF "$foreign" >"$work.send"
   grep -z '^f' "$work.changed" | fields 2 | tr '\0' '\n' | awk '{ bytes += $1 } END { printf "%.0f\n", bytes }'
 }
 

@@ -16,10 +16,10 @@ const context = contextOf({});
 const sh = (script: string) => execFileSync('sh', ['-ec', script], { cwd: home, encoding: 'utf8' });
 
 /** Runs a mover's commands on this host. `beforeSend` runs between the scan and the read. */
-function mover(beforeSend = () => {}) {
+function mover(beforeSend = () => {}, user = {}) {
   async function run([program, ...args], _, { input = [], output } = {}) {
     if (['copy', 'send'].includes(args[3])) beforeSend();
-    const child = spawn(program, args, { env: { ...process.env, TMPDIR: join(home, 'work') } });
+    const child = spawn(program, args, { ...user, cwd: home, env: { ...process.env, TMPDIR: join(home, 'work') } });
     exits.push(once(child, 'close'));
     Readable.from(input)
       .on('error', () => child.stdin.destroy())
@@ -45,6 +45,15 @@ beforeEach(() => {
 afterEach(async () => {
   await Promise.all(exits);
   rmSync(home, { recursive: true });
+});
+
+it.runIf(process.getuid?.() === 0)('copies what fsck has recovered as another user than root', async () => {
+  sh(`mkdir old/lost+found; echo rows > old/lost+found/#12; chown -R 999:999 .
+    chown 0 old/lost+found new/lost+found; chmod 2770 old/lost+found new/lost+found`);
+  const own = mover(undefined, { uid: 999, gid: 999 });
+  const [from, to] = ['old', 'new'].map((side) => ({ mover: own, path: join(home, side) }));
+  await finishCopy(context, { claim: 'data', from, to }, true);
+  expect(sh('cat new/lost+found/#12')).toBe('rows\n');
 });
 
 describe.each(['one pod', 'two pods'])('a copy in %s', (layout) => {
