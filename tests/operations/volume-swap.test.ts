@@ -1,6 +1,7 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { afterSafetyCopy } from '../../src/operations/custody/decide.ts';
@@ -883,7 +884,7 @@ describe('the writes that older data has replaced', () => {
     expect((await run(releaseVolumes, { name: copied })).deleted).toHaveLength(2);
   });
 
-  it('are not released unless their safety copy is found with all its files', async () => {
+  it('are not released unless their safety copy is read back intact', async () => {
     await install();
     const { keptVolumes: name } = await restoreWithCopy();
     await ready();
@@ -895,13 +896,22 @@ describe('the writes that older data has replaced', () => {
     };
     const { store } = cluster;
     const [copy] = (await store.list('')).keys();
-    await expect(release(`other://${copy}`)).rejects.toThrow('was not found');
+    await expect(release(`other://${copy}`)).rejects.toThrow('a store must be');
     await expect(release(`restic:/nowhere/${copy}`)).rejects.toThrow('only if you name it');
     await expect(release(`s3://bucket/${copy}0`, store)).rejects.toThrow('it is not there');
     const bytes = store.files.get(`${copy}/data`);
-    store.files.set(`${copy}/data`, bytes.subarray(1));
-    await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('cut short');
+    store.files.set(`${copy}/data`, Buffer.alloc(bytes.length));
+    await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('SHA-256 mismatch');
     store.files.set(`${copy}/data`, bytes);
+    const description = store.files.get(`${copy}/backup.yaml`);
+    const partial = parse(description.toString());
+    partial.status.volumes = [{ volume: 'data' }];
+    partial.status.inventory.notSaved = [
+      { name: 'volume data (volumeClaimTemplate)', reason: 'it has files in lost+found' },
+    ];
+    await store.replace(copy, 'backup.yaml', JSON.stringify(partial));
+    await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('lost+found');
+    store.files.set(`${copy}/backup.yaml`, description);
     expect((await release(`s3://bucket/${copy}`, store)).deleted).toHaveLength(2);
   });
 

@@ -1,27 +1,30 @@
 import type { Context } from '../base/context.ts';
-import { hasItsSize } from './catalog.ts';
 import { withBackup, withStore } from './claim-store/with-store.ts';
 import { describedIn } from './description.ts';
+import { omissionOf } from './proof/inventory.ts';
+import { checkStoredFiles } from './stored.ts';
 import { type BackupStore, needsTrust, openStore, storeOf } from './stores/index.ts';
 
-async function whyNotIn(store: BackupStore, name: string): Promise<string | undefined> {
+async function whyNotWhole(store: BackupStore, name: string): Promise<string | undefined> {
   if (!(await store.list(name)).has(name)) return 'it is not there';
-  return (await hasItsSize(store, await describedIn(store, name)))
-    ? undefined
-    : 'some of its files are gone or cut short';
+  const backup = await describedIn(store, name);
+  const { volumes = [], inventory } = backup.status;
+  const [omission] = volumes.flatMap(({ volume }) => omissionOf(inventory, volume) ?? []);
+  if (omission === undefined) await checkStoredFiles(store, name, backup);
+  return omission?.reason;
 }
 
 /**
- * Why the backup that a record in the cluster names is not known to exist, with all its files. Other users may write
+ * Why the backup that a record in the cluster names is not known to hold all the files of its volumes, intact. Other users may write
  * such a record, so a restic repository is opened only if this user names it as `given`.
  */
-export async function whyCopyIsMissing(
+export async function whyCopyIsUnproved(
   context: Context,
   { address, namespace }: { readonly address: string; readonly namespace: string },
   given: string | BackupStore | undefined,
 ): Promise<string | undefined> {
   const lookIn = async (store: string | BackupStore) =>
-    whyNotIn(typeof store === 'string' ? await openStore(store) : store, address.replace(/.*[/:\\]/, ''));
+    whyNotWhole(typeof store === 'string' ? await openStore(store) : store, address.replace(/.*[/:\\]/, ''));
   try {
     if (typeof given === 'string') return await withStore(given, { namespace }, context, lookIn);
     if (given !== undefined) return await lookIn(given);

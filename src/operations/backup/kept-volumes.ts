@@ -11,7 +11,7 @@ import { type Acceptance, accepting, accepts, flagFor } from '../custody/risks.t
 import { uidsOf } from './claims.ts';
 import { observe, placeOf } from './custodian.ts';
 import { relatedSets } from './database.ts';
-import { whyCopyIsMissing } from './find-safety-copy.ts';
+import { whyCopyIsUnproved } from './find-safety-copy.ts';
 import { abandonedJournal } from './journal.ts';
 import { unlessForbidden } from './manifests.ts';
 import { MOVER_LABEL, podsIn } from './pods/claims.ts';
@@ -211,10 +211,11 @@ async function permitFor(
       `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
     );
   const { safetyCopy: address, namespace } = set;
-  const missing = address && (await whyCopyIsMissing(context, { address, namespace }, options.store));
-  if (missing)
+  if (address !== undefined) context.report({ kind: 'step', step: 'checksum', description: `read back ${address}` });
+  const flaw = address && (await whyCopyIsUnproved(context, { address, namespace }, options.store));
+  if (flaw)
     throw new OperationError(
-      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${address} was not found: ${missing}. Name the store that has it with --store. To delete the volumes anyway, ${override}`,
+      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${address} does not prove otherwise: ${flaw}. If the copy is in another store, name that with --store. To delete the volumes anyway, ${override}`,
     );
   return 'proved';
 }

@@ -7,10 +7,12 @@ import { decompressed } from './compression.ts';
 import {
   asBackup,
   compressionOf,
+  dataFilesOf,
   dataOf,
   describedIn,
   formatVersionOf,
   isReadable,
+  snapshotsOf,
   storedName,
 } from './description.ts';
 import { formatDocuments, readDocuments } from './documents.ts';
@@ -113,6 +115,15 @@ function filesOf(store: BackupStore, name: string, backup: Backup) {
   const checkInStore = async (wanted: Wanted): Promise<void> =>
     compare(wanted, await store.digest!(name, nameOf(wanted)).catch((error: unknown) => unreadable(wanted, error)));
   return { verified, stored, checkInStore };
+}
+
+/** Reads all of a backup's data, and compares it with its checksums. That needs no key. @throws OperationError */
+export async function checkStoredFiles(store: BackupStore, name: string, backup: Backup): Promise<void> {
+  const { stored, checkInStore } = filesOf(store, name, backup);
+  for (const file of dataFilesOf(backup))
+    if (store.digest !== undefined) await checkInStore(file);
+    else for await (const _ of stored(file));
+  for (const snapshot of snapshotsOf(backup)) await store.repository!.verify(snapshot);
 }
 
 /** @throws OperationError if there is no such backup, or it cannot be read with this key */
