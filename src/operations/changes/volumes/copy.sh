@@ -10,7 +10,11 @@ work=$TMPDIR/${2##*/}
 with_xattrs() { tar --numeric-owner --blocking-factor=128 --xattrs --xattrs-include='*' --xattrs-exclude=security.selinux "$@"; }
 # Runs find on the volume. Each file system has its own lost+found, so that is skipped unless fsck has put files there.
 # The directory of rescue.ts is skipped too.
-entries() { find . -path ./.perdure-rescue -prune -o -path ./lost+found -type d \( ! -readable -o -empty \) -prune -o ! -type s "$@"; }
+entries() {
+  skipped=./lost+found
+  if [ ! -d $skipped ] || [ -n "$(ls -A $skipped 2>/dev/null)" ]; then skipped=./.perdure-rescue; fi
+  find . -path ./.perdure-rescue -prune -o -path $skipped -prune -o ! -type s "$@"
+}
 fields() { cut -z -d ' ' -f "$@"; }
 
 # Runs a command, and fails if the command prints any error message. While the member is running, messages about files

@@ -47,13 +47,18 @@ afterEach(async () => {
   rmSync(home, { recursive: true });
 });
 
-it.runIf(process.getuid?.() === 0)('copies what fsck has recovered as another user than root', async () => {
-  sh(`mkdir old/lost+found; echo rows > old/lost+found/#12; chown -R 999:999 .
-    chown 0 old/lost+found new/lost+found; chmod 2770 old/lost+found new/lost+found`);
-  const own = mover(undefined, { uid: 999, gid: 999 });
-  const [from, to] = ['old', 'new'].map((side) => ({ mover: own, path: join(home, side) }));
-  await finishCopy(context, { claim: 'data', from, to }, true);
-  expect(sh('cat new/lost+found/#12')).toBe('rows\n');
+describe.runIf(process.getuid?.() === 0)('a copy by another user than root', () => {
+  async function copyBeside(mode) {
+    sh(`mkdir old/lost+found; echo rows > old/lost+found/#12; chown -R 999:999 .
+      chown 0 old/lost+found new/lost+found; chmod ${mode} old/lost+found new/lost+found`);
+    const own = mover(undefined, { uid: 999, gid: 999 });
+    const [from, to] = ['old', 'new'].map((side) => ({ mover: own, path: join(home, side) }));
+    await finishCopy(context, { claim: 'data', from, to }, true);
+    return sh('cat new/same; ls new/lost+found');
+  }
+
+  it('has what fsck has recovered', async () => expect(await copyBeside(2770)).toBe('one\n#12\n'));
+  it('skips a lost+found that only root may read', async () => expect(await copyBeside(700)).toBe('one\n'));
 });
 
 describe.each(['one pod', 'two pods'])('a copy in %s', (layout) => {
