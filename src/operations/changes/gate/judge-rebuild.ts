@@ -68,6 +68,10 @@ function whyUnproven(
   const outdated =
     term !== null && term < latestTerm ? trouble.MemberTermOutdated({ member: name, term, latestTerm }) : null;
   const cause = whyDiverged(report, data) ?? whyUnique(report) ?? outdated;
+  if (cause?.reason === 'IdentityDiffers')
+    return rebuilding.RebuildDiscards({
+      cause: `${cause.message}. If ${leader.name} has started on an empty volume, this is the only copy, so check its data first`,
+    });
   if (cause !== null) return rebuilding.RebuildDiscards({ cause: cause.message });
   const link = report.link?.known ? report.link.value : undefined;
   if (link?.delayed || (link?.receiving && !link.applying))
@@ -114,7 +118,8 @@ function whyNotRebuild(
   const { name, pod } = member;
   const report = reportOf(name, snapshot);
   if (profile === undefined) return withoutProfile(snapshot);
-  if (pod === null || pod.metadata.deletionTimestamp) return health.PodMissing({ member: name });
+  if (pod === null) return health.PodMissing({ member: name });
+  if (pod.metadata.deletionTimestamp) return health.MemberTerminating({ member: name });
   if (data === null || report === undefined) return trouble.NoLeader({});
   if (!rejoinsEmpty(data)) return rebuilding.RebuildUnsupported({ profile: data.profile });
   if (restartOf(data.profile).resyncsFromLog) return rebuilding.RebuildFromLog({});

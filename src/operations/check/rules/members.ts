@@ -213,7 +213,9 @@ export const waitsForItself = check({
     const waiting = (target.spec.initContainers ?? []).find((container) => {
       const script = inlineScript(container) ?? '';
       const isSidecar = container.restartPolicy === 'Always';
-      const namesPod = script.split(/[^\w.-]+/).some((host) => host.startsWith(`${pod}.`));
+      const words = script.split(/[^\w.-]+/);
+      // The bare name is most likely compared with the pod's own.
+      const namesPod = words.some((host) => host.startsWith(`${pod}.`)) && !words.includes(pod);
       return !isSidecar && LOOPS.test(script) && namesPod && !USES_OWN_NAME.test(script);
     });
     if (waiting === undefined) return null;
