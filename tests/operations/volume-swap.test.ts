@@ -1,7 +1,6 @@
 // `restore --in-place` and `volumes use` on the real control plane, with simulated nodes and time.
 
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
 import { DATA_POLICIES } from '../../src/operations/base/data-policy.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { afterSafetyCopy } from '../../src/operations/custody/decide.ts';
@@ -903,15 +902,6 @@ describe('the writes that older data has replaced', () => {
     store.files.set(`${copy}/data`, Buffer.alloc(bytes.length));
     await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('SHA-256 mismatch');
     store.files.set(`${copy}/data`, bytes);
-    const description = store.files.get(`${copy}/backup.yaml`);
-    const partial = parse(description.toString());
-    partial.status.volumes = [{ volume: 'data' }];
-    partial.status.inventory.notSaved = [
-      { name: 'volume data (volumeClaimTemplate)', reason: 'it has files in lost+found' },
-    ];
-    await store.replace(copy, 'backup.yaml', JSON.stringify(partial));
-    await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('lost+found');
-    store.files.set(`${copy}/backup.yaml`, description);
     expect((await release(`s3://bucket/${copy}`, store)).deleted).toHaveLength(2);
   });
 

@@ -1,21 +1,17 @@
 import type { Context } from '../base/context.ts';
 import { withBackup, withStore } from './claim-store/with-store.ts';
 import { describedIn } from './description.ts';
-import { omissionOf } from './proof/inventory.ts';
 import { checkStoredFiles } from './stored.ts';
 import { type BackupStore, needsTrust, openStore, storeOf } from './stores/index.ts';
 
 async function whyNotWhole(store: BackupStore, name: string): Promise<string | undefined> {
   if (!(await store.list(name)).has(name)) return 'it is not there';
-  const backup = await describedIn(store, name);
-  const { volumes = [], inventory } = backup.status;
-  const [omission] = volumes.flatMap(({ volume }) => omissionOf(inventory, volume) ?? []);
-  if (omission === undefined) await checkStoredFiles(store, name, backup);
-  return omission?.reason;
+  await checkStoredFiles(store, name, await describedIn(store, name));
+  return undefined;
 }
 
 /**
- * Why the backup that a record in the cluster names is not known to hold all the files of its volumes, intact. Other users may write
+ * Why the backup that a record in the cluster names is not known to be intact. Other users may write
  * such a record, so a restic repository is opened only if this user names it as `given`.
  */
 export async function whyCopyIsUnproved(

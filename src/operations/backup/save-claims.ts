@@ -1,4 +1,5 @@
 import { type Context, OperationError } from '../base/context.ts';
+import { detail, listed } from '../base/text.ts';
 import { filesMayLag } from '../databases/file-copies.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
 import { type Backup, bytesOf, weakest } from './format.ts';
@@ -9,7 +10,7 @@ import { type Volume, volumesOf } from './proof/volumes.ts';
 import { owned } from './retention/owner.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere, totalsOf } from './save.ts';
 import { describe, type Workload } from './source.ts';
-import { planVolumes } from './volumes/plan.ts';
+import { planVolumes, type VolumePlan } from './volumes/plan.ts';
 import { saveVolumes } from './volumes/save.ts';
 import { inSession } from './volumes/session.ts';
 import { runningPods } from './workload.ts';
@@ -28,6 +29,12 @@ const UNSAVED_WRITES = {
   name: 'writes that were only in memory',
   reason: "without an append-only file, a copy of a running server's files ends at its last save",
 };
+
+function checkHas({ groups, omitted, keptClaims }: VolumePlan, needed: readonly string[] = []): void {
+  const copied = groups.flatMap(({ volumes }) => volumes.map(({ claim }) => claim.metadata.name ?? ''));
+  const missing = needed.filter((name) => !copied.some((each) => (keptClaims?.get(each) ?? each) === name));
+  if (missing.length > 0) throw new Error(`it would not have ${listed(missing)}${detail(omitted[0]?.reason)}`);
+}
 
 /** Backs up a workload by copying its claims. */
 export async function saveClaims(
@@ -53,6 +60,7 @@ export async function saveClaims(
     throw new OperationError(
       `it has no data that can be saved: ${plan.omitted[0]?.reason ?? 'it has no PersistentVolumeClaim'}, and ${!hasOwnBackup(profile) ? 'no profile with backup commands matches its images' : 'no member is running'}`,
     );
+  checkHas(plan, order.neededClaims);
   const pods = runningPods(set, await podsIn(context, set.metadata.namespace ?? ''));
   const { manifests, claimSizes, claimUids, ...read } = await readManifests(context, workload, pods, order);
   return writeBackup(context, destination, name, async (write) => {

@@ -42,6 +42,8 @@ export interface SaveOrder {
   readonly holdsUntil: string;
   readonly options: SaveOptions;
   readonly ownership?: Ownership;
+  /** Nothing is stored unless these claims can be copied. */
+  readonly neededClaims?: readonly string[];
   /**
    * The API objects that record which member was the leader before the database stopped. They are saved with the
    * manifests. If a restore lacked them, a stale member could start first and be elected.

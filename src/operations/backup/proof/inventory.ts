@@ -44,10 +44,6 @@ export function unrestorable(set: StatefulSet, { data }: Survey): string | null 
   return null;
 }
 
-/** Why a backup lacks some files of this volume, if it does. */
-export const omissionOf = (inventory: Inventory | undefined, volume: string): Omission | undefined =>
-  inventory?.notSaved.find(({ name }) => name.startsWith(`volume ${volume} (`));
-
 function describe(set: StatefulSet, volume: Volume): string {
   const kind = kindOf(set, volume);
   if (kind === 'template') return `volume ${volume.name} (volumeClaimTemplate)`;

@@ -3,7 +3,6 @@
 import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { listed } from '../../base/text.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { savesMemory } from '../../databases/day-two.ts';
 import { fileCopyRuleFor } from '../../databases/file-copies.ts';
@@ -64,13 +63,12 @@ export async function saveFiles(
   stopped: Partial<Pick<SaveOrder, 'kept' | 'leaderRecords' | 'holdsUntil'>>,
   isExtra = false,
 ): Promise<string> {
-  const { status, address } = await saveCopy(
+  const workload = { set, profile: run.target.profile };
+  const { address } = await saveCopy(
     run,
-    (order) => saveClaims(run.context, { set, profile: run.target.profile }, { ...order, ...stopped }, 'safety-copy'),
+    (order) => saveClaims(run.context, workload, { ...order, ...stopped, neededClaims: claims }, 'safety-copy'),
     isExtra,
   );
-  const missing = claims.filter((name) => !status.volumes?.some(({ claim }) => claim === name));
-  if (missing.length > 0) throw new Error(`it does not have ${listed(missing)}`);
   return address;
 }
 

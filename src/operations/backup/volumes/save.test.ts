@@ -20,7 +20,7 @@ const member = pod('db-0', 'Running', {
 });
 
 /** Copies one claim with a pre hook, and returns its consistency. `during` runs in the middle of the copy. */
-async function consistency(pods, during) {
+async function consistency(pods, during, more = {}) {
   const cluster = { pods, watch: undefined, timer: undefined };
   const client = {
     list: async () => ({ items: [...pods], resourceVersion: '1' }),
@@ -40,7 +40,7 @@ async function consistency(pods, during) {
   const groups = [{ name: 'db-0', volumes: [{ volume: 'data', claim: { metadata: { name: 'data' }, spec: {} } }] }];
   const { volumes } = await saveVolumes(
     { context: contextOf({ client, clock }), movers, cleanUp() {} },
-    { set, groups, options: { preHook: ['true'] }, exclusive: new Map(), snapshotClasses: new Map() },
+    { set, groups, options: { preHook: ['true'] }, exclusive: new Map(), snapshotClasses: new Map(), ...more },
     { store: {}, write: async () => during(cluster) },
   );
   return volumes[0].consistency;
@@ -69,4 +69,9 @@ it.each([
 ])('notices a pod that mounted the claim during the copy and %s', async (_, during) => {
   expect(await consistency([member], during)).toBe('live');
   await expect(consistency([], during)).rejects.toThrow('a pod started to use claim data');
+});
+
+it('makes no copy of kept claims that would leave out what fsck has recovered', async () => {
+  const kept = { keptClaims: new Map([['data', 'data-db-0']]) };
+  await expect(consistency([member], () => {}, kept)).rejects.toThrow('data-db-0 has files in lost+found');
 });

@@ -127,6 +127,8 @@ async function saveGroup(session: Session, plan: VolumePlan, group: Group, into:
     const mover = await movers.start({ mounts, ...place, readOnly: true, isDirect: mayGoDirectly(context, into) });
     if (movers.access !== null) await beginSnapshots(mover);
     for (const claim of own) omitted.push(...(await omissionsOf(mover, claim.volume, savedName(claim))));
+    // This copy is the proof with which the kept claims can be deleted.
+    if (plan.keptClaims !== undefined && omitted.length > 0) throw new Error(omitted[0]!.reason);
     return mover;
   };
   const copies = new Map<Claim, Copy>();
