@@ -3,12 +3,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
-import { RESOURCE_QUOTAS, STORAGE_CLASSES } from '../../src/client/resources.ts';
+import { STORAGE_CLASSES } from '../../src/client/resources.ts';
 import { canRun } from '../rig/backups/site.ts';
 import { perdure } from '../rig/cli.ts';
 import { imagesFile, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
-import { QUOTA } from '../rig/harsh.ts';
 import { fromConda } from '../rig/images/releases.ts';
 import { steps } from '../rig/steps.ts';
 import { imageOf } from '../rig/trials/trial.ts';
@@ -33,12 +32,6 @@ describe.skipIf(!canRun || images.includes(null))('under a writer,', () => {
 
   const where = () => ['--kubeconfig', cluster.kubeconfig, '-n', stage.kube.namespace];
   const claimOf = (member) => stage.kube.json(['get', 'pvc', `data-${member}`]);
-
-  async function addPodsToQuota(count) {
-    const quotas = stage.in(RESOURCE_QUOTAS);
-    const pods = `${Number((await stage.api.get(quotas, QUOTA)).spec.hard.pods) + count}`;
-    await stage.api.patch(quotas, QUOTA, 'merge', { spec: { hard: { pods } } });
-  }
 
   /** The change must succeed, writes must be accepted again, and every member must have all that were acknowledged. */
   async function expectNoLoss(run) {
@@ -71,10 +64,7 @@ describe.skipIf(!canRun || images.includes(null))('under a writer,', () => {
 
     step('is moved', async () => {
       const before = (await stage.pod('redis-0')).spec.nodeName;
-      // The copy to another node begins while the member runs, which takes a mover on each node.
-      await addPodsToQuota(1);
       await expectNoLoss((attempt) => moveMember(attempt, 'redis-0'));
-      await addPodsToQuota(-1);
       expect((await stage.pod('redis-0')).spec.nodeName).not.toBe(before);
     });
 
