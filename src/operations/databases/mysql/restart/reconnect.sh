@@ -12,7 +12,7 @@ fi
 { read -r host; IFS= read -r account; IFS= read -r password; read -r port; read -r secure; read -r certificate; read -r key; } <<EOF
 $stored
 EOF
-[ -n "$host" ] && [ -n "$account" ] || { unknown login 'a replica has not stored it, or it cannot be read'; exit 0; }
+if [ -z "$host" ] || [ -z "$account" ]; then unknown login 'a replica has not stored it, or it cannot be read'; exit 0; fi
 case $flavor:$secure in
   mariadb:1) set -- --ssl --skip-ssl-verify-server-cert ;;
   mariadb:*) set -- --skip-ssl ;;
