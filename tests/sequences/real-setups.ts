@@ -100,7 +100,7 @@ export const SETUPS = {
     knownFailure: {
       title: 'a leader that loses power while its replica is down purges the log that was held, as it starts',
       fault: 'power-off',
-      showsIn: `${IN_MARIADB.replace('-NB', '')} -e 'show slave status\\G' | grep -q 'Last_IO_Errno: 1236'`,
+      showsIn: `${IN_MARIADB.replace('-NB', '')} -e 'show slave status\\G' | grep -q 'files have been purged'`,
     },
   },
 };
