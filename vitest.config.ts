@@ -41,10 +41,9 @@ const REAL = {
 
 /** The parts of those suites that CI runs side by side, as the projects `ci:NAME`. `ci:e2e` is the rest of tests/e2e. */
 const CI_PARTS: [name: string, suite: keyof typeof REAL, files: string][] = [
-  ['install', 'e2e', 'install'],
   ['policies', 'e2e', 'data-policies monitoring'],
-  ['network', 'e2e', 'egress kubectl network-policies'],
-  ['volumes', 'e2e', 'backups backup-stores faults images postgres-drain snapshots'],
+  ['network', 'e2e', 'egress network-policies'],
+  ['volumes', 'e2e', 'backups backup-stores faults snapshots'],
   // Never side by side: a pod with hostPID can read the host's files through a Chromium that runs as root.
   ['ui', 'e2e', 'isolation ui'],
   ['databases', 'databases', 'backup-format-1 connection ledger-store mysql-dump next-start postgresql postgresql-scripts redis restarts values witness'],
@@ -53,7 +52,7 @@ const CI_PARTS: [name: string, suite: keyof typeof REAL, files: string][] = [
   ['day-two', 'backups', 'day-two'],
 ];
 /** Only `npm run verify` runs these. */
-const E2E_NOT_IN_CI = 'tests/e2e/{clients,drill,drill-kills,labs,machine,other-users,platforms,recorded,throwaway,user-namespace}.test.ts';
+const E2E_NOT_IN_CI = 'tests/e2e/{clients,drill,drill-kills,images,install,kubectl,labs,machine,other-users,platforms,postgres-drain,recorded,throwaway,user-namespace}.test.ts';
 const ciParts = CI_PARTS.map(([name, suite, files]) => {
   const include = files.split(' ').map((file) => `tests/${suite}/${file}.test.ts`);
   return project(`ci:${name}`, include, REAL[suite]);
