@@ -37,7 +37,9 @@ export const HARSH_SUBJECTS: Readonly<Record<string, HarshSubject>> = {
   'cloudpirates-mariadb': {
     ...mariadb,
     values: {
-      ...{ 'image.tag': '10.11', 'persistence.size': SIZE, ...SECCOMP },
+      'image.tag': '10.11',
+      'persistence.size': SIZE,
+      ...SECCOMP,
       'containerSecurityContext.capabilities.drop[0]': 'ALL',
       // On a busy host, the image's health check takes more than a second, and its first start more than a minute.
       'readinessProbe.timeoutSeconds': '10',
@@ -60,7 +62,9 @@ export const HARSH_SUBJECTS: Readonly<Record<string, HarshSubject>> = {
     set: 'db-postgres',
     passwordKey: 'POSTGRES_PASSWORD',
     values: {
-      ...{ 'image.tag': '18.6', 'storage.requestedSize': SIZE, ...SECCOMP },
+      'image.tag': '18.6',
+      'storage.requestedSize': SIZE,
+      ...SECCOMP,
       'settings.superuserPassword.value': 'test-password',
     },
     env: (PASSWORD, domain) => ({ HOST: `db-postgres.${domain}`, LOGIN: 'postgres', PASSWORD }),

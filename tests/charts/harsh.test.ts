@@ -25,7 +25,9 @@ async function egressOfJobs() {
   const { ports } = await cluster.kube.in('default').json(['get', 'endpointslice', 'kubernetes']);
   const toStore = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': STORE_NAMESPACE } } };
   return {
-    ...{ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name: 'allow-backups' } },
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'NetworkPolicy',
+    metadata: { name: 'allow-backups' },
     spec: {
       podSelector: { matchExpressions: [{ key: SCHEDULE_LABEL, operator: 'Exists' }] },
       policyTypes: ['Egress'],

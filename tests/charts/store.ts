@@ -17,8 +17,12 @@ export const minioEntry = () => imageOf('minio', minioPath());
 /** Starts MinIO with the bucket `backups`, and returns its address. */
 async function startMinio(cluster: Cluster): Promise<string> {
   const env = Object.entries({
-    ...{ MINIO_ROOT_USER: S3_KEYS.AWS_ACCESS_KEY_ID, MINIO_ROOT_PASSWORD: S3_KEYS.AWS_SECRET_ACCESS_KEY },
-    ...{ MINIO_UPDATE: 'off', MINIO_CALLHOME_ENABLE: 'off', MINIO_BROWSER: 'off', MINIO_CI_CD: 'on' },
+    MINIO_ROOT_USER: S3_KEYS.AWS_ACCESS_KEY_ID,
+    MINIO_ROOT_PASSWORD: S3_KEYS.AWS_SECRET_ACCESS_KEY,
+    MINIO_UPDATE: 'off',
+    MINIO_CALLHOME_ENABLE: 'off',
+    MINIO_BROWSER: 'off',
+    MINIO_CI_CD: 'on',
   }).map(([name, value]) => ({ name, value }));
   const command = ['sh', '-c', 'mkdir -p /data/s3/backups; exec minio server /data/s3'];
   const readinessProbe = { httpGet: { port: PORT, path: '/minio/health/cluster' }, timeoutSeconds: 10 };

@@ -15,9 +15,14 @@ beforeEach(async () => {
 afterEach(() => cluster.stop());
 
 const setOf = (name, replicas, container, spec = {}) => ({
-  ...{ apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name } },
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  metadata: { name },
   spec: {
-    ...{ serviceName: name, replicas, selector: { matchLabels: { app: name } }, ...spec },
+    serviceName: name,
+    replicas,
+    selector: { matchLabels: { app: name } },
+    ...spec,
     volumeClaimTemplates: [
       {
         metadata: { name: 'data' },

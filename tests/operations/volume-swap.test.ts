@@ -902,6 +902,15 @@ describe('the writes that older data has replaced', () => {
     store.files.set(`${copy}/data`, Buffer.alloc(bytes.length));
     await expect(release(`s3://bucket/${copy}`, store)).rejects.toThrow('SHA-256 mismatch');
     store.files.set(`${copy}/data`, bytes);
+    const scale = (replicas) => cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas } });
+    const changing = Object.assign(Object.create(store), {
+      address: (each) => store.address(each),
+      read: (each, file) => store.read(each, file),
+      list: (prefix) => scale(0).then(() => store.list(prefix)),
+    });
+    await expect(release(`s3://bucket/${copy}`, changing)).rejects.toThrow('may have its only usable data');
+    await scale(2);
+    await cluster.advance(60_000);
     expect((await release(`s3://bucket/${copy}`, store)).deleted).toHaveLength(2);
   });
 

@@ -16,7 +16,9 @@ const JOB_RESOURCES = { limits: { memory: '256Mi' } };
 const clientOf = async ({ kubeconfig }: Kube) =>
   new HttpClient(await parseKubeconfig(readFileSync(kubeconfig, 'utf8')));
 const policy = (name: string, spec: object) => ({
-  ...{ apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', metadata: { name } },
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name },
   spec,
 });
 

@@ -177,14 +177,13 @@ export async function isReplacementGone(
   });
 }
 
-/** The reason that allows deleting a volume set. @throws OperationError if there is none */
-async function permitFor(
+/** @throws OperationError unless the database in service has superseded a volume set */
+async function checkSuperseded(
   context: Context,
   set: VolumeSet,
   options: ReleaseVolumesOptions,
   abandoned: RestoreState | undefined,
-): Promise<Permit> {
-  if (accepts(options, 'only-copy')) return 'accepted';
+): Promise<void> {
   const workload = referenceTo(typed(set.workload));
   const override = `pass ${flagFor('only-copy')}`;
   const ledger = await readLedger(context, placeOf(set));
@@ -210,13 +209,27 @@ async function permitFor(
     throw new OperationError(
       `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
     );
+}
+
+/** The reason that allows deleting a volume set. @throws OperationError if there is none */
+async function permitFor(
+  context: Context,
+  set: VolumeSet,
+  options: ReleaseVolumesOptions,
+  abandoned: RestoreState | undefined,
+): Promise<Permit> {
+  if (accepts(options, 'only-copy')) return 'accepted';
+  await checkSuperseded(context, set, options, abandoned);
   const { safetyCopy: address, namespace } = set;
-  if (address !== undefined) context.report({ kind: 'step', step: 'checksum', description: `read back ${address}` });
-  const flaw = address && (await whyCopyIsUnproved(context, { address, namespace }, options.store));
+  if (address === undefined) return 'proved';
+  context.report({ kind: 'step', step: 'checksum', description: `read back ${address}` });
+  const flaw = await whyCopyIsUnproved(context, { address, namespace }, options.store);
   if (flaw)
     throw new OperationError(
-      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${address} does not prove otherwise: ${flaw}. If the copy is in another store, name that with --store. To delete the volumes anyway, ${override}`,
+      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${address} does not prove otherwise: ${flaw}. If the copy is in another store, name that with --store. To delete the volumes anyway, pass ${flagFor('only-copy')}`,
     );
+  // Reading a large copy takes long enough for the database to lose its data meanwhile.
+  await checkSuperseded(context, set, options, abandoned);
   return 'proved';
 }
 

@@ -3,7 +3,8 @@ import { PROFILES } from '../databases/index.ts';
 import { byReconnection } from './next-start.ts';
 
 const follower = (name, upstream, receiving = true) => ({
-  ...{ name, role: 'follower' },
+  name,
+  role: 'follower',
   link: { known: true, value: { receiving, upstream } },
 });
 const members = [

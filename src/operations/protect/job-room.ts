@@ -32,7 +32,9 @@ export async function fittedToQuota(
   const [container] = spec.containers;
   const usual: Resources = container.resources;
   const pods = SMALLER.map((limits) => ({
-    ...{ apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, name: run.job } },
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { ...metadata, name: run.job },
     spec: {
       ...spec,
       // The schedule's ServiceAccount does not exist yet.

@@ -31,7 +31,9 @@ export class S3 {
     this.#server = child;
     this.#home = home;
     this.env = {
-      ...{ AWS_ENDPOINT_URL: endpoint, AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' },
+      AWS_ENDPOINT_URL: endpoint,
+      AWS_ACCESS_KEY_ID: 'test',
+      AWS_SECRET_ACCESS_KEY: 'test',
       ...(endpoint.startsWith('https:') && { AWS_CA_BUNDLE: join(home, 'ca'), RESTIC_CACERT: join(home, 'ca') }),
     };
   }

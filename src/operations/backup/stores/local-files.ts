@@ -59,8 +59,8 @@ export async function extractInto(
     // to a file on this host.
     const isOwn = parent !== '' && isInside(parent, await realpath(temporary));
     if (!isOwn || (await lstat(found).catch(() => null)) === null) throw new Error('the backup has no such path');
-    // A file that its owner may not read is no reason to fail.
-    const suffixes = (await isSqliteFile(found).catch(() => false)) ? ['-wal', '-journal'] : [];
+    // A file that cannot be read may be a database.
+    const suffixes = (await isSqliteFile(found).catch(() => true)) ? ['-wal', '-journal'] : [];
     for (const suffix of suffixes) await unpack(root, suffix).catch(unlessAbsent);
     for (const suffix of suffixes)
       if (existsSync(found + suffix)) await rename(found + suffix, join(to, name + suffix));
