@@ -125,8 +125,9 @@ export class Containers {
         return '1000\n';
       case 'free':
         return `${2 ** 40}\n`;
-      case 'properties':
       case 'recovered':
+        return at(path).directories?.['lost+found'] ? 'unreadable\n' : '';
+      case 'properties':
       case 'copy-sqlite':
       case 'check-sqlite':
       case 'removed':

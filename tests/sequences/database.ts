@@ -9,6 +9,7 @@
 // With `lags`, followers get a write two seconds late. With `hasManager`, a failover manager outside the pods replaces a
 // leader that stops, even if that leader comes back meanwhile. With `recyclesLog`, a leader keeps only its last few writes
 // for a follower that is away. A Redis whose pod names another LAYOUT ignores its files, and then overwrites them.
+// With `hidesFiles`, fsck has moved one write to a lost+found that movers may not read.
 export const NAMESPACE = 'default';
 const SIMULATE = 'simulate.perdure.dev/';
 const FIRST_ROWS = 30;
@@ -359,6 +360,9 @@ export class Database {
     for (let count = 0; count < FIRST_ROWS; count++) this.write();
     this.sync({ isComplete: true });
     if (this.isInMemory) this.leader.volume.data = copyOf(this.leader.data);
+    if (!this.setup.hidesFiles) return;
+    this.leader.volume.directories = { 'lost+found': { rows: [0] } };
+    this.oracle.acknowledged(0, { isStray: true });
   }
 
   *copies() {

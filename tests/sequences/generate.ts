@@ -323,6 +323,7 @@ export function generate(seed, { engines = ENGINES, isModel = true } = {}) {
     hasNetworkVolumes: isModel && random.chance(0.5),
     recyclesLog: replicates && setup.engine === 'postgresql' && random.chance(0.3),
     changesLayout: isModel && setup.engine === 'redis' && random.chance(0.5),
+    hidesFiles: isAlone && !setup.isEphemeral && random.chance(0.15),
   };
   return { seed, setup: { ...setup, namesClaim, dropsSignal, omitsData, ...world }, steps };
 }

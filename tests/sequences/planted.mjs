@@ -182,6 +182,11 @@ export const PLANTED = {
     after('"(use|restore)"', '"release"'),
     ['custody/decide.ts', "areReplicas ? 'superseded' : 'partial'", "'superseded'"],
   ),
+  'unread-is-empty': bug(
+    'a lost+found that a mover may not read counts as empty',
+    after('hidesFiles":true', KEEPS, '"release"'),
+    ['backup/volumes/lost-and-found.ts', "printed === ''", "printed !== 'files'"],
+  ),
   'loss-goes-with-volumes': bug(
     'a loss is forgotten when its volumes are deleted',
     after('come-back-empty', '(reinstall|delete-set)', 'upgrade'),

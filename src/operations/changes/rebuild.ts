@@ -109,7 +109,8 @@ async function plan(run: Run, view: View, options: RebuildOptions, earlier: Chan
   const step: Step = {
     name: 'rebuild',
     description: `restart ${name} with an empty ${listed(names)}, and wait until it has caught up with ${leader}`,
-    run: (within) => restartOnVolumes(within, { set, member: name, incoming, gate, reason, supersedes: !discard }),
+    run: (within) =>
+      restartOnVolumes(within, { set, member: name, incoming, gate, reason, supersedes: () => !discard }),
   };
   const risks = [
     `the pod's own start-up has to copy the data from ${leader}, as for a new replica. That puts load on ${leader}`,

@@ -115,7 +115,7 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
     checkWrites(latest, state, kept, { discard, isLost });
     return back.judge!(latest, state);
   };
-  const supersedes = !discard && isUnreadySince(kept, member.pod);
+  const supersedes = (): boolean => !discard && isUnreadySince(kept, member.pod);
   const gate = { ...back, judge, answers: [...(back.answers ?? []), ...(discard && isLost ? LOSSES : [])] };
   const exchange = { set, member: member.name, incoming: kept, reason, supersedes, gate };
   const step: Step = {

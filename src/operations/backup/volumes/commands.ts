@@ -1,4 +1,5 @@
 // The commands that a mover pod runs on one volume.
+
 import { parsedObject } from '../../../base/json.ts';
 import { compact } from '../../databases/shell/script.ts';
 import type { Omission, ResticSnapshot } from '../format.ts';
@@ -6,6 +7,7 @@ import { RETRIES_FULL_STORE, resticErrors, resticPattern } from '../stores/resti
 import { fromStore } from '../stores/store.ts';
 import { CommandFailed } from '../transfer/transfer.ts';
 import type { WriteFile } from '../write.ts';
+import { lostAndFound, unreadableText } from './lost-and-found.ts';
 import type { Mover } from './mover.ts';
 import { VOLUMES } from './mover-pod.ts';
 import resticScript from './restic.sh?raw' with { type: 'text' };
@@ -157,7 +159,8 @@ export const isEmpty = async (mover: Mover, volume: string): Promise<boolean> =>
 
 /** What a copy of a volume leaves out. lost+found belongs to its file system, and a restore may be unable to write there. */
 export async function omissionsOf(mover: Mover, volume: string, claim: string): Promise<readonly Omission[]> {
-  const list = '[ ! -r "$2/lost+found" ] || ls -A "$2/lost+found" 2>&1 | head -n 1';
-  const reason = `claim ${claim} has files in lost+found, which is not copied. Move them to another directory`;
-  return (await mover.text(script(list, 'recovered', `${VOLUMES}/${volume}`))) === '' ? [] : [{ name: volume, reason }];
+  const found = await lostAndFound(mover, `${VOLUMES}/${volume}`);
+  if (found === 'empty') return [];
+  const hasFiles = `claim ${claim} has files in lost+found, which is not copied. Move them to another directory`;
+  return [{ name: volume, reason: found === 'files' ? hasFiles : unreadableText(claim) }];
 }

@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { contextOf } from '../../base/context.ts';
-import { checkRoom, copyLive, finishCopy } from './copy.ts';
+import { checkRoom, copyLive, finishCopy, isWhollyRead } from './copy.ts';
 
 let home: string;
 /** When one side of a copy fails, the other may still be writing. */
@@ -54,11 +54,12 @@ describe.runIf(process.getuid?.() === 0)('a copy by another user than root', () 
     const own = mover(undefined, { uid: 999, gid: 999 });
     const [from, to] = ['old', 'new'].map((side) => ({ mover: own, path: join(home, side) }));
     await finishCopy(context, { claim: 'data', from, to }, true);
-    return sh('cat new/same; ls new/lost+found');
+    return [sh('cat new/same; ls new/lost+found'), await isWhollyRead(context, 'data', from)];
   }
 
-  it('has what fsck has recovered', async () => expect(await copyBeside(2770)).toBe('one\n#12\n'));
-  it('skips a lost+found that only root may read', async () => expect(await copyBeside(700)).toBe('one\n'));
+  it('has what fsck has recovered', async () => expect(await copyBeside(2770)).toEqual(['one\n#12\n', true]));
+  it('is not whole beside a lost+found that only root may read', async () =>
+    expect(await copyBeside(700)).toEqual(['one\n', false]));
 });
 
 describe.each(['one pod', 'two pods'])('a copy in %s', (layout) => {

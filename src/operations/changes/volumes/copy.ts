@@ -4,8 +4,10 @@
 import { PassThrough } from 'node:stream';
 import { isWorthAHelper } from '../../backup/direct/choose.ts';
 import { withProgress } from '../../backup/transfer/progress.ts';
+import { lostAndFound, unreadableText } from '../../backup/volumes/lost-and-found.ts';
 import type { Mover } from '../../backup/volumes/mover.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import { flagFor } from '../../custody/risks.ts';
 import { assign, compact } from '../../databases/shell/script.ts';
 import { bytesText } from '../../why/messages.ts';
 import CLEAR_XATTRS from './clear-xattrs.pl?raw' with { type: 'text' };
@@ -120,6 +122,13 @@ export async function copyLive(context: Context, copy: Copy): Promise<void> {
     if (bytes < SMALL_BYTES || bytes > before / 2) return;
     before = bytes;
   }
+}
+
+/** Whether a mover can read all of a claim's files. Otherwise its copy does not supersede it, and this warns. */
+export async function isWhollyRead(context: Context, claim: string, { mover, path }: Side): Promise<boolean> {
+  if ((await lostAndFound(mover, path)) !== 'unreadable') return true;
+  context.warn(`${unreadableText(claim)}. Releasing the old volume will need ${flagFor('only-copy')}`);
+  return false;
 }
 
 /** A hash of a volume's file listing. If `ofContents` is true, the hash also covers the files' contents. */

@@ -23,7 +23,7 @@ import type { Cure } from '../gate/full-volume.ts';
 import { podNamed } from '../gate/hold.ts';
 import { memberIn } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';
-import { type Copy, checkRoom, copyLive, finishCopy } from './copy.ts';
+import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from './copy.ts';
 import { confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
 import { rescuePlace, saveToNewVolume } from './rescue.ts';
 import { restartOnVolumes } from './restart-on.ts';
@@ -87,6 +87,8 @@ interface Copies {
   begin(): Promise<void>;
   /** Copies the rest once the member has stopped, stops the movers, and returns each volume's digest. */
   finish(): Promise<readonly string[]>;
+  /** Whether the finished copies have every file of the old volumes. */
+  areWhole(): boolean;
 }
 
 export async function withCopies(
@@ -122,6 +124,7 @@ export async function withCopies(
   );
   const stopMovers = (wait: boolean) => Promise.all([readers.stopAll(wait), writers.stopAll(wait)]);
 
+  const whole = new Set<string>();
   const connect = async (target: Mover, volumes: readonly (KubeObject | null)[]): Promise<readonly Copy[]> => {
     const within = affinitiesOf(await volumesOf(run, names));
     const source = isShared
@@ -133,6 +136,7 @@ export async function withCopies(
       to: { mover: target, path: `${VOLUMES}/${newMounts[index]!.volume}` },
     }));
     await checkAllFit(copies, volumes);
+    for (const { claim, from } of copies) if (await isWhollyRead(context, claim, from)) whole.add(claim);
     return copies;
   };
 
@@ -154,6 +158,7 @@ export async function withCopies(
     await use({
       incoming: { id, bindings: claims.map((claim, index) => bindingOf(claim, volumes[index]!, staged[index])) },
       mover: target.name,
+      areWhole: () => names.every((claim) => whole.has(claim)),
       async rescue(view, seconds) {
         const { claim, path } = rescuePlace(memberIn(view, member).pod!, names, view.snapshot)!;
         const { volume, claim: parked } = newMounts[names.indexOf(claim)]!;
@@ -189,11 +194,11 @@ export const relocate = (
   reason: string,
   cure: Cure,
 ): Promise<void> =>
-  withCopies(run, set, relocation, options, async ({ incoming, rescue, begin, finish }) => {
+  withCopies(run, set, relocation, options, async ({ incoming, rescue, begin, finish, areWhole }) => {
     await begin();
     await restartOnVolumes(
       run,
-      { set, member: relocation.member, incoming, gate: { cure, rescue }, reason, supersedes: true },
+      { set, member: relocation.member, incoming, gate: { cure, rescue }, reason, supersedes: areWhole },
       { beforeSwap: finish },
     );
   });

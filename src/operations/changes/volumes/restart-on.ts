@@ -21,8 +21,8 @@ interface Exchange {
   readonly incoming: Incoming;
   /** Why the volumes are replaced. This text is recorded with the old volumes, which are kept. */
   readonly reason: string;
-  /** True if the incoming volumes will have all the data of the present ones, which can then be released. */
-  readonly supersedes: boolean;
+  /** Whether the incoming volumes have all the data of the present ones, which can then be released. Asked at the swap. */
+  supersedes(): boolean;
   readonly gate?: Gate;
 }
 
@@ -76,7 +76,7 @@ export async function restartOnVolumes(
   );
   await restart(run, member, { ...gate, getsVolumes: true }, async () => {
     await beforeSwap?.();
-    kept = await swapMember(run, set, member, incoming, { reason, supersedes, found });
+    kept = await swapMember(run, set, member, incoming, { reason, supersedes: supersedes(), found });
     await afterSwap?.();
   }).catch(async (error: Error) => {
     if (!kept?.bindings.some(({ volume }) => volume)) throw error;
@@ -93,7 +93,7 @@ export async function restartOnVolumes(
         incoming: kept,
         gate: gateBackTo(kept),
         reason: error.message,
-        supersedes: false,
+        supersedes: () => false,
       });
       throw new OperationError(`${error.message}, instead of copying the data. It has its old volumes again`);
     }

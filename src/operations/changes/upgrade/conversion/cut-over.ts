@@ -34,7 +34,7 @@ import { leadersOf } from '../../../policy/snapshot.ts';
 import type { CutOverState, Run } from '../../change.ts';
 import { podNamed } from '../../gate/hold.ts';
 import type { View } from '../../gate/view.ts';
-import { digestOf } from '../../volumes/copy.ts';
+import { digestOf, isWhollyRead } from '../../volumes/copy.ts';
 import { type CopyOptions, withCopies } from '../../volumes/relocate.ts';
 import { stillFit } from '../fitness.ts';
 import { type Conversion, startConverter } from './converter.ts';
@@ -53,9 +53,12 @@ const startedAgain = ({ options }: Run): OperationError =>
     `another client changed sts/${options.name} while it was stopped, or that could not be ruled out. Suspend any autoscaler or GitOps controller, and run the command again`,
   );
 
-/** Whether the old volumes are known not to have changed since they were copied. They must have been swapped out. */
-async function areUntouched(run: Run, kept: VolumeSet, { copied }: CutOverState): Promise<boolean> {
-  if (copied === undefined) return false;
+/** `partly-read`: what was copied is unchanged, but the volumes may have other files. */
+type Comparison = 'unchanged' | 'partly-read' | 'may-differ';
+
+/** Compares the old volumes with what they held when they were copied. They must have been swapped out. */
+async function compareWithCopy(run: Run, kept: VolumeSet, { copied }: CutOverState): Promise<Comparison> {
+  if (copied === undefined) return 'may-differ';
   const mounts = Object.keys(copied.digests).map((claim, index) => ({
     volume: `old-${index}`,
     claim: parkedName(claim, kept.id),
@@ -63,10 +66,13 @@ async function areUntouched(run: Run, kept: VolumeSet, { copied }: CutOverState)
   }));
   const mover = await new Movers(run, typed(kept.workload), copied, null).start({ mounts, readOnly: true });
   try {
-    for (const [index, digest] of Object.values(copied.digests).entries())
-      if ((await digestOf({ mover, path: `${VOLUMES}/old-${index}` }, copied.checksums === true)) !== digest)
-        return false;
-    return true;
+    let result: Comparison = 'unchanged';
+    for (const [index, [claim, digest]] of Object.entries(copied.digests).entries()) {
+      const side = { mover, path: `${VOLUMES}/old-${index}` };
+      if ((await digestOf(side, copied.checksums === true)) !== digest) return 'may-differ';
+      if (!(await isWhollyRead(run.context, claim, side))) result = 'partly-read';
+    }
+    return result;
   } finally {
     await mover.stop();
   }
@@ -145,23 +151,23 @@ async function goForward(run: Run, swap: Swap, state: CutOverState): Promise<boo
   if (!isStarted && state.copied === undefined) return false;
   const kept = await swapVolumes(context, swap, { isWanted: isStarted || live === null });
   // The database is down. If no mover can check the old volumes, going back to them is safe, and waiting is not.
-  const isUntouched = await areUntouched(run, kept, state).catch((error: Error) => {
+  const comparison = await compareWithCopy(run, kept, state).catch((error: Error): Comparison => {
     context.signal.throwIfAborted();
     if (error instanceof HelperLost || !(error instanceof OperationError)) throw error;
     context.warn(`${setName(kept)} could not be compared with its copy: ${error.message}`);
-    return false;
+    return 'may-differ';
   });
-  if (isUntouched)
-    await updateLedger(context, run.options, (ledger) =>
-      beforeCopying(converted(ledger, state.identity), exchangesOf({ incoming, outgoing: kept }), undefined),
-    );
-  else {
+  if (comparison === 'may-differ') {
     if (!isStarted) return false;
-    await updateLedger(context, run.options, (ledger) => withStates(ledger, volumeNames(kept), 'unique'));
     context.warn(
       `${setName(kept)} may have writes that the new version lacks, because the old version may have run after it was copied`,
     );
   }
+  await updateLedger(context, run.options, (ledger) =>
+    comparison === 'unchanged'
+      ? beforeCopying(converted(ledger, state.identity), exchangesOf({ incoming, outgoing: kept }), undefined)
+      : withStates(ledger, volumeNames(kept), 'unique'),
+  );
   await journal.save({ cutOver: { id: incoming.id, isCommitted: true }, keptVolumes: [setName(kept)] });
   return true;
 }
