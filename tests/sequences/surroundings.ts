@@ -39,8 +39,9 @@ export class Surroundings {
     const node = this.#nodeFor(pick);
     const key = trouble === 'fill-quota' ? trouble : `${trouble} ${node}`;
     if (trouble === 'fill-quota') {
-      // The quota is used up, or it was lowered below what the namespace uses.
-      const hard = { pods: `${Math.max(0, this.#pods().length - (pick % 2))}` };
+      // The quota has room for one pod or none, or it was lowered below what the namespace uses.
+      const spare = pick === 2 ? 1 : -(pick % 2);
+      const hard = { pods: `${Math.max(0, this.#pods().length + spare)}` };
       await this.scene.apply({ apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'pods' }, spec: { hard } });
       this.#lasting.set(key, () => world.client.delete(QUOTAS, 'pods'));
     } else if (trouble === 'cordon') {

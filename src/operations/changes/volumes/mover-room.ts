@@ -33,3 +33,6 @@ export async function whyReaderWaits(
     refuse(`the copy needs two mover pods, which do not fit even while ${name} is down: ${whyNever}. Raise the quota`);
   return whyExceeded([]);
 }
+
+export const offlineRisk = (why: string): string =>
+  `all data is copied while its member is down, because a second mover does not fit before that: ${why}`;

@@ -17,7 +17,7 @@ import { steadyCheck } from '../gate/restart.ts';
 import { whyUnsteady } from '../gate/soak.ts';
 import { memberIn, type View } from '../gate/view.ts';
 import { isRecent } from './first-start.ts';
-import { whyReaderWaits } from './mover-room.ts';
+import { offlineRisk, whyReaderWaits } from './mover-room.ts';
 import { checkNewClaims } from './quota.ts';
 import { type CopyOptions, type Relocation, relocate } from './relocate.ts';
 import { rescuePlace } from './rescue.ts';
@@ -115,9 +115,7 @@ export async function planMoves(
       ...(relocations.some(({ isOffline }) => isOffline)
         ? ['a claim that only one pod can mount is copied entirely while its member is down']
         : []),
-      ...[...new Set(waits.values())].map(
-        (why) => `all data is copied while its member is down, because a second mover does not fit before that: ${why}`,
-      ),
+      ...[...new Set(waits.values())].map(offlineRisk),
       ...(asRoot ? [] : ["movers may not run as root here, so the workload's user will own all files"]),
     ],
     needs: [...permissions(pods, 'create', 'delete'), ...permissions({ ...pods, subresource: 'exec' }, 'create')],

@@ -3,13 +3,14 @@
 import { PODS } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { create, type Recorded } from '../../../backup/created.ts';
-import { admitted } from '../../../backup/pods/admit.ts';
-import { helperPod, memberResources } from '../../../backup/pods/helper-pod.ts';
+import { admitted, admittedWithin } from '../../../backup/pods/admit.ts';
+import { helperPod, type Resources } from '../../../backup/pods/helper-pod.ts';
+import { bySize } from '../../../backup/pods/sizes.ts';
 import { untilGone, untilPod } from '../../../backup/pods/wait.ts';
 import { asMember } from '../../../backup/restore/loader.ts';
 import { nameOf } from '../../../backup/swap/objects.ts';
 import { helperAt } from '../../../backup/transfer/member.ts';
-import { OperationError } from '../../../base/context.ts';
+import { type Context, OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
 import { deleteOwn } from '../../../custody/effects.ts';
 import type { Converter, Recipe } from '../../../databases/converter.ts';
@@ -35,6 +36,8 @@ export interface Conversion extends Pick<Converter, 'product' | 'tool'> {
   readonly recipe: Recipe;
   /** The names of the volumes with the database's files. */
   readonly volumes: readonly string[];
+  /** Those of the running primary, which include the defaults of a LimitRange. */
+  readonly resources: Resources;
   readonly patienceMs: number;
 }
 
@@ -45,7 +48,7 @@ interface Place {
 }
 
 function podFor(
-  { profile, image, recipe, volumes }: Conversion,
+  { profile, image, recipe, volumes, resources }: Conversion,
   { set, node, claimOf }: Place,
   requests: object,
 ): KubeObject {
@@ -56,7 +59,7 @@ function podFor(
     envFrom,
     securityContext,
     imagePullPolicy,
-    resources: { ...memberResources(set), requests },
+    resources: { ...resources, requests },
     volumeMounts: [...volumeMounts.filter(({ name }) => volumes.includes(name)), { name: WORK, mountPath: `/${WORK}` }],
   };
   return helperPod(
@@ -79,21 +82,63 @@ function podFor(
   );
 }
 
+const fullSized = (conversion: Conversion, place: Place): readonly KubeObject[] =>
+  [REQUESTS, conversion.resources.requests].map((requests) => podFor(conversion, place, requests));
+
+const anySized = (conversion: Conversion, place: Place): readonly KubeObject[] => [
+  podFor(conversion, place, REQUESTS),
+  ...bySize(podFor(conversion, place, conversion.resources.requests)),
+];
+
+const withoutClaims = (conversion: Conversion, set: StatefulSet, node?: string): [Conversion, Place] => [
+  { ...conversion, volumes: [] },
+  { set, node, claimOf: () => '' },
+];
+
+/** The converter with the primary's limits, as admission would leave it. @throws OperationError if it is rejected */
+export async function plannedConverter(
+  context: Context,
+  conversion: Conversion,
+  set: StatefulSet,
+): Promise<KubeObject> {
+  const pod = await admitted(context, set, fullSized(...withoutClaims(conversion, set)));
+  return context.client.create<KubeObject>({ ...PODS, namespace: set.metadata.namespace ?? '' }, pod, { dryRun: true });
+}
+
+/** @throws OperationError if not even the smallest converter is admitted */
+export async function checkConverterFits(context: Context, conversion: Conversion, set: StatefulSet): Promise<void> {
+  await admittedWithin(context, set, anySized(...withoutClaims(conversion, set)), conversion.patienceMs);
+}
+
+interface RunningConverter {
+  /** Converts the volumes, and then deletes the pod. */
+  convert(): Promise<{ readonly identity: string | undefined }>;
+  stop(): Promise<void>;
+}
+
+/** Pulls and checks the new image on a node, for a converter that can start only once the database is down. */
+export async function tryConverter(
+  run: Recorded,
+  conversion: Conversion,
+  set: StatefulSet,
+  node?: string,
+): Promise<void> {
+  await (await startConverter(run, ...withoutClaims(conversion, set, node))).stop();
+}
+
 /**
- * Starts the converter pod. The returned function converts the volumes, and then deletes the pod.
+ * Starts the largest converter pod that is admitted. `isUrgent` means that the database is down.
  * @throws OperationError
  */
 export async function startConverter(
   run: Recorded,
   conversion: Conversion,
   place: Place,
-): Promise<() => Promise<{ readonly identity: string | undefined }>> {
+  { isUrgent = false } = {},
+): Promise<RunningConverter> {
   const { context } = run;
   const { image, to, product, tool, recipe, patienceMs } = conversion;
-  const variants = [REQUESTS, memberResources(place.set).requests].map((requests) =>
-    podFor(conversion, place, requests),
-  );
-  const pod = await admitted(context, place.set, variants);
+  const pod = await admittedWithin(context, place.set, anySized(conversion, place), patienceMs, isUrgent);
   const [namespace, name] = [place.set.metadata.namespace ?? '', nameOf(pod)];
   const pods = { ...PODS, namespace };
   await create(run, pods, pod);
@@ -111,12 +156,16 @@ export async function startConverter(
   }));
   const version = /\d\S*/.exec(await container.text(recipe.printVersion))?.[0] ?? '0';
   if (compare(version, to) !== 0) throw new OperationError(`${image} has ${product} ${version}, not ${to}`);
-  return async () => {
+  const stop = async (): Promise<void> => {
+    await deleteOwn(context, pods, name);
+    await untilGone(context, pods, name);
+  };
+  const convert: RunningConverter['convert'] = async () => {
     context.report({ kind: 'waiting', reason: `running ${tool}` });
     const { identity, warning } = recipe.outcomeOf(await container.text(recipe.convert));
     if (warning !== undefined) context.warn(warning);
-    await deleteOwn(context, pods, name);
-    await untilGone(context, pods, name);
+    await stop();
     return { identity };
   };
+  return { convert, stop };
 }

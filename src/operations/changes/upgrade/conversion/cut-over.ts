@@ -1,5 +1,6 @@
 // Switches a database to a new major version: copies the primary's volumes, stops all members, converts the copy, and
 // starts the new version on the copy. The old volumes are never written to.
+
 import { deepEqual } from '../../../../base/json.ts';
 import { rfc3339Micro } from '../../../../base/time.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
@@ -37,7 +38,8 @@ import type { View } from '../../gate/view.ts';
 import { digestOf, isWhollyRead } from '../../volumes/copy.ts';
 import { type CopyOptions, withCopies } from '../../volumes/relocate.ts';
 import { stillFit } from '../fitness.ts';
-import { type Conversion, startConverter } from './converter.ts';
+import { type Conversion, startConverter, tryConverter } from './converter.ts';
+import type { Room } from './room.ts';
 
 interface CutOver {
   readonly planned: View;
@@ -45,6 +47,7 @@ interface CutOver {
   /** `claims` belong to the primary, in the order of `conversion.volumes`. `emptyClaims` belong to the replicas. */
   readonly claims: readonly KubeObject[];
   readonly emptyClaims: readonly KubeObject[];
+  readonly room: Room;
   upgraded(set: StatefulSet): StatefulSet;
 }
 
@@ -80,21 +83,25 @@ async function compareWithCopy(run: Run, kept: VolumeSet, { copied }: CutOverSta
 
 export async function cutOver(
   run: Run,
-  { planned, conversion, claims, emptyClaims, upgraded }: CutOver,
+  { planned, conversion, claims, emptyClaims, room, upgraded }: CutOver,
   options: CopyOptions,
 ): Promise<void> {
   const { context, journal } = run;
   const { namespace } = run.options;
   const member = firstMember(typed(planned.set));
-  await withCopies(run, planned.set, { member, claims, to: {}, isOffline: false }, options, async (copies) => {
+  if (room.converterWaits)
+    await tryConverter(run, conversion, typed(planned.set), (await podNamed(run, member))?.spec.nodeName);
+  const relocation = { member, claims, to: {}, isOffline: room.readerWaits };
+  await withCopies(run, planned.set, relocation, options, async (copies) => {
     const { id, bindings } = copies.incoming;
-    // Mounting a volume may change the group and mode of its files. So start the converter pod, which mounts the new
-    // volumes, before any files are copied to them.
-    const convert = await startConverter(run, conversion, {
+    const place = {
       set: typed(planned.set),
       node: (await podNamed(run, copies.mover))?.spec.nodeName,
-      claimOf: (volume) => parkedName(nameOf(claims[conversion.volumes.indexOf(volume)]!), id),
-    });
+      claimOf: (volume: string) => parkedName(nameOf(claims[conversion.volumes.indexOf(volume)]!), id),
+    };
+    // Mounting a volume may change the group and mode of its files. So the converter pod, which mounts the new volumes,
+    // starts either before any files are copied to them, or after they have been compared.
+    const early = room.converterWaits ? undefined : await startConverter(run, conversion, place);
     await copies.begin();
     const { set, snapshot } = await stillFit(run, planned);
     if (leadersOf(snapshot).join() !== member) throw new OperationError(`${member} is no longer the primary`);
@@ -122,7 +129,8 @@ export async function cutOver(
     context.report({ kind: 'waiting', reason: 'stopping all members' });
     const stopped = await stopWorkload(context, namespace, set, { needsData: true });
     const digests = await copies.finish();
-    const { identity } = await convert();
+    const converter = early ?? (await startConverter(run, conversion, place, { isUrgent: true }));
+    const { identity } = await converter.convert();
     if ((await liveVersionOf(context, namespace, set))?.metadata.generation !== stopped.metadata.generation)
       throw startedAgain(run);
     const { checksums, moverImage } = options;

@@ -5,8 +5,10 @@ import { record } from '../../../backup/custodian.ts';
 import { namesNeeded, nullIfMissing } from '../../../backup/manifests.ts';
 import { permissions } from '../../../backup/permissions.ts';
 import { whyAnyExclusive } from '../../../backup/pods/exclusive.ts';
+import { memberResources } from '../../../backup/pods/helper-pod.ts';
 import { surveyOf } from '../../../backup/proof/survey.ts';
 import { templateNames, volumesOf } from '../../../backup/proof/volumes.ts';
+import { withPod } from '../../../backup/restore/isolation.ts';
 import { stopLoader } from '../../../backup/restore/load.ts';
 import type { DatabaseRun, Run as Restore } from '../../../backup/restore/run.ts';
 import { firstMember } from '../../../backup/restore/storage.ts';
@@ -38,6 +40,7 @@ import { confirmUpgraded, type Target } from '../rolling.ts';
 import { withContainers, withImage } from '../template.ts';
 import { type Conversion, startConverter } from './converter.ts';
 import { cutOver } from './cut-over.ts';
+import { roomFor } from './room.ts';
 
 const claimOf = (set: StatefulSet, member: string, volume: string | undefined): string | undefined =>
   volumesOf(set, member).find(({ name }) => name === volume)?.persistentVolumeClaim?.claimName;
@@ -106,7 +109,7 @@ export function planStart(target: Target): Work {
 async function convertCopy(restore: Restore, conversion: Conversion): Promise<void> {
   const { set } = restore.target;
   await stopLoader(restore as DatabaseRun);
-  const convert = await startConverter(restore, conversion, {
+  const { convert } = await startConverter(restore, conversion, {
     set,
     claimOf: (volume) => claimOf(set, firstMember(set), volume)!,
   });
@@ -154,6 +157,7 @@ async function inspect(
     image: options.image,
     patienceMs: options.pendingTimeoutMs ?? PENDING_MS,
     recipe,
+    resources: memberResources(withPod(set, (members[0]?.pod ?? set.spec.template).spec)),
     volumes: [...new Set(survey.data.map(({ volume }) => volume!))],
   };
 }
@@ -195,7 +199,9 @@ export async function planMajor(
   if (exclusive !== undefined) refuse(`${exclusive}, so it cannot be copied and converted`);
   await checkNewClaims(run, [...claims, ...emptyClaims]);
   await checkSwappable(run.context, namespace, view.set, [...claims, ...emptyClaims].map(nameOf));
-  await new Movers(run, set, options, null).admit();
+  const movers = new Movers(run, set, options, null);
+  await movers.admit();
+  const room = await roomFor(run, movers, view.snapshot.facts, claims, conversion);
   // Check that each member could be evicted, although the upgrade stops them all together. A disruption budget or
   // DataPolicy that forbids stopping one member also forbids stopping all of them.
   const { risks = [] } = await planStops(
@@ -208,7 +214,7 @@ export async function planMajor(
   const convert: Step = {
     name: 'convert',
     description: `copy ${listed(claims.map(nameOf))}, stop all members, run ${converter.tool} on the copy, and start ${image} on it`,
-    run: (within) => cutOver(within, { planned: view, conversion, claims, emptyClaims, upgraded }, options),
+    run: (within) => cutOver(within, { planned: view, conversion, claims, emptyClaims, room, upgraded }, options),
   };
   const needs = [
     ...permissions(setsOf(run), 'create', 'update', 'patch', 'delete'),
@@ -223,6 +229,7 @@ export async function planMajor(
       risks: [
         ...risksOf(conversion.recipe, members.length - 1),
         ...risks,
+        ...room.risks,
         ...suggestJob(run.context, requestedBytes(set.spec.volumeClaimTemplates ?? [])),
       ],
       needs,

@@ -1,4 +1,4 @@
-// Fits a loader into a quota that has no room for a second pod of the member's size.
+// Fits a helper pod into a quota that has no room for a second pod of the member's size.
 import { formatQuantity, quantityMilli, quantityOf, quantityOfMilli, quantityValue } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 

@@ -1,0 +1,47 @@
+// A major upgrade takes one or two movers and a converter. A quota may have room for only one beside the members.
+import type { KubeObject } from '../../../../schema/object.ts';
+import { exceedsQuota } from '../../../backup/pods/admit.ts';
+import { quotasIn, whyPodsExceed } from '../../../backup/swap/quota.ts';
+import type { Movers } from '../../../backup/volumes/mover.ts';
+import type { SetFacts } from '../../../base/facts/set-facts.ts';
+import { type Run, refuse } from '../../change.ts';
+import { offlineRisk, whyReaderWaits } from '../../volumes/mover-room.ts';
+import { staysPut } from '../../volumes/relocate.ts';
+import { type Conversion, checkConverterFits, plannedConverter } from './converter.ts';
+
+/** The helper pods that have to wait for the places of the stopped members. */
+export interface Room {
+  readonly readerWaits: boolean;
+  readonly converterWaits: boolean;
+  readonly risks: readonly string[];
+}
+
+/** @throws OperationError if a helper pod would never fit */
+export async function roomFor(
+  run: Run,
+  movers: Movers,
+  { set, namespace, members }: SetFacts,
+  claims: readonly KubeObject[],
+  conversion: Conversion,
+): Promise<Room> {
+  const { context } = run;
+  const quotas = await quotasIn(context, namespace);
+  if (quotas.length === 0) return { readerWaits: false, converterWaits: false, risks: [] };
+  const primary = members[0]!;
+  const relocation = { member: primary.name, claims, to: {}, isOffline: false };
+  const whyOffline = await whyReaderWaits(run, movers, primary, relocation);
+  await checkConverterFits(context, conversion, set).catch(({ message }: Error) =>
+    refuse(`the pod that runs ${conversion.tool} is rejected: ${message}`),
+  );
+  const copying = (await movers.pair()).slice(0, (await staysPut(run, relocation)) ? 1 : 2);
+  const converterWaits = await plannedConverter(context, conversion, set).then(
+    (converter) => quotas.some((quota) => whyPodsExceed(quota, [...copying, converter], []) !== undefined),
+    (error: unknown) => exceedsQuota(error) || Promise.reject(error),
+  );
+  const late = `to fit a quota, the pod that runs ${conversion.tool} starts only once the members are down, and may get less memory than they have`;
+  return {
+    readerWaits: whyOffline !== undefined,
+    converterWaits,
+    risks: [...(whyOffline === undefined ? [] : [offlineRisk(whyOffline)]), ...(converterWaits ? [late] : [])],
+  };
+}
