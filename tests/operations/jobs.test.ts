@@ -1,6 +1,6 @@
 // The ends of an --in-cluster Job. tests/sequences runs real operations as Jobs.
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { CONFIG_MAPS, JOBS } from '../../src/client/resources.ts';
+import { CONFIG_MAPS, JOBS, PODS } from '../../src/client/resources.ts';
 import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
 import { runJob } from '../../src/operations/jobs/run.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
@@ -15,7 +15,7 @@ const requestOf = (operation) => ({ operation, namespace: 'default', options: { 
 let cluster: TestCluster;
 let warnings: string[];
 beforeEach(async () => {
-  cluster = await startCluster();
+  cluster = await startCluster({ nodes: 2 });
   warnings = [];
 });
 afterEach(() => cluster.stop());
@@ -83,4 +83,31 @@ it('does not report the success of a move that has been reversed', async () => {
   await run();
   await remove();
   expect(await terminal('move', [{ name: 'move' }])).toBeInstanceOf(Error);
+});
+
+it('lowers its limits to fit a quota', async () => {
+  const { namespace } = jobs;
+  const spec = { hard: { 'limits.memory': '400Mi' } };
+  await cluster.apply([
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
+    { apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'tight', namespace }, spec },
+  ]);
+  await cluster.advance(1000);
+  const { name } = await submitted('backup');
+  expect((await cluster.client.get(jobs, name)).spec.template.spec.containers[0].resources.limits.memory).toBe('384Mi');
+});
+
+it('gets another pod as soon as its node counts as dead, and reports its result beside the dead one', async () => {
+  const pods = { ...PODS, namespace: jobs.namespace };
+  const { run, remove } = await submitted('move');
+  await cluster.advance(200);
+  const [first] = (await cluster.client.list(pods)).items;
+  await cluster.node(first.spec.nodeName).crash();
+  await cluster.advance(70_000);
+  expect((await cluster.client.list(pods)).items.map(({ spec }) => spec.nodeName === first.spec.nodeName)).toContain(
+    false,
+  );
+  await run();
+  await remove();
+  expect(await terminal('move')).toMatchObject({ done: true });
 });

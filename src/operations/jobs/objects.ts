@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { helperPod, JOB_CONTAINER, JOB_USER, RESTRICTED } from '../backup/pods/helper-pod.ts';
+import { JOB_LIMITS } from '../backup/pods/sizes.ts';
 import { containerCommand } from '../schedules/loaded-package.ts';
 import type { JobPlace } from './record.ts';
 
@@ -7,6 +8,14 @@ export const JOB_FILES = '/job';
 export const JOB_LABEL = 'perdure.dev/in-cluster';
 const SCRATCH = '/scratch';
 const REQUESTS = { cpu: '50m', memory: '192Mi' };
+const LIMITS = { cpu: '1', memory: '1Gi' };
+/** A member may be down until the next pod runs, so this replaces the five minutes that pods get on a dead node. */
+const TOLERATIONS = ['not-ready', 'unreachable'].map((state) => ({
+  key: `node.kubernetes.io/${state}`,
+  operator: 'Exists',
+  effect: 'NoExecute',
+  tolerationSeconds: 0,
+}));
 
 interface Wanted extends JobPlace {
   /** The name of the ServiceAccount and the Secret. */
@@ -17,7 +26,7 @@ interface Wanted extends JobPlace {
   readonly variables: readonly string[];
 }
 
-/** The second variant has limits, for a namespace whose quota requires them. */
+/** The later variants have ever lower limits, for a namespace whose quota requires them. */
 export function jobPods({
   namespace,
   name,
@@ -46,6 +55,7 @@ export function jobPods({
   const spec = {
     serviceAccountName: account,
     restartPolicy: 'Never',
+    tolerations: TOLERATIONS,
     // A cancelled operation may have to put volumes back and wait for the database. An evicted pod exits at once.
     terminationGracePeriodSeconds: 3600,
     securityContext: { ...RESTRICTED.pod, runAsUser: JOB_USER, fsGroup: JOB_USER },
@@ -54,7 +64,7 @@ export function jobPods({
       { name: 'job', secret: { secretName: account } },
     ],
   };
-  return [undefined, { cpu: '1', memory: '1Gi' }].map((limits) => {
+  return [undefined, ...JOB_LIMITS.map((lower) => ({ ...LIMITS, ...lower }))].map((limits) => {
     const containers = [{ ...container, resources: { requests: REQUESTS, limits } }];
     return helperPod(undefined, { name, labels: { [JOB_LABEL]: account } }, { ...spec, containers }, 'native');
   });

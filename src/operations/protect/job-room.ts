@@ -1,18 +1,15 @@
 // The operator may not create pods, even in a dry run, so it cannot fit a schedule's Jobs into a quota. `protect` can.
+
 import type { KubeObject } from '../../schema/object.ts';
 import { exceedsQuota, firstAdmitted } from '../backup/pods/admit.ts';
 import type { Resources } from '../backup/pods/helper-pod.ts';
+import { JOB_LIMITS } from '../backup/pods/sizes.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import { jobFor } from '../schedules/job.ts';
 import { readSubject } from '../schedules/subject.ts';
-
-/** Limits to try, largest first. Too little CPU only slows a Job, so that is given up before memory. */
-const SMALLER = [undefined, '512Mi', '384Mi', '256Mi'].flatMap((memory) =>
-  [undefined, '500m', '100m'].map((cpu) => ({ ...(cpu && { cpu }), ...(memory && { memory }) })),
-);
 
 /**
  * Returns a new schedule whose Jobs fit the namespace's quotas. It gets `resources` only if the default ones do not fit,
@@ -31,7 +28,7 @@ export async function fittedToQuota(
   const { metadata, spec } = jobFor(schedule, 'backup', run, schedule.spec.image ?? image, subject).spec.template;
   const [container] = spec.containers;
   const usual: Resources = container.resources;
-  const pods = SMALLER.map((limits) => ({
+  const pods = JOB_LIMITS.map((limits) => ({
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: { ...metadata, name: run.job },

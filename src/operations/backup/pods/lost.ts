@@ -10,10 +10,11 @@ export class HelperLost extends OperationError {
   }
 }
 
+export const isDisrupted = ({ status: { conditions = [] } }: Pod): boolean =>
+  conditions.some(({ type, status }) => type === 'DisruptionTarget' && status === 'True');
+
 export const isLost = (pod: Pod | null): boolean =>
-  pod === null ||
-  pod.metadata.deletionTimestamp !== undefined ||
-  (pod.status.conditions ?? []).some(({ type, status }) => type === 'DisruptionTarget' && status === 'True');
+  pod === null || pod.metadata.deletionTimestamp !== undefined || isDisrupted(pod);
 
 /** Returns an error handler for work in these helper pods. @throws HelperLost if one is lost, or else the same error */
 export const checkHelpers =

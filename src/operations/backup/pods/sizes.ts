@@ -44,3 +44,8 @@ export function bySize(pod: KubeObject): readonly KubeObject[] {
   const all = [pod, ...SHARES.flatMap((share) => [resized(pod, 0, share), resized(pod, share, share)])];
   return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
 }
+
+/** Changes to a Job's usual limits, largest first. Too little CPU only slows it, so that is given up before memory. */
+export const JOB_LIMITS: readonly Amounts[] = [undefined, '512Mi', '384Mi', '256Mi'].flatMap((memory) =>
+  [undefined, '500m', '100m'].map((cpu) => ({ ...(cpu && { cpu }), ...(memory && { memory }) })),
+);
