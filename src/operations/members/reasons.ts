@@ -55,8 +55,9 @@ export const trouble = reasons({
     'there is no leader. If it runs in another StatefulSet, list both in spec.sets',
   ExternalLeader: (p: { source: string }) => `the members replicate from ${p.source}, which was not queried`,
   MultipleLeaders: (p: { leaders: readonly string[] }) => `${listed(p.leaders)} each report being the leader`,
-  WritesRefused: (p: Member & { cause?: { message: string } }) =>
-    `${p.member} refuses writes${detail(p.cause?.message)}`,
+  WritesRefused: (p: Member & { cause?: { reason: string; message: string } }) =>
+    // A full disk is read from df. A server that writes to memory first may still acknowledge writes.
+    `${p.member} ${p.cause?.reason === 'DiskFull' ? 'cannot store' : 'refuses'} writes${detail(p.cause?.message)}`,
   CommitsBlocked: (p: Shortage) =>
     `${p.member} cannot commit: ${p.setting} requires ${counted(p.needed, 'replica')}, and it has ${p.connected}`,
   CommitsUnreplicated: (p: Shortage) =>
