@@ -176,6 +176,15 @@ describe('the isolation of a copy', () => {
     expect([spec.egress, others]).toMatchObject([[{ ports: [{ port: 5432 }], to: expect.any(Array) }], []]);
   });
 
+  it.each([false, true])('warns of a saved policy without DNS, unless the namespace allows it: %s', async (allows) => {
+    await cluster.apply(policy('default', { matchLabels: { app: 'db' } }, [{ ports: [{ port: 5432 }] }]));
+    await save();
+    const dns = policy('copy', {}, [{ ports: [{ port: 53, protocol: 'UDP' }] }]);
+    if (allows) await cluster.apply({ ...dns, metadata: { namespace: 'copy', name: 'dns' } });
+    const { warnings } = await load({ namespace: 'copy' });
+    expect(warnings.some((each) => each.includes('from DNS'))).toBe(!allows);
+  });
+
   it('allows nothing that the target namespace denies', async () => {
     await save();
     await cluster.apply(policy('copy', {}, []));

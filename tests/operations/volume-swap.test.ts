@@ -293,6 +293,20 @@ it('changes nothing without quota for the new claims', async () => {
   await expectTidy();
 });
 
+it('asks beforehand whether a quota has room for its records', async () => {
+  await install();
+  const allow = async (spare) => {
+    const spec = { hard: { configmaps: `${(await names(CONFIG_MAPS)).length + spare}` } };
+    await cluster.apply({ apiVersion: 'v1', kind: 'ResourceQuota', metadata: { name: 'db', namespace }, spec });
+    await cluster.advance(1000);
+  };
+  await allow(3);
+  await expect(run(planRestore, inPlace())).rejects.toThrow('keeps its records in ConfigMaps');
+  await allow(4);
+  await run(restore, inPlace());
+  expect(await inService()).toEqual(SAVED);
+});
+
 it('gives the loader the configuration of the backup, and hides the running members from it', async () => {
   await install(workload({}, { initContainers: [{ name: 'clone', image: 'db:1' }] }));
   let seen: unknown;
@@ -358,6 +372,28 @@ it.each([
     `nothing was changed: node ${nodeName} is not Ready`,
   );
   expect((await get(STATEFUL_SETS)).spec.replicas).toBe(2);
+});
+
+it.each([
+  ['load', {}],
+  ['checksum', { overwrite: true, safetyCopy: true }],
+])('stops no member if a node has died during step %s, and still counts as Ready', async (dyingAt, more) => {
+  await install();
+  const { uid } = (await get(PODS, 'db-0')).metadata;
+  let isDead = false;
+  const logs = async ({ pod }) => {
+    if (isDead && pod === 'db-1') throw new Error('dial tcp: connect: no route to host');
+    return '';
+  };
+  const dying = (context) => ({
+    ...context,
+    client: Object.assign(intercepted((call) => call())(context).client, { logs }),
+    onProgress({ step }) {
+      isDead ||= step === dyingAt;
+    },
+  });
+  await expect(run(restore, { ...inPlace(), ...more }, dying)).rejects.toThrow(/node \S+ does not answer/);
+  expect((await get(PODS, 'db-0')).metadata.uid).toBe(uid);
 });
 
 it('names a pod that does not stop, and swaps nothing under it', async () => {

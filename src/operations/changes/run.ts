@@ -7,6 +7,7 @@ import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../backup/journal.ts';
 import { deniedAmong, permissions } from '../backup/permissions.ts';
+import { whyNoRecordsFit } from '../backup/swap/quota.ts';
 import {
   type Context,
   contextOf,
@@ -36,7 +37,6 @@ import { advanceLedger, awaitReturn, confirmRestarts, untilHealthy } from './gat
 import { look, type View } from './gate/view.ts';
 import { acceptLoss, dropMemory, keepLoss, keepMemory, recall } from './memory.ts';
 import { settle } from './settle.ts';
-import { checkRecords } from './volumes/quota.ts';
 import type { CopyOptions } from './volumes/relocate.ts';
 
 export interface Change {
@@ -240,7 +240,8 @@ export async function runChange(
     const forJournal = permissions({ ...CONFIG_MAPS, namespace }, 'get', 'create', 'update', 'patch', 'delete');
     const denied = await deniedAmong(context, [...forJournal, ...work.needs]);
     if (denied !== undefined) refuse(denied);
-    await checkRecords(run, work.volumeSets);
+    const tooMany = await whyNoRecordsFit(context, options, work.volumeSets);
+    if (tooMany !== undefined) refuse(tooMany);
   }
   const standing = (isRerun ? earlier.standing : undefined) ?? (await standingIn(run, view));
   run.journal.state = { ...run.journal.state, standing };

@@ -10,6 +10,7 @@ import { leaderRecords } from '../leader-records.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { until } from '../pods/wait.ts';
 import { nameOf } from '../swap/objects.ts';
+import { checkCanStop } from '../swap/preflight.ts';
 import { stopReplicaSets } from '../swap/replica-sets.ts';
 import { saveMembers } from '../swap/save-members.ts';
 import { deleteStopped, scaledUp, stopLimitMs, unblockScaleDown } from '../swap/stop.ts';
@@ -83,6 +84,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   const current = await currentOf(context, target);
   const claims = await boundClaims(context, target, stored.backup);
   if (current === null && claims.length === 0) return;
+  if (current !== null) await checkCanStop(context, current as unknown as KubeObject);
   await journal.lock();
   if (current !== null) await recordReplaced(run, current);
   else if (journal.state.replaced === undefined) await recordReplacing(context, placeOf(target), []);

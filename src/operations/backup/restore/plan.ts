@@ -18,6 +18,7 @@ import { newSetId } from '../swap/swap.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
 import { resourceOf } from '../workload.ts';
 import { abandonedSwap } from './abandoned-swap.ts';
+import { warnOfDeniedDns } from './dns.ts';
 import { type BackupChoice, doubtsAbout, type FoundBackup, findBackup } from './find.ts';
 import { canSwap, checkInPlace } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
@@ -203,6 +204,7 @@ async function startOf(
     ? checkInPlace(context, target, backup, swaps, isLeftOver)
     : checkPlace(context, target, isLeftOver));
   await checkSecrets(context, target);
+  if (!target.test) await warnOfDeniedDns(context, target);
   if (target.inPlace && !accepts(options, 'replica-data') && undoes === undefined)
     await checkReplicaData(context, target);
   if (target.inPlace && !accepts(options, 'other-server') && undoes === undefined) checkOtherServers(backup);

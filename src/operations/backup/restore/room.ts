@@ -1,7 +1,7 @@
 // Checks, before anything is created, that the quotas have room for the pods and claims of a restore in place.
 import { OperationError } from '../../base/context.ts';
 import { exceedsQuota } from '../pods/admit.ts';
-import { demandOf, whyNoRestartFits, whyOverQuota } from '../swap/quota.ts';
+import { demandOf, whyNoRecordsFit, whyNoRestartFits, whyOverQuota } from '../swap/quota.ts';
 import { Movers } from '../volumes/mover.ts';
 import { admittedLoader } from './load.ts';
 import { loaderPod } from './loader.ts';
@@ -12,6 +12,8 @@ type Planned = Omit<Run, 'journal'>;
 
 /** How long a quota may go on counting a pod that is gone. */
 const RECOUNT_MS = 10_000;
+/** The new volumes and the old ones each have a record. */
+const SWAPPED_SETS = 2;
 
 /** Movers that can only be asked what the namespace admits. */
 export const plannedMovers = ({ context, target, moverImage }: Planned): Movers => {
@@ -42,6 +44,8 @@ export async function checkRoom(run: Planned, { claims }: Staging): Promise<void
     throw new OperationError(
       `nothing was changed, because its claims cannot have second volumes (exceeded quota: ${ofClaims}). Release what earlier restores have kept (perdure volumes kept -n ${namespace}), raise the quota, or pass --overwrite`,
     );
+  const ofRecords = await whyNoRecordsFit(context, { namespace, name: target.set.metadata.name ?? '' }, SWAPPED_SETS);
+  if (ofRecords !== undefined) throw new OperationError(`nothing was changed: ${ofRecords}. Raise the quota`);
   const ofPods = await whyNoHelper(run);
   if (ofPods !== undefined)
     throw new OperationError(

@@ -12,6 +12,7 @@ import { claimIn, podsIn } from '../pods/claims.ts';
 import { untilCleanedUp, untilGone } from '../pods/wait.ts';
 import { bindingOf } from '../swap/bindings.ts';
 import { nameOf } from '../swap/objects.ts';
+import { checkCanStop } from '../swap/preflight.ts';
 import { volumeOf } from '../swap/rebind.ts';
 import { returnReplicaSets, stopReplicaSets } from '../swap/replica-sets.ts';
 import { recordOutgoing, releaseSet, swapVolumes, undoSwap } from '../swap/swap.ts';
@@ -64,6 +65,9 @@ async function recordSwap(run: Run): Promise<Swap> {
       return bindingOf(claim, await volumeOf(context, staged), staged);
     }),
   );
+  const current = await currentOf(context, target);
+  // Loading may have taken hours.
+  if (current !== null) await checkCanStop(context, current as unknown as KubeObject);
   const volatile = await saveVolatileData(run);
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
   if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });

@@ -12,7 +12,7 @@ import { tryDeleting } from '../../custody/effects.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn } from '../pods/claims.ts';
-import { whyStopUnconfirmed } from '../pods/dead-nodes.ts';
+import { whyCannotStop } from '../pods/dead-nodes.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { addressOf, nameOf } from './objects.ts';
 import { claimsIn, volumeOf } from './rebind.ts';
@@ -76,7 +76,7 @@ export async function checkCanStop(context: Context, workload: KubeObject): Prom
   // An interrupted run has already stopped it. A refusal would leave it so, whereas a failed run starts it again.
   if (workload.spec.replicas === 0) return;
   const pods = podsOf(typed(workload), await podsIn(context, workload.metadata.namespace ?? ''));
-  const why = await whyStopUnconfirmed(context, pods);
+  const why = await whyCannotStop(context, pods);
   if (why !== undefined) throw new OperationError(`nothing was changed: ${why}`);
 }
 

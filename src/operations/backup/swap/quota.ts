@@ -1,9 +1,10 @@
 import { isInScope, usageOf } from '../../../api/shared/quota-usage.ts';
 import { formatQuantity, quantityMilli, quantityOf, quantityValue } from '../../../base/quantity.ts';
-import { RESOURCE_QUOTAS } from '../../../client/resources.ts';
+import { CONFIG_MAPS, RESOURCE_QUOTAS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
-import { unlessForbidden } from '../manifests.ts';
+import { ledgerName, type Place } from '../../custody/ledger.ts';
+import { nullIfMissing, unlessForbidden } from '../manifests.ts';
 
 export interface Demand {
   readonly storageClass: string | undefined;
@@ -90,11 +91,7 @@ export const whyOverQuota = async (
   (await quotasIn(context, namespace)).flatMap((quota) => whyExceeded(quota, demands) ?? [])[0];
 
 /** Why `more` ConfigMaps do not fit the namespace's ResourceQuotas. */
-export async function whyNoConfigMapsFit(
-  context: Context,
-  namespace: string,
-  more: number,
-): Promise<string | undefined> {
+async function whyNoConfigMapsFit(context: Context, namespace: string, more: number): Promise<string | undefined> {
   for (const { metadata, status } of await quotasIn(context, namespace))
     for (const key of ['configmaps', 'count/configmaps']) {
       const [hard, used = '0'] = [status?.hard?.[key], status?.used?.[key]];
@@ -102,4 +99,13 @@ export async function whyNoConfigMapsFit(
         return `ResourceQuota ${metadata.name} limits ${key} to ${hard}; ${used} is used, and ${more} more is needed`;
     }
   return undefined;
+}
+
+/** Why a quota has no room for an operation's journal, and for the records of the volumes that it keeps. */
+export async function whyNoRecordsFit(context: Context, place: Place, volumeSets: number): Promise<string | undefined> {
+  const { namespace } = place;
+  const ledger = () => context.client.get({ ...CONFIG_MAPS, namespace }, ledgerName(place)).catch(nullIfMissing);
+  const needsLedger = volumeSets > 0 && (await ledger()) === null;
+  const why = await whyNoConfigMapsFit(context, namespace, 1 + volumeSets + Number(needsLedger));
+  return why && `this command keeps its records in ConfigMaps, but ${why}`;
 }

@@ -1,10 +1,8 @@
-import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
 import { parkedClaim } from '../../backup/swap/bindings.ts';
 import { whyNoNewVolumes } from '../../backup/swap/preflight.ts';
-import { type Demand, demandOf, whyNoConfigMapsFit, whyOverQuota } from '../../backup/swap/quota.ts';
-import { ledgerName } from '../../custody/ledger.ts';
+import { type Demand, demandOf, whyOverQuota } from '../../backup/swap/quota.ts';
 import { type Run, refuse } from '../change.ts';
 
 /** @throws OperationError if these additional claims and storage do not fit the namespace's ResourceQuotas */
@@ -26,13 +24,4 @@ export async function checkNewClaims(run: Run, claims: readonly KubeObject[]): P
     await context.client
       .create({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, parkedClaim(claim, 'check-new'), { dryRun: true })
       .catch((error: Error) => refuse(error.message));
-}
-
-/** @throws OperationError if a quota has no room for a change's journal, and for the records of the volumes that it keeps */
-export async function checkRecords({ context, options }: Run, volumeSets: number): Promise<void> {
-  const { namespace } = options;
-  const ledger = () => context.client.get({ ...CONFIG_MAPS, namespace }, ledgerName(options)).catch(nullIfMissing);
-  const needsLedger = volumeSets > 0 && (await ledger()) === null;
-  const why = await whyNoConfigMapsFit(context, namespace, 1 + volumeSets + Number(needsLedger));
-  if (why !== undefined) refuse(`this command keeps its records in ConfigMaps, but ${why}`);
 }
