@@ -51,7 +51,7 @@ describe.skipIf(!canRun || !hasPostgres)('an application', () => {
 
   beforeAll(async () => {
     await site.start({}, '--volume-snapshots');
-    kube = await site.deploy('shop', SHOP);
+    kube = await site.install('shop', SHOP);
     await psqlIn(kube, 'pg-0', 'create table orders as select generate_series(1, 100) n');
     await kube.ok(['exec', 'pg-0', '--', 'sh', '-c', 'echo report > /exports/r']);
     await kube.ok(['exec', 'deploy/web', '--', 'sh', '-c', 'echo picture > /uploads/p']);

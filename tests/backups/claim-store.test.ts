@@ -21,7 +21,7 @@ describe.skipIf(!canRun || !hasPostgres)('a store on a claim', () => {
     template.spec.containers[0].args = ['postgres'];
     Object.assign(template.spec.containers[0].readinessProbe, { periodSeconds: 5, timeoutSeconds: 5 });
     template.spec.volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'data' } }];
-    await site.deploy('shop', [
+    await site.install('shop', [
       service,
       { apiVersion: 'v1', kind: 'PersistentVolumeClaim', ...claimTemplate('data') },
       { apiVersion: 'apps/v1', kind: 'Deployment', metadata, spec: { selector, template } },

@@ -99,7 +99,7 @@ describe.skipIf(!canTest)('a database under write load', () => {
         parameters: { enforce: 'loop' },
         volumeBindingMode: 'WaitForFirstConsumer',
       };
-      await site.deploy(name, [small, service, set]);
+      await site.install(name, [small, service, set]);
       await sh(fill);
     });
 

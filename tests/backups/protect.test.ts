@@ -21,7 +21,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
       'shop',
     );
     const account = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'db' } };
-    const kube = await site.deploy('shop', [account, own, binding(own, serviceAccount('shop', 'db')), ...objects]);
+    const kube = await site.install('shop', [account, own, binding(own, serviceAccount('shop', 'db')), ...objects]);
     const command = ['protect', 'sts/db', '-n', 'shop', '--store', 'pvc:backups', '--no-log'];
     const printed = await site.spawn(...command, '-o', 'yaml').done;
     await expect(site.run(...command)).rejects.toThrow('Pass --yes');
@@ -48,7 +48,7 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('perdure protect', () => {
   it('ships and replays the log, or names the setting that prevents it', async () => {
     const objects = postgres('db');
     objects.find(({ kind }) => kind === 'StatefulSet').spec.template.spec.containers[0].args = ['postgres'];
-    const kube = await site.deploy('logged', objects);
+    const kube = await site.install('logged', objects);
     const command = ['protect', 'sts/db', '-n', 'logged', '--store=pvc:backups', '--yes'];
     const refused = await site.spawn(...command, '--log-schedule=0 0 1 1 *', '-o', 'json').done;
     expect([refused.code, reasons(JSON.parse(refused.stdout))]).toEqual([1, ['NoLogShipping']]);

@@ -29,8 +29,7 @@ it.skipIf(!canRun || !hasPostgres)('registers a restored member as the primary o
     ],
     readinessProbe: { exec: { command: ['pg_isready'] }, periodSeconds: 1 },
   };
-  // Without an fsGroup, this user cannot write to a volume that is like a real disk.
-  const kube = await site.deploy(
+  const kube = await site.install(
     'source',
     statefulSet('db', { container, pod: { securityContext: { runAsUser: 65534 } } }),
   );

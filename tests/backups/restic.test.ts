@@ -72,7 +72,7 @@ describe.skipIf(!restic || !minio)('a restic repository', () => {
   it.skipIf(!hasPostgres)(
     'copies PostgreSQL incrementally under writes, and recovers it to a point in time',
     async () => {
-      const db = await site.deploy('db', postgres('pg'));
+      const db = await site.install('db', postgres('pg'));
       const sql = (text: string, where = db) => psqlIn(where, 'pg-0', text);
       await sql(
         'create table ballast as select n, md5(n::text) from generate_series(1, 300000) n; create table rows (n int primary key); vacuum freeze',

@@ -38,7 +38,7 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
       readinessProbe: { exec: { command: ['psql', '-Upostgres', '-c', LOG_START] }, periodSeconds: 1 },
     };
     const pod = { securityContext: { runAsUser: 65534, fsGroup: 65534, fsGroupChangePolicy: 'OnRootMismatch' } };
-    const kube = await site.deploy('renamed', statefulSet('db', { container, pod }));
+    const kube = await site.install('renamed', statefulSet('db', { container, pod }));
     const annotation = 'perdure.dev/data-profile=postgresql';
     const explained = await why('renamed');
     expect(explained).toContain(annotation);
@@ -71,7 +71,7 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
       metadata: { name: 'users' },
       stringData: { 'default-password': 'p4ssw0rd' },
     };
-    const kube = await site.deploy('init', [secret, ...statefulSet('db', { container, pod })]);
+    const kube = await site.install('init', [secret, ...statefulSet('db', { container, pod })]);
     await kube.ok(['exec', 'db-0', '--', 'redis-cli', '-a', 'p4ssw0rd', 'set', 'a', '1']);
     expect(await why('init')).toMatch(/db-0 +leader/);
     await expect(backUp('init')).rejects.toThrow('passwordKey: default-password');
@@ -84,7 +84,7 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
       exec: { command: ['sh', '-c', 'redis-cli -p 6380 ping && redis-cli mset a 1 b 2'] },
       periodSeconds: 2,
     };
-    await site.deploy(
+    await site.install(
       'two',
       statefulSet('db', { container: { image: 'redis:7', command: ['sh', '-c', script], readinessProbe } }),
     );
@@ -108,7 +108,7 @@ describe.skipIf(!canRun || !hasPostgres || !has('redis-server')).concurrent('unu
     const cache = { name: 'cache', image: 'redis:7', command: ['redis-server', '--dir', '/data'] };
     if (layout === 'second') set.metadata.annotations = { 'perdure.dev/data-profile': 'postgresql' };
     else containers.push({ ...cache, volumeMounts: containers[0].volumeMounts });
-    await site.deploy(layout, [set]);
+    await site.install(layout, [set]);
     expect((await backUp(layout)).status.contents.altered).toContain('container main');
   });
 

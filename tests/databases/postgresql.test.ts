@@ -4,9 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, psqlIn, restore, type Saved } from '../rig/databases/commands.ts';
 import { hasPostgres } from '../rig/databases/postgres.ts';
+import { install } from '../rig/install.ts';
 import type { Kube } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
 import { S3, s3Lacks } from '../rig/servers/s3.ts';
@@ -79,9 +81,12 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
   beforeAll(async () => {
     home = mkdtempSync(join(tmpdir(), 'perdure-log-'));
     store = join(home, 'store');
-    cluster = await startCluster({ hasRealDisks: false });
+    cluster = await startCluster();
     ({ kube } = cluster);
-    await kube.ok(['apply', '-f', '-', '-f', join(root, 'examples/backups/definitions.yaml')], { input: DB });
+    await kube.ok(['apply', '-f', join(root, 'examples/backups/definitions.yaml')]);
+    await install(kube.in('default'), [parse(DB)], {
+      restricted: 'the server is started as root, as by the official image',
+    });
     await kube.ok(['rollout', 'status', 'sts/db']);
     await kube.ok(['exec', 'db-0', '--', 'touch', MARKER]);
     await sql(`create table ledger (n serial, pad text); alter table ledger alter pad set storage external;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { startCli } from '../rig/cli.ts';
 import { kubectl } from '../rig/cluster.ts';
+import { diskFlags, harshNamespace } from '../rig/harsh.ts';
 import { canBuild, importImage } from '../rig/images/database-images.ts';
 import { Kube, manifestOf } from '../rig/kubectl.ts';
 import { root } from '../rig/paths.ts';
@@ -36,6 +37,7 @@ const { PERDURE_WITNESS: wanted, PERDURE_WITNESS_SEED: seed = '1' } = process.en
 const entries = (wanted === 'all' ? matrix(seed) : (wanted?.split(',') ?? SLICE)).map(entryOf);
 const images = [...new Set(entries.map(({ setup }) => setup.container.image))];
 const KEY_FILE = join(root, 'tests/promise/backup-format-1/test-key.txt');
+const EXCUSES = { restricted: 'the user and the security context are among the traits that vary' };
 
 vi.setConfig({ maxConcurrency: 4 });
 
@@ -81,7 +83,7 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
   beforeAll(async () => {
     stores = mkdtempSync(join(tmpdir(), 'perdure-witness-'));
     perdure = new Perdure();
-    await perdure.up();
+    await perdure.up(...diskFlags());
     await Promise.all(images.map((image) => importImage(perdure, image)));
   });
   afterAll(async () => {
@@ -103,8 +105,7 @@ describe.skipIf(!kubectl || !images.every(canBuild))(`an independent witness, se
         rmSync(store, { recursive: true, force: true });
       });
 
-      const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: source.namespace } };
-      const input = manifestOf([namespace, ...setup.manifests()]);
+      const input = manifestOf(harshNamespace(source.namespace, setup.manifests(), EXCUSES));
       await source.ok(['create', '-f', '-'], { input });
       session = await connect(source, history);
       const manifests = await strings(source);

@@ -8,6 +8,7 @@ import { startCli } from '../cli.ts';
 import { kubectl } from '../cluster.ts';
 import { type Excuses, layoutFlag } from '../harsh.ts';
 import { fromConda, KEPT } from '../images/releases.ts';
+import { install } from '../install.ts';
 import { Kube } from '../kubectl.ts';
 import { root } from '../paths.ts';
 import { Perdure } from '../perdure.ts';
@@ -55,6 +56,18 @@ export function statefulSet(
     { apiVersion: 'apps/v1', kind: 'StatefulSet', metadata: { name }, spec },
   ];
 }
+
+/** Lets Jobs and movers reach the API server and the store, as `protect` asks the user to. */
+const HELPERS_POLICY = {
+  apiVersion: 'networking.k8s.io/v1',
+  kind: 'NetworkPolicy',
+  metadata: { name: 'helpers' },
+  spec: {
+    podSelector: { matchExpressions: [{ key: 'app', operator: 'DoesNotExist' }] },
+    policyTypes: ['Egress'],
+    egress: [{}],
+  },
+};
 
 export class Site {
   readonly perdure = new Perdure();
@@ -106,11 +119,22 @@ export class Site {
     return new Kube(kubectl, this.perdure.kubeconfig, namespace);
   }
 
-  /** Creates a namespace with these objects, and waits for its workloads. */
+  /** Installs a database in a harsh namespace, and waits for its workloads. */
+  async install(namespace: string, objects: readonly object[], excuses: Excuses = {}): Promise<Kube> {
+    const kube = this.in(namespace);
+    await install(kube, [...objects, ...(excuses.network ? [] : [HELPERS_POLICY])], excuses);
+    return this.#untilReady(kube, objects);
+  }
+
+  /** Creates a namespace without rules, for what is not a database, and waits for its workloads. */
   async deploy(namespace: string, objects: readonly object[], labels = {}): Promise<Kube> {
     const items = [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } }, ...objects];
     const kube = this.in(namespace);
     await kube.apply(...items);
+    return this.#untilReady(kube, objects);
+  }
+
+  async #untilReady(kube: Kube, objects: readonly object[]): Promise<Kube> {
     for (const { kind, metadata, spec } of objects.filter((each) => /StatefulSet|Deployment/.test(each.kind)))
       await kube.ok([
         'wait',
