@@ -20,6 +20,13 @@ const DATA = '/data';
 const OMISSION = 'missing\ttable sessions\tit is unlogged\n';
 const model = (...words) => ['model', ...words];
 const sha256 = (text) => createHash('sha256').update(text).digest('hex');
+const WIPE = 'rm -rf {} +';
+
+function peek(input) {
+  const first = input.read();
+  if (first !== null) input.unshift(first);
+  return String(first);
+}
 
 /** Replaces the scripts of a built-in profile with the model's commands. What decides from their answers stays. */
 export function useModelProfile({ engine, elects, hasManager }) {
@@ -53,6 +60,9 @@ const dumpOf = ({ id, format, rows, password, offset }) =>
   `${JSON.stringify({ id, format, password, offset, rows })}\n`;
 
 export class Containers {
+  /** A command is taking long, but is at work. */
+  #isSlow = false;
+
   constructor(database, oracle) {
     Object.assign(this, { database, oracle });
   }
@@ -61,10 +71,7 @@ export class Containers {
     const had = volume.data;
     Object.assign(volume, { data, layout: undefined });
     if (had === null) return;
-    if (what === 'a wipe') {
-      process.hasWiped = true;
-      this.oracle.wiped(process.step.command, process);
-    }
+    if (what === 'a wipe') this.oracle.wiped(process.step.command, process);
     this.oracle.destroyed(`the volume that ${what} overwrote`);
   }
 
@@ -113,8 +120,7 @@ export class Containers {
       return database.volumeOf(pod, volumeMounts.find(({ mountPath }) => mountPath.endsWith(path)).name);
     };
     const [verb, path, , to] = args;
-    if (script.includes('rm -rf {} +') && args.length === 1)
-      return void this.#overwrite(at(verb), null, 'a wipe', process);
+    if (script.includes(WIPE) && args.length === 1) return void this.#overwrite(at(verb), null, 'a wipe', process);
     if (script.includes('-print -quit') && args.length === 1) return at(verb).data ? './data\n' : '';
     const text = () => `${JSON.stringify(at(path).data)}\n`;
     // A copy that was made while the server ran is not usable until it has been compared with the stopped source.
@@ -171,6 +177,8 @@ export class Containers {
     const { name } = pod.metadata;
     if (program === 'model') return this.profileCommand(pod, command.slice(1), input, process);
     if (program === 'touch') return '';
+    if (args[0] === 'activity')
+      return `task 1 S 0 ${this.#isSlow ? 100 * this.database.world.clock.monotonic() : 0} 0\n`;
     if (name.endsWith('-mover')) return this.#mover(pod, script, args, input, process);
     if (name.endsWith('-upgrade')) return this.#converter(pod, script);
     const [verb, ...rest] = args;
@@ -202,6 +210,7 @@ export class Containers {
       lapse?.cancel();
       lapse = clock.setTimer(LEASE_MS, resolve);
     };
+    input.read();
     input.on('data', (line) => (String(line).includes('end') ? resolve('ended\nintact\n') : renew()));
     signal.addEventListener('abort', () => resolve());
     const release = this.database.keepLog(server);
@@ -217,12 +226,17 @@ export class Containers {
     const { place, forMs } = process?.hang ?? {};
     if (place !== (isMember(name) ? 'member' : 'helper') || program === 'touch') return;
     process.hang = null;
-    await pause({ clock: this.database.world.clock, signal }, forMs ?? 2 ** 30);
+    this.#isSlow = forMs !== undefined;
+    await pause({ clock: this.database.world.clock, signal }, forMs ?? 2 ** 30).finally(() => {
+      this.#isSlow = false;
+    });
   }
 
   async exec({ pod: name, command }, { input, output, errors, signal = NO_SIGNAL } = {}, process = undefined) {
     const { clock, machines } = this.database.world;
     await sleep(clock, EXEC_MS);
+    // A command cannot know how much a wipe has deleted before it failed.
+    if (process && command.at(-1) === 'perdure' && peek(input).includes(WIPE)) process.hasWiped = true;
     await this.#hang(name, command, signal, process);
     const pod = this.database.object('core/pods', name);
     if (machines.get(pod?.spec.nodeName)?.on === false) {
@@ -240,9 +254,7 @@ export class Containers {
       const printed = this.#answer(pod, command, input?.read()?.toString() ?? '', process) ?? '';
       return void output?.write(printed + (command.join().includes(END_OF_OUTPUT) ? END_OF_OUTPUT : ''));
     }
-    const first = input.read();
-    if (String(first).includes('keep-log')) return this.#keepLog(this.member(pod), { input, output, signal });
-    if (first !== null) input.unshift(first);
+    if (peek(input).includes('keep-log')) return this.#keepLog(this.member(pod), { input, output, signal });
     const { words, data } = await readRequest(input);
     signal.throwIfAborted();
     const [, tag, direction, ...inner] = words;

@@ -13,28 +13,6 @@ export const KNOWN_FAILURES = [
     example: postgresql({ command: 'move', pick: 0 }, { command: 'restore', pick: 0 }),
   },
   {
-    title: 'a command in a helper pod that never returns keeps a member down without a limit',
-    rules: ['stays-down'],
-    troubles: ['hung-helper'],
-    example: postgresql({
-      command: 'move',
-      pick: 0,
-      fault: { kind: 'hang', after: 'createSub pods/', place: 'helper' },
-    }),
-  },
-  {
-    title:
-      'an overwrite that has deleted the StatefulSet needs helper pods to go back, even if it has emptied no volume',
-    rules: ['stays-down'],
-    commands: ['overwrite'],
-    troubles: ['fill-quota', 'cordon', 'power-off', 'reboot'],
-    example: postgresql({
-      command: 'overwrite',
-      pick: 0,
-      fault: { kind: 'action', after: 'delete statefulsets/', action: 'fill-quota', pick: 1 },
-    }),
-  },
-  {
     title: 'a restart that cuts a follower off is not undone',
     rules: ['follower-broken'],
     commands: ['recreate'],

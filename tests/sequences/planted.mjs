@@ -187,6 +187,11 @@ export const PLANTED = {
     after('hidesFiles":true', KEEPS, '"release"'),
     ['backup/volumes/lost-and-found.ts', "printed === ''", "printed !== 'files'"],
   ),
+  'endless-helper': bug('a helper pod that hangs keeps a member down without a limit', /"place":"helper"/, [
+    'backup/pods/stall-watch.ts',
+    'Math.max(STALL_MS, patienceMs)',
+    'Number.POSITIVE_INFINITY',
+  ]),
   'loss-goes-with-volumes': bug(
     'a loss is forgotten when its volumes are deleted',
     after('come-back-empty', '(reinstall|delete-set)', 'upgrade'),

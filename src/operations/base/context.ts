@@ -75,6 +75,11 @@ export interface TransferPath {
   readonly reason?: string;
 }
 
+export interface HelperPlace {
+  readonly namespace: string;
+  readonly pod: string;
+}
+
 /** A context with its defaults filled in, for one call. */
 export interface Context extends TransferOptions {
   readonly transfers: TransferPath[];
@@ -91,6 +96,8 @@ export interface Context extends TransferOptions {
   readonly lendsShell?: boolean | undefined;
   /** The UIDs of the pods that were given more time in vain. Without it, none is given any (members/patience.ts). */
   readonly hanging?: Set<string> | undefined;
+  /** Runs a command in a helper pod, and aborts its signal if it stalls (backup/pods/stall-watch.ts). */
+  watchHelper?<T>(place: HelperPlace, command: (signal: AbortSignal) => Promise<T>): Promise<T>;
   report(progress: Progress): void;
   warn(warning: string | Reason): void;
 }

@@ -22,8 +22,8 @@ export interface ChangeOptions extends Acceptance {
   /** Called before the plan is carried out. If the callback returns false, the change is cancelled. */
   readonly confirm?: ((plan: ChangePlan) => Promise<boolean>) | undefined;
   /**
-   * How long to wait, each time, for a safety check to pass or for a volume or member to become ready. Copying data has
-   * no time limit. Default: 15 minutes.
+   * How long to wait, each time, for a safety check to pass or for a volume or member to become ready. Default: 15
+   * minutes. Copying data fails only if it makes no progress for three minutes, or for this long if it is given and longer.
    */
   readonly timeoutMs?: number | undefined;
   /**

@@ -1,5 +1,6 @@
 import { humanDuration } from '../../base/time.ts';
 import { StatusError } from '../../schema/status.ts';
+import { watchingHelpers } from '../backup/pods/stall-watch.ts';
 import { OperationError, pause } from '../base/context.ts';
 import type { Run } from './change.ts';
 
@@ -35,3 +36,9 @@ export async function waitUntil(
     await pause(context, Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS + waitedMs / 10));
   }
 }
+
+/** Returns the run for helper pods that a stopped member may have to wait for. */
+export const withStallLimit = (run: Run): Run => ({
+  ...run,
+  context: watchingHelpers(run.context, run.options.timeoutMs),
+});

@@ -78,7 +78,8 @@ export async function connect(
         if (direction === 'in' && error.message.endsWith(PIPE_CLOSED)) await finished;
         throw error;
       });
-      const [result] = await Promise.all([working, finished])
+      const [result] = await member
+        .watch(Promise.all([working, finished]))
         .catch(member.failed)
         .finally(() => timer.cancel());
       return result;

@@ -8,20 +8,22 @@ const unconfirmed = ({ metadata, spec }: Pod, state: string): string =>
   `node ${spec.nodeName} ${state}, so it cannot confirm that ${metadata.name} has stopped. See: perdure why node/${spec.nodeName}`;
 
 /**
- * Why one of these pods cannot be seen to stop, if its node is known to be down. A node that is gone takes its pods along,
- * and one that the user may not read is left to the limit on the wait.
+ * Whether a pod's node is known to be down. A node that is gone takes its pods along, and one that the user may not read
+ * is left to the limit on the wait.
  */
-export async function whyStopUnconfirmed({ client }: Context, pods: readonly Pod[]): Promise<string | undefined> {
-  for (const pod of pods) {
-    const { spec } = pod;
-    if (!spec.nodeName) continue;
-    const node = await client
-      .get(NODES, spec.nodeName)
-      .catch((error: unknown) =>
-        isStatus(error, 'Forbidden') || isStatus(error, 'NotFound') ? null : Promise.reject(error),
-      );
-    if (node !== null && !isNodeReady(node as unknown as Node)) return unconfirmed(pod, 'is not Ready');
-  }
+export async function isNodeDown({ client }: Context, { spec }: Pod): Promise<boolean> {
+  if (!spec.nodeName) return false;
+  const node = await client
+    .get(NODES, spec.nodeName)
+    .catch((error: unknown) =>
+      isStatus(error, 'Forbidden') || isStatus(error, 'NotFound') ? null : Promise.reject(error),
+    );
+  return node !== null && !isNodeReady(node as unknown as Node);
+}
+
+/** Why one of these pods cannot be seen to stop, if its node is known to be down. */
+export async function whyStopUnconfirmed(context: Context, pods: readonly Pod[]): Promise<string | undefined> {
+  for (const pod of pods) if (await isNodeDown(context, pod)) return unconfirmed(pod, 'is not Ready');
   return undefined;
 }
 
@@ -29,7 +31,7 @@ const ANSWER_MS = 25_000;
 const UNREACHABLE = /dialing backend|dial tcp/;
 
 /** A request for a log reaches the kubelet, and does not depend on the container. Any answer will do. */
-function isSilent({ client, clock }: Context, { metadata, spec }: Pod): Promise<boolean> {
+export function isNodeSilent({ client, clock }: Context, { metadata, spec }: Pod): Promise<boolean> {
   const request = {
     namespace: metadata.namespace ?? '',
     pod: metadata.name ?? '',
@@ -52,7 +54,7 @@ export async function whyCannotStop(context: Context, pods: readonly Pod[]): Pro
   const known = await whyStopUnconfirmed(context, pods);
   if (known !== undefined) return known;
   const running = pods.filter(({ status }) => status.phase === 'Running');
-  const silent = await unlessCancelled(context.signal, Promise.all(running.map((pod) => isSilent(context, pod))));
+  const silent = await unlessCancelled(context.signal, Promise.all(running.map((pod) => isNodeSilent(context, pod))));
   const pod = running.find((_, at) => silent[at]);
   return pod && unconfirmed(pod, 'does not answer');
 }

@@ -11,8 +11,20 @@ it('blames a helper only if it was seen to be lost', async () => {
   const conditions = [{ type: 'DisruptionTarget', status: 'True' }];
   expect(await thrown(() => ({ metadata: {}, status: { conditions } }))).toBeInstanceOf(HelperLost);
   expect(await thrown(() => ({ metadata: { deletionTimestamp: 'now' } }))).toBeInstanceOf(HelperLost);
-  expect(await thrown(() => ({ metadata: {}, status: {} }))).toBe(error);
+  expect(await thrown(() => ({ metadata: {}, spec: { containers: [{}] }, status: {} }))).toBe(error);
   expect(await thrown(() => Promise.reject(new Error('connection reset')))).toBe(error);
+});
+
+it.each([
+  ['is not Ready', 'Unknown', async () => ''],
+  ['does not answer', 'True', () => Promise.reject(new Error('error dialing backend'))],
+])('names the node of a helper that %s', async (_, status, logs) => {
+  const objects = {
+    pods: { metadata: {}, spec: { nodeName: 'n2', containers: [{}] }, status: {} },
+    nodes: { status: { conditions: [{ type: 'Ready', status }] } },
+  };
+  const context = contextOf({ client: { get: async ({ resource }) => objects[resource], logs } });
+  await expect(checkHelpers(context, { pod: 'mover' })(new Error('exit code 137'))).rejects.toThrow('on node n2');
 });
 
 it('quotes the log of a pod that is Ready between its crashes', async () => {

@@ -8,7 +8,7 @@ import type { Pod } from '../../base/observed.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { nullIfMissing } from '../manifests.ts';
 import { claimIn, podsIn } from './claims.ts';
-import { whyStopUnconfirmed } from './dead-nodes.ts';
+import { isNodeDown, whyStopUnconfirmed } from './dead-nodes.ts';
 import { HelperLost, isLost } from './lost.ts';
 import { awaitsContainers, type PodEvent, type PodState, stateOf } from './stuck.ts';
 
@@ -213,6 +213,8 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
     if (wait.isHelper && isLost(pod)) throw new HelperLost(name);
     if (pod !== null && wait.holds(pod)) return true;
     const now = clock.monotonic();
+    if (wait.isHelper && pod !== null && now - began > OVERDUE_MS && (await isNodeDown(context, pod)))
+      throw new HelperLost(name, undefined, pod.spec.nodeName);
     const isLate = now - unblockedAt > patienceMs;
     // Only events distinguish a failing mount from a slow start, so read them now and then while that is open.
     const isMounting = pod !== null && awaitsContainers(pod);

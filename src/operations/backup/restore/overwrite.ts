@@ -8,12 +8,14 @@ import type { Backup } from '../format.ts';
 import type { FoundJournal } from '../journal.ts';
 import { leaderRecords } from '../leader-records.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
+import { watchingHelpers } from '../pods/stall-watch.ts';
 import { until } from '../pods/wait.ts';
 import { nameOf } from '../swap/objects.ts';
 import { checkCanStop } from '../swap/preflight.ts';
 import { stopReplicaSets } from '../swap/replica-sets.ts';
 import { saveMembers } from '../swap/save-members.ts';
 import { deleteStopped, scaledUp, stopLimitMs, unblockScaleDown } from '../swap/stop.ts';
+import type { Mover } from '../volumes/mover.ts';
 import { VOLUMES } from '../volumes/mover-pod.ts';
 import { podsOf, referenceTo } from '../workload.ts';
 import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
@@ -71,12 +73,30 @@ async function recordReplaced(run: Run, current: StatefulSet): Promise<void> {
   await journal.save({ replaced: { uid, replicas, ...saved }, safetyCopy: undefined });
 }
 
+const withStallLimit = (run: Run): Run => ({ ...run, context: watchingHelpers(run.context, run.patienceMs) });
+
+/** Starts a workload that this run has stopped, unless it has been deleted since. `earlier` is an earlier run's safety copy. */
+async function scaleBack(
+  { context, target, journal }: Run,
+  stopped: StatefulSet,
+  replicas: number,
+  earlier: string | undefined,
+): Promise<void> {
+  const live = await currentOf(context, target);
+  if (live === null || live.metadata.uid !== stopped.metadata.uid) return;
+  // The workload keeps its data and takes more writes, so the copy must not be put back.
+  await journal.save({ safetyCopy: earlier });
+  if (live.spec.replicas === 0)
+    await context.client.patch(workloadsOf(target), nameOf(live), 'merge', { spec: { replicas } });
+  if (replicas > 0)
+    context.warn(
+      `${referenceTo(live)} was stopped, and may not be back yet. See: perdure why ${referenceTo(live)} -n ${target.namespace}`,
+    );
+}
+
 /**
- * Backs up the database if it is running. Then stops the workload, copies its claims, and deletes it if it has stayed
- * stopped. Otherwise, or if the copy fails, it is started again.
- *
- * The workload is recreated later, with a new UID. Transaction logs are archived by UID, so the restored database starts
- * a new archive instead of appending to the old one.
+ * Backs up the database if it is running. Then stops the workload, and copies its claims. If that fails, the workload is
+ * started again.
  */
 export async function stopAndCopy(run: Run): Promise<void> {
   const { context, target, stored, journal, undoes } = run;
@@ -98,6 +118,15 @@ export async function stopAndCopy(run: Run): Promise<void> {
     (await scaleToZero(context, workloadsOf(target), current).catch(
       failedTo(context, `${referenceTo(set)} could not be stopped`),
     ));
+  const startAgain =
+    (why: string) =>
+    async (error: unknown): Promise<never> => {
+      if (current !== null) await scaleBack(run, current, replicas, earlier);
+      return failedTo(
+        context,
+        `no claim was changed${earlier ? ' since the interrupted run' : ''}, because ${why}`,
+      )(error);
+    };
   try {
     let isScaledUp = false;
     const isStopped = async (): Promise<boolean> => {
@@ -123,28 +152,20 @@ export async function stopAndCopy(run: Run): Promise<void> {
       replaced?.filesSuffice === 'always' || (replaced?.filesSuffice === 'after-shutdown' && hasShutDown);
     const better = earlier ?? (filesSuffice ? undefined : replaced?.databaseCopy);
     const whole = { ...stopped, spec: { ...stopped.spec, replicas } };
-    const files = await saveFiles(run, whole, claims.map(nameOf), { leaderRecords: records }, better !== undefined);
+    const files = await saveFiles(
+      withStallLimit(run),
+      whole,
+      claims.map(nameOf),
+      { leaderRecords: records },
+      better !== undefined,
+    );
     const safetyCopy = better ?? files;
     if (safetyCopy !== files && claims.length > 0)
       context.warn(`the files that this run found on the claims are in ${files}`);
     await journal.save({ safetyCopy });
-    if (scaled !== null) await deleteStopped(context, namespace, scaled);
+    run.found.stopped = { scaled, startAgain };
   } catch (error) {
-    const live = await currentOf(context, target);
-    if (current !== null && live?.metadata.uid === current.metadata.uid) {
-      // The workload keeps its data and takes more writes, so the copy must not be put back.
-      await journal.save({ safetyCopy: earlier });
-      if (live?.spec.replicas === 0)
-        await context.client.patch(workloadsOf(target), nameOf(set), 'merge', { spec: { replicas } });
-      if (replicas > 0)
-        context.warn(
-          `${referenceTo(set)} was stopped, and may not be back yet. See: perdure why ${referenceTo(set)} -n ${namespace}`,
-        );
-    }
-    failedTo(
-      context,
-      `no claim was changed${earlier ? ' since the interrupted run' : ''}, because the safety copy failed`,
-    )(error);
+    await startAgain('the safety copy failed')(error);
   }
 }
 
@@ -161,12 +182,29 @@ export async function checkStillStopped({ context, target, stored, journal }: Ru
     );
 }
 
-/** Empties the claims, which `stopAndCopy` has saved. @throws OperationError if anything may have written since */
+/**
+ * Deletes the stopped workload, and empties its claims, which `stopAndCopy` has saved. From then on, only helper pods can
+ * bring the data back, so the first of them must be running before that.
+ *
+ * The workload is recreated later, with a new UID. Transaction logs are archived by UID, so the restored database starts
+ * a new archive instead of appending to the old one.
+ * @throws OperationError if anything may have written since
+ */
 export async function clearPlace(run: Run): Promise<void> {
   const { context, target, stored } = run;
-  await withMovers(run, async (movers) => {
-    for (const claim of (await boundClaims(context, target, stored.backup)).map(nameOf)) {
-      const mover = await movers.start({ mounts: [{ volume: 'old', claim }], readOnly: false });
+  const { scaled = null, startAgain } = run.found.stopped ?? {};
+  const claims = (await boundClaims(context, target, stored.backup)).map(nameOf);
+  await withMovers(withStallLimit(run), async (movers) => {
+    const moverFor = (claim: string): Promise<Mover> =>
+      movers.start({ mounts: [{ volume: 'old', claim }], readOnly: false });
+    const commit = async (): Promise<Mover | undefined> => {
+      const mover = claims[0] === undefined ? undefined : await moverFor(claims[0]);
+      if (scaled !== null) await deleteStopped(context, target.namespace, scaled);
+      return mover;
+    };
+    const first = await commit().catch(startAgain?.('the overwrite could not begin'));
+    for (const claim of claims) {
+      const mover = claim === claims[0] ? first! : await moverFor(claim);
       await checkStillStopped(run);
       await wipe(mover, `${VOLUMES}/old`).catch(failedTo(context, `claim ${claim} could not be emptied`));
       await mover.stop(true);

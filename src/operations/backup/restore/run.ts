@@ -58,6 +58,8 @@ export interface Run extends Pick<Recorded, 'adaptPod'> {
   /** Filled in by the steps. */
   readonly found: {
     checks: Check[];
+    /** The workload that an overwrite has scaled to 0, and a handler for failures that leave its claims intact. */
+    stopped?: { readonly scaled: KubeObject | null; startAgain(why: string): (error: unknown) => Promise<never> };
     member?: string;
     received?: number | null;
     commit?: MemberFacts['commit'];

@@ -120,12 +120,12 @@ export function loadingSteps(planned: Planned): readonly Step[] {
     }),
     ...when(inPlace && !swaps, {
       name: 'safety-copy',
-      description: `stop ${referenceTo(set)}, save its data as it is, and delete it`,
+      description: `stop ${referenceTo(set)}, and save its data as it is`,
       run: stopAndCopy,
     }),
     ...when(inPlace && !swaps, {
       name: 'clear',
-      description: 'empty the claims that are restored',
+      description: `delete ${referenceTo(set)}, and empty the claims that are restored`,
       run: clearPlace,
     }),
     {

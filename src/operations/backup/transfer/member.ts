@@ -1,6 +1,6 @@
 import { Writable } from 'node:stream';
 import type { ExecRequest } from '../../../client/exec.ts';
-import type { Context } from '../../base/context.ts';
+import { type Context, unlessCancelled } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { commandIn, containerFor, credentialsIn, type DataProfile } from '../../members/index.ts';
 import { knownLauncher, withShell } from '../../members/lent-shell/with-shell.ts';
@@ -28,6 +28,8 @@ export interface Member {
   json(command: readonly string[], values?: Values): Promise<Record<string, unknown>>;
   /** Starts a command that keeps running until its dialog is closed. */
   open(command: readonly string[], values?: Values): Promise<Dialog>;
+  /** Waits for the work of such a command. Rejects if a helper that is being watched stalls. */
+  watch<T>(work: Promise<T>): Promise<T>;
   /** Rethrows a failure of such a command, as HelperLost if that was the cause. */
   failed(error: unknown): Promise<never>;
 }
@@ -37,6 +39,10 @@ type Prepare = (
 ) => Promise<{ readonly command: readonly string[]; readonly secrets: Secrets }>;
 
 const MAX_TEXT_BYTES = 64 * 1024 * 1024;
+
+const watched = <T>(context: Context, place: Place, command: (context: Context) => Promise<T>): Promise<T> =>
+  context.watchHelper?.(place, (stall) => command({ ...context, signal: AbortSignal.any([context.signal, stall]) })) ??
+  command(context);
 
 /**
  * Returns a `Member` that runs commands in a pod's database container, with the database's credentials. `other` names a
@@ -76,7 +82,8 @@ export function containerAt(
     words.map((word) => word.replace(/^\{(\w+)\}$/, (whole, name) => String(values[name] ?? whole)));
   const run: Member['run'] = async (words, values = {}, streams = {}) => {
     const { command, secrets } = await prepare(filled(words, values));
-    const start = (launcher: readonly string[]) => transfer(context, { ...place, command, launcher }, streams, secrets);
+    const start = (launcher: readonly string[]) =>
+      watched(context, place, (within) => transfer(within, { ...place, command, launcher }, streams, secrets));
     // Input can be read only once, so such a command gets one try.
     const running = streams.input ? start(knownLauncher(context.client, place)) : withShell(context, place, start);
     return running.catch(failed);
@@ -103,7 +110,9 @@ export function containerAt(
     if (!printed.startsWith('{')) throw new Error(`expected a JSON object, but got "${printed.slice(0, 200)}"`);
     return JSON.parse(printed);
   };
-  return { name: place.pod, place, run, text, json, open, failed };
+  const watch: Member['watch'] = (work) =>
+    context.watchHelper?.(place, (stall) => unlessCancelled(stall, work)) ?? work;
+  return { name: place.pod, place, run, text, json, open, watch, failed };
 }
 
 /** Like `containerAt`, for a pod that this operation has created. */

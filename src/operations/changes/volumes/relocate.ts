@@ -22,7 +22,7 @@ import type { Gate } from '../gate/evict.ts';
 import type { Cure } from '../gate/full-volume.ts';
 import { podNamed } from '../gate/hold.ts';
 import { memberIn } from '../gate/view.ts';
-import { waitUntil } from '../wait.ts';
+import { waitUntil, withStallLimit } from '../wait.ts';
 import { type Copy, checkRoom, copyLive, finishCopy, isWhollyRead } from './copy.ts';
 import { confines, type Destination, isGiven, placedLike, placeText, selectorOf } from './placement.ts';
 import { rescuePlace, saveToNewVolume } from './rescue.ts';
@@ -115,9 +115,10 @@ export async function withCopies(
     run,
     claimNames(pod).filter((name) => !names.includes(name)),
   );
-  const readers = new Movers(run, typed(set), { ...options, isUrgent: relocation.isOffline }, null);
+  const watched = withStallLimit(run);
+  const readers = new Movers(watched, typed(set), { ...options, isUrgent: relocation.isOffline }, null);
   const writers = new Movers(
-    { ...run, adaptPod: async (mover) => placedLike(mover, typed(set), member, node) },
+    { ...watched, adaptPod: async (mover) => placedLike(mover, typed(set), member, node) },
     typed(set),
     options,
     null,

@@ -37,6 +37,7 @@ import { podNamed } from '../../gate/hold.ts';
 import type { View } from '../../gate/view.ts';
 import { digestOf, isWhollyRead } from '../../volumes/copy.ts';
 import { type CopyOptions, withCopies } from '../../volumes/relocate.ts';
+import { withStallLimit } from '../../wait.ts';
 import { stillFit } from '../fitness.ts';
 import { type Conversion, startConverter, tryConverter } from './converter.ts';
 import type { Room } from './room.ts';
@@ -67,7 +68,10 @@ async function compareWithCopy(run: Run, kept: VolumeSet, { copied }: CutOverSta
     claim: parkedName(claim, kept.id),
     readOnly: true,
   }));
-  const mover = await new Movers(run, typed(kept.workload), copied, null).start({ mounts, readOnly: true });
+  const mover = await new Movers(withStallLimit(run), typed(kept.workload), copied, null).start({
+    mounts,
+    readOnly: true,
+  });
   try {
     let result: Comparison = 'unchanged';
     for (const [index, [claim, digest]] of Object.entries(copied.digests).entries()) {
@@ -101,7 +105,7 @@ export async function cutOver(
     };
     // Mounting a volume may change the group and mode of its files. So the converter pod, which mounts the new volumes,
     // starts either before any files are copied to them, or after they have been compared.
-    const early = room.converterWaits ? undefined : await startConverter(run, conversion, place);
+    const early = room.converterWaits ? undefined : await startConverter(withStallLimit(run), conversion, place);
     await copies.begin();
     const { set, snapshot } = await stillFit(run, planned);
     if (leadersOf(snapshot).join() !== member) throw new OperationError(`${member} is no longer the primary`);
@@ -129,7 +133,7 @@ export async function cutOver(
     context.report({ kind: 'waiting', reason: 'stopping all members' });
     const stopped = await stopWorkload(context, namespace, set, { needsData: true });
     const digests = await copies.finish();
-    const converter = early ?? (await startConverter(run, conversion, place, { isUrgent: true }));
+    const converter = early ?? (await startConverter(withStallLimit(run), conversion, place, { isUrgent: true }));
     const { identity } = await converter.convert();
     if ((await liveVersionOf(context, namespace, set))?.metadata.generation !== stopped.metadata.generation)
       throw startedAgain(run);
