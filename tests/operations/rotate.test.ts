@@ -139,7 +139,11 @@ const killedInDatabase = (count: number, operation) => (request, context) =>
     operation(request, dying(context)).then(() => resolve(false), reject);
   });
 
-function workload(name: string, image: string, { kind = 'StatefulSet', replicas = 1, labels = {}, ...container } = {}) {
+function workload(
+  name: string,
+  image: string,
+  { kind = 'StatefulSet', replicas = 1, labels = {}, volumeClaimTemplates, ...container } = {},
+) {
   const volumes = container.volumeMounts ? [{ name: 'secret', secret: { secretName: 'db' } }] : [];
   const containers = [{ name: 'main', image, env: [fromKey(VARIABLES[image] ?? 'PASSWORD')], ...container }];
   const template = { metadata: { labels: { name } }, spec: { containers, volumes } };
@@ -149,7 +153,7 @@ function workload(name: string, image: string, { kind = 'StatefulSet', replicas 
     metadata: { name, labels },
     spec: {
       replicas,
-      ...(kind === 'StatefulSet' && { serviceName: name }),
+      ...(kind === 'StatefulSet' && { serviceName: name, volumeClaimTemplates }),
       selector: { matchLabels: { name } },
       template,
     },
@@ -316,6 +320,30 @@ describe('rotate', () => {
   ])('refuses with "%s"', async (message, settings, options = {}) => {
     await install(settings);
     await expect(run(options, rotate, readOnly)).rejects.toThrow(new RegExp(`^nothing was changed: .*${message}`));
+  });
+
+  it.each([
+    ['the administrator', true, { image: 'mysql' }],
+    ['an accepted risk', false, { image: 'mysql' }, { accept: ['absent-members'] }],
+    ["an application's account", false, withApp('other'), { user: 'app' }],
+    [
+      'another account for replication',
+      false,
+      { env: [fromKey('POSTGRES_PASSWORD'), fromKey('POSTGRES_REPLICATION_PASSWORD', 'other')] },
+    ],
+    ['Redis, which stores no password', false, { image: 'redis' }],
+  ])('with %s, refuses because of a replica that was scaled away: %s', async (_, refuses, settings, options = {}) => {
+    const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+    await install({
+      ...settings,
+      volumeClaimTemplates: [{ metadata: { name: 'data' }, spec }],
+      secret: { stringData: { password: OLD, other: options.user ? OLD : 'x' } },
+    });
+    await cluster.client.patch(here(STATEFUL_SETS), 'db', 'merge', { spec: { replicas: 1 } });
+    await cluster.advance(60_000);
+    const planning = run({ ...options, dryRun: true });
+    if (refuses) await expect(planning).rejects.toThrow(/data-db-1.*--accept absent-members/);
+    else expect((await planning).steps).not.toEqual([]);
   });
 
   it("rotates the next account if the image ignored the administrator's variable", async () => {

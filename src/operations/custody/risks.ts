@@ -73,6 +73,10 @@ export const RISKS = {
     harm: 'Replicas in another StatefulSet go on serving the data that the primary had before.',
     commands: '`restore --in-place`, `volumes use`',
   },
+  'absent-members': {
+    harm: 'A replica that was scaled away keeps the old password. If it returns on its claim, it serves old data and cannot replicate.',
+    commands: '`rotate`',
+  },
   'data-loss': {
     harm: 'A recorded loss of data is accepted for good, also in a DataPolicy. Followers may then discard the lost writes.',
     commands: 'every change',

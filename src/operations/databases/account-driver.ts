@@ -25,6 +25,8 @@ export interface AccountDriver {
   readonly maxBytes?: number;
   /** The maximum password length for an account that replicas log in with. */
   readonly maxReplicationBytes?: number;
+  /** True if a replica keeps the password for its source in its own files. */
+  readonly storesReplicationLogin?: boolean;
   readonly hash?: (password: string) => string;
   /** Returns the reason why a container of the pod would go on using the old password. */
   readonly whyKeepsPassword?: (container: Container) => string | undefined;

@@ -8,6 +8,7 @@ import { credentialsIn } from '../../members/index.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';
+import { whyAbsentMemberObjects } from './absent-members.ts';
 import { whyPodDepends, whySecretIsFixed, whyServersObject } from './obstacles.ts';
 import type { Rotation } from './record.ts';
 import { inspect } from './servers.ts';
@@ -74,7 +75,10 @@ export async function checkMembers(run: Run, rotation: Rotation, views: readonly
     .flatMap((each) => (isPartlyReadOnly(each) ? null : whyNotWritable(each)) ?? []);
   const unhealthy = whyNotHealthy(views) ?? unwritable?.message;
   if (unhealthy !== undefined) refuse(`the database is not healthy: ${unhealthy}`);
-  refuseIf(whyServersObject(await inspect(run, rotation).catch(failed), rotation, ENGINES.get(rotation.profile)!));
+  const reports = await inspect(run, rotation).catch(failed);
+  refuseIf(whyServersObject(reports, rotation, ENGINES.get(rotation.profile)!));
+  const sets = views.map(({ snapshot }) => snapshot.facts);
+  refuseIf(await whyAbsentMemberObjects(run, rotation, sets, reports));
 }
 
 /** Checks the members whose password a repair changes. They need not be healthy. @throws OperationError */

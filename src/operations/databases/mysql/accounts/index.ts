@@ -18,6 +18,7 @@ export const accountsFor = (flavor: Flavor, verbs: string): AccountDriver => ({
   ],
   scripts: scriptsOf(loginTo(flavor), COMMON, verbs),
   overlap: 'until-revoked',
+  storesReplicationLogin: true,
   maxReplicationBytes: 32,
 });
 

@@ -16,6 +16,7 @@ export const postgresqlAccounts: AccountDriver = {
   overlap: 'none',
   // psql 13 truncates longer passwords.
   maxBytes: 99,
+  storesReplicationLogin: true,
   logins: { replication: /^\w*(REPL|REPMGR|PATRONI)/, client: /\bpsql\s/, clientVariable: 'PGPASSWORD' },
   explainExpiry: (user) =>
     `the role ${user} has expired, so PostgreSQL rejects every password for it, and would reject a new one. Run ALTER ROLE "${user.replaceAll('"', '""')}" VALID UNTIL 'infinity' (or a future date) on the primary, then run the command again`,
