@@ -77,6 +77,23 @@ describe.skipIf(subject.programs().includes(null))(`a dump of ${flavor}`, () => 
     expect(copy.ask('SELECT n FROM s.y UNION ALL SELECT n FROM s.z')).toBe('1\n2\n');
   });
 
+  it("gets one account's present password, and no other change of its accounts", async () => {
+    const password = `ü 'x" $y\\z`;
+    source.ask(`DROP TABLE s.a; CREATE USER boss@localhost IDENTIFIED BY 'old', app@localhost IDENTIFIED BY 'old'`);
+    onTestFinished(() => void source.ask('DROP USER boss@localhost, app@localhost'));
+    const copy = await Server.create(subject);
+    onTestFinished(() => copy.remove());
+    copy.load(source.backUp());
+    copy.run(subject.commands.adoptPassword, { locations: `datadir\t${copy.data}` }, `boss\n${password}\n`);
+    await copy.start();
+    const logIn = (user, secret) => () =>
+      copy.run(['env', `MYSQL_PWD=${secret}`, 'sh', '-c', `${subject.shell.client} -u${user} -e 'DO 1'`]);
+    expect(logIn('boss', password)).not.toThrow();
+    expect(logIn('boss', 'old')).toThrow('Access denied');
+    expect(logIn('app', 'old')).not.toThrow();
+    expect(copy.ask("SELECT user FROM mysql.user WHERE user LIKE 'perdure%'")).toBe('');
+  });
+
   describe.runIf(flavor === 'mariadb')("with a file system's own directories in its data directory", () => {
     beforeEach(() => {
       const directories = ['lost+found', '.snapshot'].map((name) => `${source.data}/${name}`);

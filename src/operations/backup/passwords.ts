@@ -82,6 +82,18 @@ export function warnOfRejectedPasswords(context: Context, { set, profile }: Work
   });
 }
 
+/** Whether a Secret that may hold a password was written after this time. */
+export async function hasChangedSince(
+  { client }: Context,
+  namespace: string,
+  name: string,
+  since: string,
+): Promise<boolean> {
+  const secret = await client.get<KubeObject>({ ...SECRETS, namespace }, name).catch(nullIfMissing);
+  if (secret === null || secret.type === 'kubernetes.io/tls') return false;
+  return (secret.metadata.managedFields ?? []).some(({ time }) => parseTime(time) > parseTime(since));
+}
+
 /**
  * Warns about Secrets that are newer than the restored data, which dates from `since`. The Secrets named in `restored`
  * are skipped, because they are restored together with the data.
@@ -95,11 +107,8 @@ export function warnOfNewerSecrets(
   return orWarn(context, async () => {
     const { profile } = await workloadOf(context, set);
     if (profile === undefined || ENGINES.get(profile.name)?.overlap === 'until-restart') return;
-    const secrets = { ...SECRETS, namespace: set.metadata.namespace ?? '' };
     for (const name of [...namesNeeded(set, { optional: false }).secrets].filter((each) => !restored.includes(each))) {
-      const secret = await context.client.get<KubeObject>(secrets, name).catch(nullIfMissing);
-      if (secret === null || secret.type === 'kubernetes.io/tls') continue;
-      if (secret.metadata.managedFields?.some(({ time }) => parseTime(time) > parseTime(since)))
+      if (await hasChangedSince(context, set.metadata.namespace ?? '', name, since))
         context.warn(
           `Secret ${name} has changed since ${rfc3339(parseTime(since))}, the time of this data. If the data holds an earlier password, logins and replication can fail`,
         );

@@ -94,6 +94,11 @@ export interface BackupProfile {
    * `{term}` selects the branch of the log to replay, such as a PostgreSQL timeline.
    */
   readonly recover?: Command;
+  /**
+   * Reads a user name and a password, one line each. If the loaded files reject that login, it sets the password, and
+   * prints `perdure-adopted` on stderr. Only built-in profiles have it.
+   */
+  readonly adoptPassword?: Command;
   /** Removes the files that only the first start needed. */
   readonly finish?: Command;
   /** Reads and prints all data of a running database. */

@@ -14,6 +14,7 @@ import { untilGone, untilPod } from '../pods/wait.ts';
 import { createMarkers } from '../proof/markers.ts';
 import { type Member, memberOf } from '../transfer/member.ts';
 import { withProgress } from '../transfer/progress.ts';
+import { adoptPassword } from './adopt-password.ts';
 import { loadAccess } from './driver.ts';
 import { dataIn, sendFiles } from './input.ts';
 import { provideClaim } from './load-volumes.ts';
@@ -178,12 +179,16 @@ export async function loadOthers(run: DatabaseRun, recover: (member: DatabaseRun
     if (!placesMembers(run)) await stopLoader(runs[index]!);
     await startLoader(other, members);
     await loadData(other, members);
-    if (run.pieces.length === 0) continue;
-    await applyLog(other);
-    if (target.commands.log!.needsRecover) await recover(other);
+    if (run.pieces.length > 0) {
+      await applyLog(other);
+      if (target.commands.log!.needsRecover) await recover(other);
+    }
+    await updatePassword(other);
   }
   if (jointSets(run) === undefined) await stopLoaders(run);
 }
+
+export const updatePassword = (run: DatabaseRun): Promise<void> => adoptPassword(run, loaderOf(run), locationsOf(run));
 
 export function applyLog(run: DatabaseRun, marker?: string): Promise<Replayed | undefined> {
   const { context, target, stored, pieces, at } = run;

@@ -7,7 +7,7 @@ import { checkFiles, checkServer } from './checks.ts';
 import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
 import { checkFit } from './driver.ts';
 import { isolate, stopBackgroundWork } from './isolate.ts';
-import { loadData, loadOthers, membersOf, startLoader } from './load.ts';
+import { loadData, loadOthers, membersOf, startLoader, updatePassword } from './load.ts';
 import { loadDatabaseFiles, loadVolumes } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { clearPlace, stopAndCopy } from './overwrite.ts';
@@ -83,6 +83,11 @@ function databaseSteps(target: DatabaseTarget, { stored, pieces, at, verify }: P
       commands.recover,
       judging('recover', `recover the database${at !== undefined && pieces.length > 0 ? ` to ${at}` : ''}`, recover),
     ),
+    ...when(target.inPlace && commands.adoptPassword, {
+      name: 'password',
+      description: "give the data the administrator's present password, if its Secret is newer",
+      run: on(target, updatePassword),
+    }),
     ...when(target.test && QUIET.get(target.profile.name)?.command, {
       name: 'quiet',
       description: 'turn off scheduled jobs',

@@ -1,6 +1,7 @@
 import type { BackupProfile } from '../../backup-profile.ts';
 import { assign, ROWS, shell, WATCHDOG } from '../../shell/script.ts';
 import type { Flavor } from '../client.ts';
+import adoptPassword from './adopt-password.sh?raw' with { type: 'text' };
 import checkTables from './check-tables.sh?raw' with { type: 'text' };
 import checkValues from './check-values.sh?raw' with { type: 'text' };
 import count from './count.sh?raw' with { type: 'text' };
@@ -32,6 +33,7 @@ export function dumpBackup(flavor: Flavor): BackupProfile {
     save: inServer(flavor, [...prelude, WATCHDOG, harm, `save() {\n${save}}`, 'watch_output save "$@"']),
     count: inServer(flavor, [count], '{state}', '{checksums}'),
     load: onFiles(flavor, 'load', load),
+    adoptPassword: onFiles(flavor, 'password', 'is_logged=1', adoptPassword),
     read: inServer(flavor, [...prelude, save]),
     checks: [
       { name: 'table-checksums', stage: 'files', command: shell([ROWS, checkValues]) },
@@ -55,6 +57,7 @@ export function physicalBackup(flavor: Flavor): BackupProfile {
     load: onFiles(flavor, 'load', physicalLoad),
     // A physical restore writes nothing to the binary log, so replicas cannot get the data by replication.
     loadsEveryMember: true,
+    adoptPassword: onFiles(flavor, 'password', 'is_logged=0', adoptPassword),
     checks: checks.filter(({ stage }) => stage === 'server'),
   };
 }

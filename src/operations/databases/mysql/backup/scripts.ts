@@ -9,7 +9,11 @@ export const inServer = (flavor: Flavor, scripts: readonly string[], ...args: re
   shell([ROWS, ...loginTo(flavor), 'set -ef', tables, ...scripts], ...args);
 
 /** Builds a command for one stage of a restore. `scripts` can use temporary-server.sh to work on the restored data. */
-export const onFiles = (flavor: Flavor, stage: 'load' | 'replay', ...scripts: readonly string[]): Command =>
+export const onFiles = (
+  flavor: Flavor,
+  stage: 'load' | 'replay' | 'password',
+  ...scripts: readonly string[]
+): Command =>
   shell(
     [`set -e; flavor=${flavor} stage=${stage} LOCATIONS=$1 token=$2`, ROWS, temporaryServer, ...scripts],
     '{locations}',

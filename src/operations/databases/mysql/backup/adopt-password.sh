@@ -1,0 +1,33 @@
+# shellcheck shell=sh disable=SC2154,SC2034,SC2030,SC2031
+# Gives an account of the restored files the password from stdin, if it rejects that password. $is_logged is 1 if the
+# other members get their data from this server's binary log.
+IFS= read -r name
+IFS= read -r password
+quoted() { printf "'%s'" "$(printf '%s\n' "$1" | LC_ALL=C sed "s/[\\\\']/&&/g")"; }
+log_in() (account=$name MYSQL_PWD=$password && sql -e 'DO 1' 2>&1)
+
+account=perdure_restore MYSQL_PWD=Pw-1$(od -An -N12 -tx1 /dev/urandom | tr -d ' ')
+export MYSQL_PWD
+printf '%s\n' 'SET sql_log_bin = 0;' "CREATE USER $account@localhost IDENTIFIED BY '$MYSQL_PWD';" \
+  "GRANT ALL ON *.* TO $account@localhost;" >"$work/account.sql"
+own "$work/account.sql"
+start --init-file="$work/account.sql" --relay-log="$work/unused-relay"
+
+entry="QUOTE(user), '@', QUOTE(host)"
+case $version in
+  # MariaDB would log the password itself, so it gets the hash.
+  *MariaDB*) clauses="$entry, ' IDENTIFIED VIA mysql_native_password USING ', QUOTE(PASSWORD(@password)),
+    IF(priv LIKE '%unix_socket%', ' OR unix_socket', ''))) FROM mysql.global_priv WHERE priv LIKE '%\"*%'" ;;
+  *) clauses="$entry, ' IDENTIFIED BY ', QUOTE(@password))) FROM mysql.user WHERE authentication_string <> ''" ;;
+esac
+change=''
+case $(log_in || :) in *'ERROR 1045'*)
+  change=$(printf '%s\n' "SET NAMES utf8mb4; SET group_concat_max_len = 65536, @password = $(quoted "$password");
+    SELECT CONCAT('ALTER USER ', GROUP_CONCAT($clauses AND user = $(quoted "$name")" | sql --raw 2>/dev/null) || change='' ;;
+esac
+case $change in ALTER*) change="SET NAMES utf8mb4; SET sql_log_bin = $is_logged; $change;" ;; *) change='' ;; esac
+# An error message could quote the statement, and with it the password.
+printf '%s\n' "$change SET sql_log_bin = 0; DROP USER $account@localhost;" | sql 2>"$work/error" ||
+  { sed -n 's/ near .*//; /^ERROR/p' "$work/error" >&2; exit 1; }
+if [ -n "$change" ]; then echo perdure-adopted >&2; fi
+stop
