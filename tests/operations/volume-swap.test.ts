@@ -975,3 +975,33 @@ it('warns beforehand that it reverts the pod template', async () => {
   await applyAsHelm(workload({}, { terminationGracePeriodSeconds: 7 }));
   expect((await run(planRestore, inPlace())).warnings.join()).toContain('differs in terminationGracePeriodSeconds.');
 });
+
+describe('manifests that changed an immutable field since the backup', () => {
+  const larger = { ...CLAIM, spec: { ...CLAIM.spec, resources: { requests: { storage: '2Gi' } } } };
+  async function replaceWith(manifest) {
+    await cluster.client.delete(here(STATEFUL_SETS), 'db');
+    await cluster.advance(60_000);
+    await applyAsHelm(manifest);
+    await ready();
+  }
+
+  it('still apply after a restore, and after a return to older volumes', async () => {
+    await install();
+    const { keptVolumes: name } = await run(restore, inPlace());
+    const manifest = workload({ volumeClaimTemplates: [larger], podManagementPolicy: 'Parallel' });
+    await replaceWith(manifest);
+    await run(restore, inPlace());
+    await applyAsHelm(manifest);
+    await run(useVolumes, { name });
+    await applyAsHelm(manifest);
+    expect((await inService()).rows).toEqual(LATER.rows);
+  });
+
+  it('are named by a dry run if the data may depend on that field', async () => {
+    await install();
+    const warnings = async () => (await run(planRestore, inPlace())).warnings.join();
+    expect(await warnings()).not.toContain('perdure recreate');
+    await replaceWith(workload({ serviceName: 'other' }));
+    expect(await warnings()).toMatch(/former serviceName.*perdure recreate/);
+  });
+});

@@ -6,13 +6,6 @@ const postgresql = (...steps) => ({ seed: 1, setup: { engine: 'postgresql', repl
 /** With `leavesData`, a sequence goes on after the failure, so that it hides no other. */
 export const KNOWN_FAILURES = [
   {
-    title: "older data brings back its older StatefulSet, to which the user's newer manifests do not apply",
-    rules: ['manifests-rejected'],
-    commands: ['restore', 'overwrite', 'use'],
-    leavesData: true,
-    example: postgresql({ command: 'move', pick: 0 }, { command: 'restore', pick: 0 }),
-  },
-  {
     title: 'a restart that cuts a follower off is not undone',
     rules: ['follower-broken'],
     commands: ['recreate'],

@@ -151,9 +151,13 @@ export class Oracle {
       this.fail('unnamed-operation', 'why does not name the unfinished operation');
   }
 
-  /** The user's manifests applied before a command, and were updated as it asked. */
-  reapplied(command, { rejection }) {
-    if (rejection) this.fail('manifests-rejected', `after ${command}: ${rejection}`);
+  /**
+   * The user's manifests applied before a command, and were updated as it asked. Older data may need its older
+   * selector or names, but the user must have been told.
+   */
+  reapplied(command, { rejection, codes }) {
+    if (rejection && !codes.includes('ImmutableFieldsDiffer'))
+      this.fail('manifests-rejected', `after ${command}: ${rejection}`);
   }
 
   wiped(command, { mayOverwrite, hasLock }) {

@@ -212,11 +212,12 @@ class Sequence {
     const { command, fault } = step;
     const hasApplied = fault === undefined && this.unfinished.length === 0 && (await scene.whyRejected()) === null;
     this.isCrowded = ['rival', 'pause'].includes(fault?.kind);
-    const { status } = await (step.inCluster ? runAsJob(this, step) : this.command(step));
+    const { status, process } = await (step.inCluster ? runAsJob(this, step) : this.command(step));
     this.isCrowded = false;
     this.outcomes.push({ command, status });
     if (step.mustComplete) oracle.recovered({ obstacle: status !== 'completed' && `${command} was ${status}` });
-    if (status === 'completed' && hasApplied) oracle.reapplied(command, { rejection: await scene.whyRejected() });
+    if (status === 'completed' && hasApplied)
+      oracle.reapplied(command, { rejection: await scene.whyRejected(), codes: process.codes });
     if (status !== 'killed') return;
     if (fault?.next !== undefined) await this.act(fault.next);
     await scene.pass(fault?.followsWhy ? SILENCE_MS : 0);

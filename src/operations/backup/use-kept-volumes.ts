@@ -1,4 +1,5 @@
 // Puts kept volumes back into service for a whole workload.
+
 import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, lending, type OperationContext, OperationError } from '../base/context.ts';
@@ -18,6 +19,7 @@ import { warnOfNewerSecrets } from './passwords.ts';
 import { memoryHint } from './restore/swap-in.ts';
 import { withSwapLock } from './restore/swap-lock.ts';
 import { confirmServing } from './swap/confirm.ts';
+import { warnOfImmutableFields, warnOfNamedClaims } from './swap/immutable-fields.ts';
 import { liveVersionOf } from './swap/objects.ts';
 import { checkCanStop } from './swap/preflight.ts';
 import { examineReplicas } from './swap/replica-data.ts';
@@ -77,6 +79,8 @@ async function checkUse(
   await checkCanStop(context, current);
   await checkReplicaSets(context, typed(current));
   await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
+  warnOfImmutableFields(context, typed(set.workload), typed(current));
+  await warnOfNamedClaims(context, set);
 }
 
 /** Returns the volumes that `set` has replaced. */
@@ -96,7 +100,7 @@ async function putIntoService({ context, set, sets, takeOver, commit }: Locked, 
     const current = isUndo ? null : await liveVersionOf(context, namespace, set.workload);
     if (current !== null) await stopReplicaSets(context, typed(current));
   };
-  const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, beforeStop });
+  const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, keepsFields: !isUndo, beforeStop });
   commit();
   await (isUndo ? returnReplicaSets : startReplicaSets)(context, namespace, workload);
   await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);

@@ -5,6 +5,7 @@ import { isReplacementGone, lockFor, type UseVolumesOptions } from '../backup/ke
 import { warnOfNewerSecrets } from '../backup/passwords.ts';
 import { parkedBindings } from '../backup/swap/bindings.ts';
 import { withProofOf } from '../backup/swap/format-1.ts';
+import { warnOfNamedClaims } from '../backup/swap/immutable-fields.ts';
 import { nameOf } from '../backup/swap/objects.ts';
 import { checkWhole } from '../backup/swap/run-swap.ts';
 import { typed } from '../backup/swap/stop.ts';
@@ -108,6 +109,7 @@ async function plan(run: Run, view: View, name: string, discard: boolean): Promi
   await checkWhole(run.context, kept);
   await checkSwap(run, member, [...parkedNames(kept), ...kept.bindings.map(({ claim }) => nameOf(claim))]);
   if (discard) await warnOfNewerSecrets(run.context, typed(set), kept.createdAt);
+  await warnOfNamedClaims(run.context, kept);
   const reason = `replaced by ${setName(kept)}`;
   const back = gateBackTo(kept);
   // Check again before the eviction, because the member may start while the command waits.

@@ -12,6 +12,7 @@ import { soon } from '../soon.ts';
 import { steps } from '../steps.ts';
 import { retry } from '../waiting.ts';
 import type { WriterClient } from '../writer.ts';
+import { WITH_DURABLE_WRITE } from './restore-trial.ts';
 import { recordIfPassed } from './result.ts';
 
 export interface Source extends Database {
@@ -122,7 +123,11 @@ export function describeBackup(trial: BackupTrial): void {
     });
 
     step('is verified by a restore test', async () => {
-      expect(await restore(source.kube, path, '--test')).toMatchObject({ verified: true, evidence: trial.evidence });
+      expect(await restore(source.kube, path, '--test')).toMatchObject({
+        verified: true,
+        evidence: trial.evidence,
+        checks: WITH_DURABLE_WRITE,
+      });
     });
     if (isShort) return;
 

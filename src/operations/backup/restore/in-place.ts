@@ -13,6 +13,7 @@ import { deniedAmong, permissions } from '../permissions.ts';
 import { podsIn, usersOf } from '../pods/claims.ts';
 import { whyCordoned } from '../pods/cordons.ts';
 import { type Volume, volumesOf } from '../proof/volumes.ts';
+import { warnOfImmutableFields, withPresentFields } from '../swap/immutable-fields.ts';
 import { nameOf } from '../swap/objects.ts';
 import {
   checkCanStop,
@@ -23,6 +24,7 @@ import {
 } from '../swap/preflight.ts';
 import { claimsIn, volumeOf } from '../swap/rebind.ts';
 import { typed } from '../swap/stop.ts';
+import { setsIn } from '../swap/volume-set.ts';
 import { claimsFor } from '../volumes/select.ts';
 import { podsOf, referenceTo, resourceOf } from '../workload.ts';
 import { checkAccepted } from './place.ts';
@@ -35,6 +37,22 @@ export const placeOf = ({ set, namespace }: Target) => ({ namespace, workload: s
 export async function currentOf({ client }: Context, target: Target): Promise<StatefulSet | null> {
   const found = await client.get<KubeObject>(workloadsOf(target), target.set.metadata.name ?? '').catch(nullIfMissing);
   return found as unknown as StatefulSet | null;
+}
+
+/**
+ * Returns the backup's workload with the immutable fields of the one that it replaces. An interrupted swap may have deleted that
+ * workload, which is then in the record of the volume set `keptId`.
+ */
+export async function withReplacedFields(
+  context: Context,
+  target: Target,
+  keptId: string | undefined,
+): Promise<StatefulSet> {
+  const kept = keptId && (await setsIn(context, target.namespace)).find(({ id }) => id === keptId);
+  const present = kept ? typed(kept.workload) : await currentOf(context, target);
+  if (present === null) return target.set;
+  warnOfImmutableFields(context, target.set, present);
+  return withPresentFields(target.set, present);
 }
 
 export const databaseVolumes = ({ set }: Target, { status }: Backup): readonly Volume[] =>

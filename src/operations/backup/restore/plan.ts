@@ -20,7 +20,7 @@ import { resourceOf } from '../workload.ts';
 import { abandonedSwap } from './abandoned-swap.ts';
 import { warnOfDeniedDns } from './dns.ts';
 import { type BackupChoice, doubtsAbout, type FoundBackup, findBackup } from './find.ts';
-import { canSwap, checkInPlace } from './in-place.ts';
+import { canSwap, checkInPlace, withReplacedFields } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
 import { loaderPodName } from './loader.ts';
 import { inheritedFrom } from './overwrite.ts';
@@ -300,6 +300,8 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     created: [],
   };
   const { state, swaps, staging, ...earlier } = await startOf(context, { ...request, stored }, target, fresh);
+  if (target.inPlace && request.undoes === undefined)
+    target.set = await withReplacedFields(context, target, state.swap?.kept);
   // Some databases load their backup only once they run.
   const hasServed = state.reached === 'started' && (!target.commands?.assembly || state.isImported);
   if (hasServed)

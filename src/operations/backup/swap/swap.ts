@@ -14,6 +14,7 @@ import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
 import { untilCleanedUp } from '../pods/wait.ts';
 import { parkedBindings, sortNewcomers } from './bindings.ts';
 import { withLossesOf } from './format-1.ts';
+import { withPresentFields } from './immutable-fields.ts';
 import { addressOf, detached, liveVersionOf, nameOf, putObject, restoreManagers } from './objects.ts';
 import { checkSwappable } from './preflight.ts';
 import { claimsIn, restorePolicies } from './rebind.ts';
@@ -200,6 +201,8 @@ async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
 interface Use {
   /** Whether to start the workload. By default, it starts if it existed when the volumes left service. */
   readonly starts?: boolean;
+  /** Whether the workload keeps the immutable fields of the one that it replaces. An undo must not. */
+  readonly keepsFields?: boolean;
   /** Called once the swap has passed its checks, and is recorded. */
   readonly beforeStop?: () => Promise<void>;
 }
@@ -214,7 +217,7 @@ export async function useSet(
   context: Context,
   incoming: VolumeSet,
   reason: string,
-  { starts = incoming.workloadUid !== undefined, beforeStop }: Use = {},
+  { starts = incoming.workloadUid !== undefined, keepsFields, beforeStop }: Use = {},
 ): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
@@ -249,7 +252,8 @@ export async function useSet(
       outgoing = await updateSet(context, { ...outgoing, isUnused: false });
     await beforeStop?.();
     outgoing = await swapVolumes(context, { outgoing, incoming });
-    const started = starts ? [workload] : [];
+    const adapted = withPresentFields(typed(workload), typed(keepsFields ? outgoing.workload : workload));
+    const started = starts ? [adapted as unknown as KubeObject] : [];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
       await putObject(context, namespace, each).catch(
         failedTo(
