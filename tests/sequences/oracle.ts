@@ -153,10 +153,10 @@ export class Oracle {
 
   /**
    * The user's manifests applied before a command, and were updated as it asked. Older data may need its older
-   * selector or names, but the user must have been told.
+   * image, selector or names, but the user must have been told.
    */
   reapplied(command, { rejection, codes }) {
-    if (rejection && !codes.includes('ImmutableFieldsDiffer'))
+    if (rejection && !codes.includes('ManifestsDiffer'))
       this.fail('manifests-rejected', `after ${command}: ${rejection}`);
   }
 

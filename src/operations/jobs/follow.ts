@@ -2,7 +2,6 @@ import { CONFIG_MAPS, JOBS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { nullIfMissing } from '../backup/manifests.ts';
-import { isDisrupted } from '../backup/pods/lost.ts';
 import { stateOf } from '../backup/pods/stuck.ts';
 import { unfinishedWork } from '../backup/unfinished.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
@@ -23,15 +22,16 @@ export async function remove(context: Context, { namespace, name }: JobPlace, { 
   await context.client.delete({ ...JOBS, namespace }, name, { propagationPolicy: 'Background' }).catch(nullIfMissing);
 }
 
-/** Such a pod does no more work. On a dead node, it stays until the node returns. */
-const isEvicted = (pod: Pod): boolean => isTerminating(pod) && isDisrupted(pod);
+/** Such a pod does no more work, but stays until its node returns. */
+const hasLostNode = (pod: Pod): boolean =>
+  isTerminating(pod) && (pod.status.conditions ?? []).some(({ reason }) => reason === 'DeletionByTaintManager');
 
 /** `over`: no pod runs, and none will. `blocked`: why no pod is running. */
 export async function observeJob({ client }: Context, { namespace, name }: JobPlace, { state }: JobRecord) {
   const job = await client.get<KubeObject>({ ...JOBS, namespace }, name).catch(nullIfMissing);
   const { items } = await client.list({ ...PODS, namespace }, { labelSelector: `${JOB_LABEL}=${state.grant.name}` });
   const pods = items as unknown as readonly Pod[];
-  const active = pods.find((pod) => !isDone(pod) && !isEvicted(pod));
+  const active = pods.find((pod) => !isDone(pod) && !hasLostNode(pod));
   const hasEnded =
     job === null || job.status?.conditions?.some(({ type }: Condition) => /^(Failed|Complete)$/.test(type));
   const crash = pods.at(-1)?.status.containerStatuses?.[0]?.state?.terminated?.message?.trim().split('\n').at(-1);

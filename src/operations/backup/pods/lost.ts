@@ -14,7 +14,7 @@ export class HelperLost extends OperationError {
   }
 }
 
-export const isDisrupted = ({ status: { conditions = [] } }: Pod): boolean =>
+const isDisrupted = ({ status: { conditions = [] } }: Pod): boolean =>
   conditions.some(({ type, status }) => type === 'DisruptionTarget' && status === 'True');
 
 export const isLost = (pod: Pod | null): boolean =>

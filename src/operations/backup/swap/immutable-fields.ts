@@ -36,14 +36,16 @@ export function withPresentFields(older: StatefulSet, present: StatefulSet): Sta
 
 const differs = (subject: string, fields: readonly string[], command: string) =>
   reason(
-    'ImmutableFieldsDiffer',
+    'ManifestsDiffer',
     { subject, fields, command },
     (p) =>
-      `${p.subject} gets its former ${listed(p.fields)}, so Kubernetes may reject your present manifests. To change that again afterwards, use ${p.command}`,
+      `${p.subject} gets its former ${listed(p.fields)}, so your present manifests may be rejected. To change that again afterwards, use ${p.command}`,
   );
 
-/** Warns of the immutable fields that `withPresentFields` cannot keep. */
+/** Warns of the immutable fields that `withPresentFields` cannot keep, and of an image whose change a DataPolicy may refuse. */
 export function warnOfImmutableFields({ warn }: Context, older: StatefulSet, present: StatefulSet): void {
+  const [then, now] = [older, present].map(({ spec }) => spec.template.spec.containers.map(({ image }) => image));
+  if (!isDeployment(older) && !deepEqual(then, now)) warn(differs(referenceTo(older), ['image'], 'perdure upgrade'));
   const { spec } = withPresentFields(older, present);
   const fields = IMMUTABLE.filter((field) => !deepEqual(spec[field], present.spec[field]));
   if (fields.length > 0)
