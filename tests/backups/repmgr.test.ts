@@ -22,7 +22,7 @@ it.skipIf(!canRun || !hasPostgres)('registers a restored member as the primary o
   };
   const container = {
     image: 'postgres',
-    command: ['sh', '-c', '[ -f $PGDATA/PG_VERSION ] || initdb -NU postgres; exec postgres -k /tmp'],
+    command: ['sh', '-c', '[ -f $PGDATA/PG_VERSION ] || initdb -NU postgres; chmod 700 $PGDATA; exec postgres -k /tmp'],
     env: [
       { name: 'NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
       ...Object.entries(values).map(([name, value]) => ({ name, value })),

@@ -57,17 +57,17 @@ export function statefulSet(
   ];
 }
 
-/** Lets Jobs and movers reach the API server and the store, as `protect` asks the user to. */
-const HELPERS_POLICY = {
+/** Lets Jobs and movers reach the API server and the store, as the manual asks the user to. */
+const HELPER_POLICIES = ['backup-schedule', 'mover'].map((name) => ({
   apiVersion: 'networking.k8s.io/v1',
   kind: 'NetworkPolicy',
-  metadata: { name: 'helpers' },
+  metadata: { name },
   spec: {
-    podSelector: { matchExpressions: [{ key: 'app', operator: 'DoesNotExist' }] },
+    podSelector: { matchExpressions: [{ key: `perdure.dev/${name}`, operator: 'Exists' }] },
     policyTypes: ['Egress'],
     egress: [{}],
   },
-};
+}));
 
 export class Site {
   readonly perdure = new Perdure();
@@ -122,7 +122,7 @@ export class Site {
   /** Installs a database in a harsh namespace, and waits for its workloads. */
   async install(namespace: string, objects: readonly object[], excuses: Excuses = {}): Promise<Kube> {
     const kube = this.in(namespace);
-    await install(kube, [...objects, ...(excuses.network ? [] : [HELPERS_POLICY])], excuses);
+    await install(kube, [...objects, ...(excuses.network ? [] : HELPER_POLICIES)], excuses);
     return this.#untilReady(kube, objects);
   }
 
