@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect } from 'vitest';
 import { hasPostgres, postgres } from '../rig/backups/postgres.ts';
 import { canRun, claimTemplate, Site, statefulSet } from '../rig/backups/site.ts';
 import { psqlIn } from '../rig/databases/commands.ts';
+import { QUOTA } from '../rig/harsh.ts';
 import { steps } from '../rig/steps.ts';
 import { until } from '../rig/waiting.ts';
 
@@ -54,6 +55,14 @@ describe.skipIf(!canRun || !hasPostgres)('a store on a claim', () => {
       logSchedule: '0 0 1 1 *',
     });
     expect(await sql('select sum(n) from t')).toBe('3');
+  });
+
+  step('needs room for its own pod and a mover to copy volumes', async () => {
+    await until('the earlier pods are gone', async () => (await helpers()) === null);
+    await expect(run('backup', 'sts/files', 'pvc:backups/more')).rejects.toThrow(`exceeded quota: ${QUOTA}`);
+    await site
+      .in('shop')
+      .ok(['patch', 'quota', QUOTA, '-p', '{"spec":{"hard":{"pods":"4","limits.memory":"8704Mi"}}}']);
   });
 
   step('extracts a file, and restores in place', async () => {

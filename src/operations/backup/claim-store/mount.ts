@@ -7,7 +7,9 @@ import { deleteObject } from '../../custody/effects.ts';
 import { firstAdmitted } from '../pods/admit.ts';
 import { claimIn, podsIn } from '../pods/claims.ts';
 import { type Found, labelOfUsers } from '../pods/selinux.ts';
+import { leavingRoom } from '../pods/sizes.ts';
 import { addressOf, runs, until, untilPod } from '../pods/wait.ts';
+import { quotasIn } from '../swap/quota.ts';
 import { VOLUME_SET_LABEL } from '../swap/volume-set.ts';
 import type { Place } from '../transfer/member.ts';
 import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
@@ -60,7 +62,8 @@ async function createJob(context: Context, place: ClaimPlace, options: StoreOpti
   // A Job reports a rejected pod only in events.
   const { metadata, spec } = job.spec.template;
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, ...job.metadata }, spec };
-  const accepted = await firstAdmitted(context, namespace, [pod]);
+  // This pod starts first. With the default limits of a LimitRange, it would take the room of a database being restored.
+  const accepted = await firstAdmitted(context, namespace, leavingRoom(pod, await quotasIn(context, namespace)));
   // A platform that assigns the user also assigns an fsGroup, so even a reader could change a workload's files.
   if (!writes && accepted.spec.securityContext.runAsUser === undefined) await checkIsStore();
   const { name: _, ...marks } = accepted.metadata;

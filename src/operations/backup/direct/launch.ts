@@ -3,14 +3,12 @@ import { PassThrough } from 'node:stream';
 import type { Timer } from '../../../base/clock.ts';
 import type { Context } from '../../base/context.ts';
 import { checkHelpers } from '../pods/lost.ts';
+import { AGENT_MEBIBYTES } from '../pods/sizes.ts';
 import type { Place } from '../transfer/member.ts';
 import { AGENT_IMAGE, MoverUnavailable } from '../volumes/mover.ts';
 import { AGENT_COMMAND, readAgent } from './agent/program.ts';
 import { Channel } from './channel.ts';
 import { type AgentCalls, type CommandCalls, HEARTBEAT_MS, SILENCE_MS } from './protocol.ts';
-
-/** With less, the agent could be killed in the middle of a transfer that the API server would have carried. */
-const LEAST_MEMORY_MIB = 384;
 
 /** A running agent. */
 export class Agent extends Channel<AgentCalls, CommandCalls> {
@@ -44,11 +42,9 @@ export class Agent extends Channel<AgentCalls, CommandCalls> {
         `the mover cannot run Node.js. Make ${AGENT_IMAGE} available, or name a copy with --mover-image (${message})`,
       );
     });
-    if ((greeting.memoryLimit ?? Number.POSITIVE_INFINITY) < LEAST_MEMORY_MIB * 2 ** 20) {
+    if ((greeting.memoryLimit ?? Number.POSITIVE_INFINITY) < AGENT_MEBIBYTES * 2 ** 20) {
       agent.stop();
-      throw new MoverUnavailable(
-        `the namespace limits pod ${place.pod} to less than ${LEAST_MEMORY_MIB} MiB of memory`,
-      );
+      throw new MoverUnavailable(`the namespace limits pod ${place.pod} to less than ${AGENT_MEBIBYTES} MiB of memory`);
     }
     agent.hasZstd = greeting.hasZstd;
     return agent;

@@ -11,6 +11,9 @@ const SHARES = [1, 1 / 2, 1 / 4, 1 / 8, 1 / 16, 0];
 const LEAST_MILLICORES = 100;
 const LEAST_MEBIBYTES = 128;
 const LEAST: Amounts = { cpu: `${LEAST_MILLICORES}m`, memory: `${LEAST_MEBIBYTES}Mi` };
+/** With less, the agent could be killed in the middle of a transfer that the API server would have carried. */
+export const AGENT_MEBIBYTES = 384;
+const FOR_AGENT: Amounts = { cpu: '500m', memory: `${AGENT_MEBIBYTES}Mi` };
 
 function shareOf({ cpu, memory, ...rest }: Amounts, share: number): Amounts {
   const scaled = (amount: number, least: number): number => Math.min(amount, Math.max(least, amount * share));
@@ -44,6 +47,24 @@ export function bySize(pod: KubeObject): readonly KubeObject[] {
   const all = [pod, ...SHARES.flatMap((share) => [resized(pod, 0, share), resized(pod, share, share)])];
   return [...new Map(all.map((each) => [JSON.stringify(each), each])).values()];
 }
+
+function limitedTo(limits: Amounts, pod: KubeObject, quotas: readonly KubeObject[]): KubeObject {
+  const isCounted = ([name]: readonly string[]): boolean => quotas.some(({ spec }) => spec?.hard?.[`limits.${name}`]);
+  const counted = Object.entries(limits).filter(isCounted);
+  if (counted.length === 0) return pod;
+  const shrink = ({ resources, ...container }: Sized): Sized => ({
+    ...container,
+    resources: {
+      requests: shareOf({ ...resources?.limits, ...resources?.requests }, 0),
+      limits: { ...resources?.limits, ...Object.fromEntries(counted) },
+    },
+  });
+  return { ...pod, spec: { ...pod.spec, containers: pod.spec.containers.map(shrink) } };
+}
+
+/** Variants of a pod that leave room for others, and then the pod. They lower only the limits that a quota counts. */
+export const leavingRoom = (pod: KubeObject, quotas: readonly KubeObject[]): ReadonlySet<KubeObject> =>
+  new Set([limitedTo(FOR_AGENT, pod, quotas), limitedTo(LEAST, pod, quotas), pod]);
 
 /** Changes to a Job's usual limits, largest first. Too little CPU only slows it, so that is given up before memory. */
 export const JOB_LIMITS: readonly Amounts[] = [undefined, '512Mi', '384Mi', '256Mi'].flatMap((memory) =>
