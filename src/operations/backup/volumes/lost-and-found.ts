@@ -1,7 +1,7 @@
 // fsck puts the files that it recovers into lost+found. A copy replaces a volume only if that directory could be read.
 import type { Mover } from './mover.ts';
 
-const INSPECT = `[ -d "$2/lost+found" ] || exit 0
+const INSPECT = `[ -e "$2/lost+found" ] || exit 0
 if ! names=$(ls -A "$2/lost+found" 2>/dev/null); then echo unreadable; elif [ -n "$names" ]; then echo files; fi`;
 
 /** What a mover finds in the lost+found of the volume at `path`. */
