@@ -106,8 +106,9 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     await write(10);
     base = await save(store);
     // The backup has no directory for this tablespace, so each replay must create it.
-    await sql(`copy (select where false) to program 'mkdir -p "/data/more/cold one"';
-      create tablespace cold location '/data/more/cold one'; create table frozen tablespace cold as select 7`);
+    const create = 'mkdir -p "$0"; chown --reference="$PGDATA" "$0"';
+    await kube.ok(['exec', 'db-0', '--', 'sh', '-ec', create, '/data/more/cold one']);
+    await sql("create tablespace cold location '/data/more/cold one'; create table frozen tablespace cold as select 7");
     for (const count of [100, 100, 1]) {
       await write(count);
       pieces.push(await saveLog());

@@ -52,6 +52,12 @@ function initContainer({ pod, container }: Setup, name: string, script: string, 
   pod.initContainers.push({ name, image, command: ['sh', '-ec', script], volumeMounts, ...more });
 }
 
+/** Runs a script as root before each start, as users do whose volumes belong to root. */
+export function prepareVolumes(setup: Setup, script: string): void {
+  const securityContext = { runAsUser: 0, runAsNonRoot: false };
+  initContainer(setup, `prepare-${setup.pod.initContainers.length}`, script, { securityContext });
+}
+
 export const userland = {
   busybox(setup: Setup) {
     setup.container.image += '-alpine';
@@ -96,8 +102,7 @@ export const extras = {
     setup.startLogs.push(['audit', '/audit/starts']);
   },
   'init-container'(setup: Setup) {
-    const securityContext = { runAsUser: 0, runAsNonRoot: false };
-    initContainer(setup, 'permissions', `chown -R 999:999 ${setup.dataMount.mountPath}`, { securityContext });
+    prepareVolumes(setup, `chown -R 999:999 ${setup.dataMount.mountPath}`);
   },
   'odd-strings'(setup: Setup) {
     for (const [i, value] of ODD_STRINGS.entries()) setup.env(`ODD_${i}`, value);

@@ -25,13 +25,18 @@ class PostgresSetup extends Setup {
     this.initdb.push(`--auth=${method}`);
   }
 
+  #directory(path: string): void {
+    common.prepareVolumes(this, `mkdir -p '${path}'; chown 999:999 '${path}'`);
+  }
+
   tablespace(location: string): void {
-    this.afterInitdb.push(`mkdir -p '${location}'`);
+    this.#directory(location);
     this.data.tablespaces.push(location);
   }
 
   walVolume(): void {
     this.claimTemplate('wal', '/wal');
+    this.#directory('/wal/pg_wal');
     this.initdb.push('--waldir=/wal/pg_wal');
   }
 
@@ -108,6 +113,8 @@ const storage = {
   ...common.storage,
   'data-at-volume-root'(setup) {
     setup.pgdata = setup.dataMount.mountPath;
+    // initdb refuses a directory that has lost+found.
+    common.prepareVolumes(setup, `rm -rf ${setup.pgdata}/lost+found`);
   },
   'versioned-directory'(setup) {
     setup.dataMount.mountPath = '/var/lib/postgresql';
