@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parse } from 'yaml';
+import { parse, parseAllDocuments } from 'yaml';
 import { type Cluster, kubectl, startCluster } from '../rig/cluster.ts';
 import { backUp, psqlIn, restore, type Saved } from '../rig/databases/commands.ts';
 import { hasPostgres } from '../rig/databases/postgres.ts';
@@ -18,6 +18,7 @@ import { until } from '../rig/waiting.ts';
 const KEY = 'AGE-SECRET-KEY-1EGTZVFFV20835NWYV6270LXYVK2VKNX2MMDKWYKLMGR48UAWX40Q2P2LM0';
 /** Tells Bitnami's image that its init scripts have run. */
 const MARKER = '/data/.user_scripts_initialized';
+const EXCUSES = { restricted: 'the server is started as root, as by the official image' };
 
 /** As many run it: started as root, set up on the command line, with an archive. Its segments are small, so pieces span several. */
 const DB = `
@@ -84,9 +85,7 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
     cluster = await startCluster();
     ({ kube } = cluster);
     await kube.ok(['apply', '-f', join(root, 'examples/backups/definitions.yaml')]);
-    await install(kube.in('default'), [parse(DB)], {
-      restricted: 'the server is started as root, as by the official image',
-    });
+    await install(kube.in('default'), [parse(DB)], EXCUSES);
     await kube.ok(['rollout', 'status', 'sts/db']);
     await kube.ok(['exec', 'db-0', '--', 'touch', MARKER]);
     await sql(`create table ledger (n serial, pad text); alter table ledger alter pad set storage external;
@@ -237,7 +236,12 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
   });
 
   it('restores examples/postgres with replicas that follow the restored primary', async () => {
-    await kube.ok(['apply', '-f', join(root, 'examples/postgres/postgres.yaml')]);
+    const example = parseAllDocuments(readFileSync(join(root, 'examples/postgres/postgres.yaml'), 'utf8'));
+    await install(
+      kube.in('default'),
+      example.map((each) => each.toJS()),
+      EXCUSES,
+    );
     await kube.ok(['rollout', 'status', 'sts/postgres']);
     await backUp(kube, 'sts/postgres', store, '--with-secrets');
     await psqlIn(kube, 'postgres-0', 'create table later as select 7 n');
