@@ -115,7 +115,9 @@ describe.skipIf(!hasChromium)('perdure ui, for a user with the view role in one 
     await page.locator('[data-lane="cache-1"]').getByTitle('cache-1: rev 2').first().waitFor();
     // The viewer may not run the commands, so an administrator does.
     await run('sh', '-ec', undo.join('\n').replaceAll(join(directory, 'kubeconfig'), kubeconfig));
-    await page.locator('.heading .badge', { hasText: 'no problem seen' }).waitFor({ timeout: 300_000 });
+    // This page asks the members, which the viewer may not do.
+    await shows(/the state of cache-0 and cache-1 is unknown/);
+    await page.locator('.heading .badge', { hasText: 'warning' }).waitFor({ timeout: 300_000 });
     expect(problems).toEqual([]);
   });
 });
