@@ -45,6 +45,8 @@ async function protectAgain(context: Context, plan: RecoveryPlan, given: Operati
     context.report({ kind: 'step', step: 'secret', description });
     await context.client.create(targetFor(secret), secret, { fieldManager: 'perdure-protect' });
   }
+  // The first Job may need the store's claim on another node, or its pod's place in a quota.
+  await stored.store.unmount?.();
   // The store may be suffering from the same outage, and backups must resume when it is back.
   const kept: Order = { ...order, keepsFailed: true };
   return protect(kept, given);

@@ -41,8 +41,10 @@ export class ClaimStore implements BackupStore {
   readonly #batches = new Map<string, Promise<ReadonlyMap<string, Prefetched> | undefined>>();
   readonly #serve: Serve | undefined;
   readonly remote: Remote | undefined;
+  readonly unmount: BackupStore['unmount'];
 
-  constructor(address: string, root: string, run: Run, serve?: Serve) {
+  constructor(address: string, root: string, run: Run, serve?: Serve, unmount?: () => Promise<void>) {
+    this.unmount = unmount;
     this.#serve = serve;
     this.remote = serve && servedRemote(serve);
     this.#address = address;

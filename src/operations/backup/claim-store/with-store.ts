@@ -1,7 +1,9 @@
+import { PODS } from '../../../client/resources.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import { Agent } from '../direct/launch.ts';
 import type { Serve } from '../direct/served.ts';
 import { checkHelpers } from '../pods/lost.ts';
+import { untilCleanedUp } from '../pods/wait.ts';
 import type { BackupChoice } from '../restore/find.ts';
 import { type BackupStore, isClaimAddress } from '../stores/index.ts';
 import { transfer } from '../transfer/transfer.ts';
@@ -13,18 +15,57 @@ import { STORE_MOUNT } from './store-job.ts';
 
 export type { StoreOptions };
 
-/** The store's own pod may lack Node.js. A second one then mounts the claim, from the first transfer on. */
-function fileServers(context: Context, root: string, first: StorePod, mountAgain: () => Promise<StorePod>): Serve {
-  let second: Promise<StorePod> | undefined;
+/** The pods that mount one claim. Each starts when it is first needed. */
+class Mounts {
+  readonly pods: StorePod[] = [];
+  readonly #context: Context;
+  readonly #place: ClaimPlace;
+  readonly #options: StoreOptions;
+  #first: Promise<StorePod> | undefined;
+  #second: Promise<StorePod> | undefined;
+
+  constructor(context: Context, place: ClaimPlace, options: StoreOptions) {
+    this.#context = context;
+    this.#place = place;
+    this.#options = options;
+  }
+
+  async #mount(changes: Partial<StoreOptions>): Promise<StorePod> {
+    const pod = await mountStore(this.#context, this.#place, { ...this.#options, ...changes });
+    this.pods.push(pod);
+    return pod;
+  }
+
+  first(): Promise<StorePod> {
+    this.#first ??= this.#mount({});
+    return this.#first;
+  }
+
+  /** A second pod, in case the first one lacks Node.js. */
+  forAgent(): Promise<StorePod> {
+    const { moverImage = AGENT_IMAGE } = this.#options;
+    this.#second ??= this.#mount({ moverImage, pendingTimeoutMs: 10_000, startTimeoutMs: AGENT_START_MS });
+    return this.#second;
+  }
+
+  /** Deletes the pods, and waits until they are gone. */
+  async release(): Promise<void> {
+    this.#first = undefined;
+    this.#second = undefined;
+    const pods = this.pods.splice(0);
+    await Promise.all(pods.map((pod) => pod.close()));
+    for (const { place } of pods)
+      await untilCleanedUp(this.#context, { ...PODS, namespace: place.namespace }, place.pod);
+  }
+}
+
+function fileServers(context: Context, root: string, mounts: Mounts): Serve {
   const startIn = async (pod: StorePod) => ({
     address: await pod.address(),
     agent: await Agent.start(context, pod.place),
   });
   return async (paths, writes) => {
-    const { agent, address } = await startIn(first).catch(async () => {
-      second ??= mountAgain();
-      return startIn(await second);
-    });
+    const { agent, address } = await startIn(await mounts.first()).catch(async () => startIn(await mounts.forAgent()));
     const listening = await agent.call('serve', { paths: paths.map((path) => `${root}/${path}`), writes });
     return { ...listening, address, close: () => agent.stop() };
   };
@@ -38,31 +79,26 @@ async function withClaim<T>(
 ): Promise<T> {
   const [address, root] = [claimAddress(place), [STORE_MOUNT, ...place.path].join('/')];
   context.report({ kind: 'step', step: 'open-store', description: `mount claim ${place.claim} in a pod` });
-  const first = await mountStore(context, place, options).catch(failedTo(context, `${address} cannot be opened`));
-  const [pods, closed] = [[first], new AbortController()];
+  const mounts = new Mounts(context, place, options);
+  await mounts.first().catch(failedTo(context, `${address} cannot be opened`));
+  const closed = new AbortController();
   // A cancelled operation still needs its store, to discard a draft or return to a safety copy.
   const lasting = (): Context => ({ ...context, signal: AbortSignal.any([closed.signal]) });
-  const serve = fileServers(lasting(), root, first, async () => {
-    const waits = { pendingTimeoutMs: 10_000, startTimeoutMs: AGENT_START_MS };
-    pods.push(
-      await mountStore(context, place, { ...options, ...waits, moverImage: options.moverImage ?? AGENT_IMAGE }),
-    );
-    return pods.at(-1)!;
-  });
   try {
     return await work(
       new ClaimStore(
         address,
         root,
-        (command, streams) => transfer(lasting(), { ...first.place, command }, streams),
-        serve,
+        async (command, streams) => transfer(lasting(), { ...(await mounts.first()).place, command }, streams),
+        fileServers(lasting(), root, mounts),
+        () => mounts.release(),
       ),
     );
   } catch (error) {
-    return await checkHelpers(context, ...pods.map((pod) => pod.place))(error);
+    return await checkHelpers(context, ...mounts.pods.map((pod) => pod.place))(error);
   } finally {
     closed.abort();
-    await Promise.all(pods.map((pod) => pod.close()));
+    await Promise.all(mounts.pods.map((pod) => pod.close()));
   }
 }
 

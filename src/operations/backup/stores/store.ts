@@ -46,6 +46,8 @@ export interface BackupStore {
   readonly repository?: Repository;
   /** Set if pods may be able to reach the store themselves. Its drafts then have `upload`. */
   readonly remote?: Remote | undefined;
+  /** Set if pods mount the store. It ends them, and the next access starts one again. */
+  readonly unmount?: (() => Promise<void>) | undefined;
   /** Measures a file where it is stored. */
   digest?(name: string, file: string): Promise<Measured>;
 }
