@@ -3,6 +3,7 @@ import { CONFIG_MAPS, PERSISTENT_VOLUME_CLAIMS, PODS } from '../../src/client/re
 import { cluster, install, LANES, STRIDE, start } from '../rig/backups/shop.ts';
 import { canRun } from '../rig/backups/site.ts';
 import { recordUpgrade } from '../rig/backups/upgrades.ts';
+import { QUOTA, quotaLimits } from '../rig/harsh.ts';
 import { canBuild, importImage, versionOf } from '../rig/images/database-images.ts';
 import { retry, until } from '../rig/waiting.ts';
 
@@ -63,6 +64,9 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
       await shop.sql("select pg_reload_conf(), pg_create_physical_replication_slot('replica')");
       await shop.sql(`create extension hstore; create extension pg_stat_statements; create table numbers (n int); create index on witness (value);
       create unlogged table tags as select 'a=>1'::hstore tag`);
+      const [set] = await shop.sets();
+      const hard = quotaLimits([{ kind: 'StatefulSet', spec: { ...set.spec, replicas: 2 } }], 1024);
+      await shop.kube.ok(['patch', 'quota', QUOTA, '-p', JSON.stringify({ spec: { hard } })]);
       await shop.kube.ok(['scale', 'sts/db', '--replicas=2']);
       const before = await shop.digest();
       await retry('the replica streams', () => shop.run(command(shop, '--dry-run')));
@@ -145,7 +149,12 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
           ];
           spec.template.spec.securityContext = { fsGroup: 999 };
           spec.volumeClaimTemplates.push({ ...spec.volumeClaimTemplates[0], metadata: { name: 'more' } });
+          // initdb refuses a directory that has lost+found.
+          const { image, volumeMounts } = container;
+          const command = ['rm', '-rf', '/var/lib/postgresql/data/lost+found'];
+          spec.template.spec.initContainers = [{ name: 'prepare', image, volumeMounts, command }];
         }),
+        { restricted: "only root can give the server the volume's top directory" },
       );
       await shop.exec('db-0', ['sh', '-c', 'mkdir /more/space && chown postgres /more/space']);
       await shop.sql("create tablespace more location '/more/space'");

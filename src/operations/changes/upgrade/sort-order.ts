@@ -4,8 +4,9 @@
 import { PODS } from '../../../client/resources.ts';
 import { create } from '../../backup/created.ts';
 import { permissions } from '../../backup/permissions.ts';
-import { admitted } from '../../backup/pods/admit.ts';
+import { admittedWithin } from '../../backup/pods/admit.ts';
 import { helperPod, memberResources } from '../../backup/pods/helper-pod.ts';
+import { bySize } from '../../backup/pods/sizes.ts';
 import { runs, untilGone, untilPod } from '../../backup/pods/wait.ts';
 import { nameOf } from '../../backup/swap/objects.ts';
 import { helperAt, memberOf } from '../../backup/transfer/member.ts';
@@ -37,7 +38,7 @@ async function inNewImage(run: Run, { snapshot }: View, options: UpgradeOptions,
     const containers = [{ ...container, resources: { ...resources, requests } }];
     return helperPod(set, { name: `${nameOf(set)}-upgrade` }, { terminationGracePeriodSeconds: 1, containers });
   });
-  const pod = await admitted(context, set, variants);
+  const pod = await admittedWithin(context, set, variants.flatMap(bySize), patienceMs);
   const [pods, name] = [{ ...PODS, namespace }, nameOf(pod)];
   await create(run, pods, pod);
   await untilPod(context, {
