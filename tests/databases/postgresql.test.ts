@@ -236,7 +236,9 @@ describe.skipIf(kubectl === undefined || !hasPostgres)('PostgreSQL with its log'
   });
 
   it('restores examples/postgres with replicas that follow the restored primary', async () => {
-    const example = parseAllDocuments(readFileSync(join(root, 'examples/postgres/postgres.yaml'), 'utf8'));
+    const example = parseAllDocuments(readFileSync(join(root, 'examples/postgres/postgres.yaml'), 'utf8'), {
+      version: '1.1',
+    });
     await install(
       kube.in('default'),
       example.map((each) => each.toJS()),
