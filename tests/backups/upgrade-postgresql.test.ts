@@ -119,7 +119,8 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
 
     it('changes nothing if pg_upgrade --check fails', async (test) => {
       const shop = await install('check', test, version13());
-      await shop.sql('create extension adminpack');
+      // The extension of that name would be refused before pg_upgrade runs.
+      await shop.sql("create function gone(text) returns bool language c as '$libdir/adminpack', 'pg_file_unlink'");
       const state = async () => [
         await shop.digest(),
         (await shop.sets())[0].spec,
