@@ -64,10 +64,10 @@ vi.mock('../../src/operations/changes/volumes/copy.ts', () => {
     disks[await volumeAt(client, to)] = disks[await volumeAt(client, from)];
     return digestOf(from);
   }
-  return { checkRoom: async () => {}, copyLive: copy, finishCopy: copy, digestOf };
+  return { checkRoom: async () => {}, copyLive: copy, finishCopy: copy, digestOf, isWhollyRead: async () => true };
 });
 vi.mock('../../src/operations/changes/upgrade/conversion/converter.ts', () => ({
-  startConverter: async () => async () => ({}),
+  startConverter: async () => ({ convert: async () => ({}), stop: async () => {} }),
 }));
 
 const here = (resource) => ({ ...resource, namespace });
