@@ -168,6 +168,28 @@ it("waits for a schedule's Job that has the last place in a quota", async () => 
   expect((await mover()).spec.containers[0].name).toBe('mover');
 });
 
+it.for([1, 2, 3, 4, 5, 6])("waits for a schedule's Job that takes the last place after %i dry runs", async (count) => {
+  await given(object('v1', 'ResourceQuota', 'tight', { spec: { hard: { pods: '3' } } }));
+  const set = await get(resources.STATEFUL_SETS, 'db');
+  const journal = { state: { token: 'token', created: [] }, save: async () => {} };
+  const metadata = { name: 'job', labels: { 'perdure.dev/backup-schedule': 'uid' } };
+  const spec = { activeDeadlineSeconds: 120, containers: [{ name: 'job', image: 'job:1' }] };
+  let requests = 0;
+  const { name } = await cluster.operate(async (context) => {
+    const client = intercepted(context.client, {
+      async create(...args) {
+        if (requests++ === count) await context.client.create(at(resources.PODS), { metadata, spec });
+        return context.client.create(...args);
+      },
+    });
+    const movers = new Movers({ context: contextOf({ ...context, client }), journal }, set, {}, null);
+    await movers.pair();
+    return movers.start({ mounts: [], readOnly: true });
+  });
+  const pods = await Promise.all(['job', name].map((each) => get(resources.PODS, each)));
+  expect(pods.map(({ status }) => status.phase)).toEqual(['Failed', 'Running']);
+});
+
 describe('a restore in place', () => {
   const inPlace = (operation) =>
     cluster.operate((context) =>

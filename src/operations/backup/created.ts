@@ -8,6 +8,7 @@ import { deleteClaim, deleteObject } from '../custody/effects.ts';
 import { RESTORE_ANNOTATION } from './claims.ts';
 import type { Created, JournalState } from './journal.ts';
 import { nullIfMissing } from './manifests.ts';
+import { onceQuotaAllows, type QuotaWait } from './pods/admit.ts';
 import { deleteVolumeWith } from './pods/claims.ts';
 import { setsIn, VOLUME_SET_LABEL } from './swap/volume-set.ts';
 
@@ -35,10 +36,12 @@ export function announce({ journal }: Recorded, objects: readonly { target: Targ
   return journal.save({ created: [...journal.state.created, ...more] });
 }
 
-export async function create(run: Recorded, target: Target, object: Named): Promise<void> {
+export async function create(run: Recorded, target: Target, object: Named, wait?: QuotaWait): Promise<void> {
   await announce(run, [{ target, object }]);
   const adapted = target.resource === 'pods' ? await run.adaptPod?.(object as KubeObject) : undefined;
-  await run.context.client.create(target, marked(run, adapted ?? object));
+  const request = (): Promise<unknown> => run.context.client.create(target, marked(run, adapted ?? object));
+  // A dry run reserves nothing, so a schedule's Job may have taken the place since.
+  await (wait === undefined ? request() : onceQuotaAllows(run.context, target.namespace ?? '', wait, request));
 }
 
 /** Whether a claim has become part of a kept volume set. Only `volumes release` may then delete it. */

@@ -43,3 +43,11 @@ it('says why a Job has no pod', async () => {
   const { gaps } = await firstBackup(contextOf({ client }), { timeoutMs: 0 }, 'db', true);
   expect(gaps[0].message).toContain('exceeded quota: tight');
 });
+
+it('waits for a run that is catching up with a late log', async () => {
+  const conditions = [{ type: 'Current', status: 'False', reason: 'LogLate' }];
+  const status = { tasks: { log: { active: { job: 'db-log-3' } } }, conditions };
+  const client = { get: async () => ({ metadata: {}, spec: { log: LOG }, status }), list: async () => ({ items: [] }) };
+  const { gaps } = await firstBackup(contextOf({ client }), { timeoutMs: 0 }, 'db', true);
+  expect(gaps).toMatchObject([{ reason: 'BackupUnfinished', message: expect.stringContaining('db-log-3') }]);
+});

@@ -32,9 +32,11 @@ function pendingWork({ metadata, spec, status }: BackupSchedule): string | null 
   const request = metadata.annotations?.[RUN_NOW_ANNOTATION];
   if (status === undefined || (request !== undefined && request !== status.handled?.annotation))
     return 'the operator has not seen the BackupSchedule yet';
-  // The log may be shipped without a break, so only the requested run of it counts.
   const { backup, log, test } = status.tasks ?? {};
-  const active = backup?.active ?? test?.active ?? (log?.active?.thenTest ? log.active : undefined);
+  // The log may be shipped without a break, so a run of it counts only if it was requested or is catching up, as after
+  // the restore test has had the last place in a quota.
+  const catchesUp = log?.error === undefined && status.conditions?.some(({ reason }) => reason === 'LogLate');
+  const active = backup?.active ?? test?.active ?? (log?.active?.thenTest || catchesUp ? log?.active : undefined);
   if (active !== undefined) return `Job ${active.job} is running`;
   const isDue = TASKS.some((task) => spec[task] !== undefined && status.tasks?.[task]?.requested !== undefined);
   return isDue && !spec.suspend ? 'a run is about to start' : null;

@@ -108,28 +108,32 @@ export async function scheduledJobPods({ client }: Context, namespace: string): 
 export const exceedsQuota = (error: unknown): boolean =>
   error instanceof Error && error.message.includes('exceeded quota');
 
+export interface QuotaWait {
+  readonly patienceMs: number;
+  readonly isUrgent?: boolean | undefined;
+}
+
 /**
- * Like `admitted`, but retries after a quota error, because a ResourceQuota still counts the previous helper pod for a
+ * Repeats the request for a pod after a quota error, because a ResourceQuota still counts the previous helper pod for a
  * moment after that pod is deleted. It also waits for a schedule's Job to end, unless the pod `isUrgent`.
  */
-export async function admittedWithin(
+export async function onceQuotaAllows<T>(
   context: Context,
-  workload: StatefulSet,
-  variants: readonly KubeObject[],
-  patienceMs: number,
-  isUrgent = false,
-): Promise<KubeObject> {
+  namespace: string,
+  { patienceMs, isUrgent }: QuotaWait,
+  request: () => Promise<T>,
+): Promise<T> {
   const { clock } = context;
   const began = clock.monotonic();
   let end = began + patienceMs;
   let awaited: string | undefined;
   for (;;)
     try {
-      return await admitted(context, workload, variants);
+      return await request();
     } catch (error) {
       if (!exceedsQuota(error)) throw error;
       const mayWait = !isUrgent && clock.monotonic() < began + SCHEDULED_JOB_MS - patienceMs;
-      const [job] = mayWait ? await scheduledJobPods(context, workload.metadata.namespace ?? '') : [];
+      const [job] = mayWait ? await scheduledJobPods(context, namespace) : [];
       if (job !== undefined) {
         const { name } = job.metadata;
         if (name !== awaited)
@@ -140,3 +144,15 @@ export async function admittedWithin(
       await pause(context, QUOTA_POLL_MS);
     }
 }
+
+/** Like `admitted`, but waits for room in a quota. */
+export const admittedWithin = (
+  context: Context,
+  workload: StatefulSet,
+  variants: readonly KubeObject[],
+  patienceMs: number,
+  isUrgent = false,
+): Promise<KubeObject> =>
+  onceQuotaAllows(context, workload.metadata.namespace ?? '', { patienceMs, isUrgent }, () =>
+    admitted(context, workload, variants),
+  );

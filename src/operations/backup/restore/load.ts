@@ -109,7 +109,7 @@ async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void
   const { namespace } = target;
   const [pods, name] = [{ ...PODS, namespace }, loaderPodName(target)];
   const pod = loaderPod(target, jointSets(run) ?? (placesMembers(run) ? [target.set] : undefined), lendsShell);
-  await create(run, pods, await admittedLoader(run, pod, patienceMs));
+  await create(run, pods, await admittedLoader(run, pod, patienceMs), { patienceMs });
   let state: ReturnType<typeof loaderState>;
   await untilPod(context, {
     namespace,

@@ -7,7 +7,7 @@ import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { create, type Recorded } from '../created.ts';
 import { isMissing } from '../manifests.ts';
-import { admittedWithin, exceedsQuota } from '../pods/admit.ts';
+import { admittedWithin, exceedsQuota, onceQuotaAllows } from '../pods/admit.ts';
 import { checkHelpers, HelperLost } from '../pods/lost.ts';
 import { type Found, labelOfUsers, readLabel, withLabel } from '../pods/selinux.ts';
 import { addressOf, runs, untilGone, untilPod } from '../pods/wait.ts';
@@ -162,7 +162,11 @@ export class Movers {
     const wanted = { asRoot: await this.admit(), mounts: [], readOnly: true };
     const pods = { ...PODS, namespace: this.#set.metadata.namespace ?? '' };
     const both = [await this.#pod(wanted), await this.#pod(wanted, 'none', undefined, true)];
-    return Promise.all(both.map((pod) => this.#run.context.client.create<KubeObject>(pods, pod, { dryRun: true })));
+    const { context } = this.#run;
+    const { pendingTimeoutMs: patienceMs = PENDING_MS, isUrgent } = this.#options;
+    return onceQuotaAllows(context, pods.namespace, { patienceMs, isUrgent }, () =>
+      Promise.all(both.map((pod) => context.client.create<KubeObject>(pods, pod, { dryRun: true }))),
+    );
   }
 
   /**
@@ -194,14 +198,14 @@ export class Movers {
     const { context } = this.#run;
     const [namespace, name] = [this.#set.metadata.namespace ?? '', pod.metadata.name ?? ''];
     const pods = { ...PODS, namespace };
-    const { pendingTimeoutMs: patienceMs = PENDING_MS, startTimeoutMs = START_MS } = this.#options;
+    const { pendingTimeoutMs: patienceMs = PENDING_MS, startTimeoutMs = START_MS, isUrgent } = this.#options;
     let isRunning = false;
     const holds = (found: Pod): boolean => {
       isRunning = runs(MOVER)(found);
       return isRunning || (isOptional && lacksImage(found));
     };
     try {
-      await create(this.#run, pods, pod);
+      await create(this.#run, pods, pod, { patienceMs, isUrgent });
       await untilPod(context, {
         namespace,
         name,

@@ -40,7 +40,7 @@ async function inNewImage(run: Run, { snapshot }: View, options: UpgradeOptions,
   });
   const pod = await admittedWithin(context, set, variants.flatMap(bySize), patienceMs);
   const [pods, name] = [{ ...PODS, namespace }, nameOf(pod)];
-  await create(run, pods, pod);
+  await create(run, pods, pod, { patienceMs });
   await untilPod(context, {
     namespace,
     name,

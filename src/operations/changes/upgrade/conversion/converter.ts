@@ -141,7 +141,7 @@ export async function startConverter(
   const pod = await admittedWithin(context, place.set, anySized(conversion, place), patienceMs, isUrgent);
   const [namespace, name] = [place.set.metadata.namespace ?? '', nameOf(pod)];
   const pods = { ...PODS, namespace };
-  await create(run, pods, pod);
+  await create(run, pods, pod, { patienceMs, isUrgent });
   await untilPod(context, {
     namespace,
     name,
