@@ -1532,6 +1532,7 @@ describe('the cut-over of a major upgrade', { timeout: 1_200_000 }, () => {
       claims,
       emptyClaims: [],
       conversion: { volumes: ['data'] },
+      room: { readerWaits: false, converterWaits: false },
       upgraded: (set) => withImage(set, OLD.image, NEW.image),
     };
     const isDone = planned.set.spec.template.spec.containers[0].image === NEW.image;
