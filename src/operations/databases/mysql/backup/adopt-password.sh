@@ -23,7 +23,8 @@ esac
 change=''
 case $(log_in || :) in *'ERROR 1045'*)
   change=$(printf '%s\n' "SET NAMES utf8mb4; SET group_concat_max_len = 65536, @password = $(quoted "$password");
-    SELECT CONCAT('ALTER USER ', GROUP_CONCAT($clauses AND user = $(quoted "$name")" | sql --raw 2>/dev/null) || change='' ;;
+    SELECT CONCAT('ALTER USER ', GROUP_CONCAT($clauses AND user = $(quoted "$name")" | sql --raw 2>/dev/null) ||
+    { echo 'the password is rejected, and the accounts could not be read' >&2; exit 1; } ;;
 esac
 case $change in ALTER*) change="SET NAMES utf8mb4; SET sql_log_bin = $is_logged; $change;" ;; *) change='' ;; esac
 # An error message could quote the statement, and with it the password.
