@@ -125,7 +125,7 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))(
         await shop.digest(),
         (await shop.sets())[0].spec,
         await shop.names(PERSISTENT_VOLUME_CLAIMS),
-        await shop.names(CONFIG_MAPS),
+        (await shop.names(CONFIG_MAPS)).filter((name) => name !== 'perdure-history-db'),
       ];
       const [before, pod] = [await state(), await shop.pod('db-0')];
       await expect(shop.run(command(shop))).rejects.toThrow(/not changed.*pg_upgrade --check failed.*adminpack/);

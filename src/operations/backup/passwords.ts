@@ -82,8 +82,8 @@ export function warnOfRejectedPasswords(context: Context, { set, profile }: Work
   });
 }
 
-/** Whether a Secret that may hold a password was written after this time. */
-export async function hasChangedSince(
+/** Whether a Secret that may hold a password was written after this time, or does not record when it was. */
+export async function mayHaveChangedSince(
   { client }: Context,
   namespace: string,
   name: string,
@@ -91,7 +91,8 @@ export async function hasChangedSince(
 ): Promise<boolean> {
   const secret = await client.get<KubeObject>({ ...SECRETS, namespace }, name).catch(nullIfMissing);
   if (secret === null || secret.type === 'kubernetes.io/tls') return false;
-  return (secret.metadata.managedFields ?? []).some(({ time }) => parseTime(time) > parseTime(since));
+  const { managedFields = [] } = secret.metadata;
+  return managedFields.length === 0 || managedFields.some(({ time }) => !(parseTime(time) <= parseTime(since)));
 }
 
 /**
@@ -108,9 +109,9 @@ export function warnOfNewerSecrets(
     const { profile } = await workloadOf(context, set);
     if (profile === undefined || ENGINES.get(profile.name)?.overlap === 'until-restart') return;
     for (const name of [...namesNeeded(set, { optional: false }).secrets].filter((each) => !restored.includes(each))) {
-      if (await hasChangedSince(context, set.metadata.namespace ?? '', name, since))
+      if (await mayHaveChangedSince(context, set.metadata.namespace ?? '', name, since))
         context.warn(
-          `Secret ${name} has changed since ${rfc3339(parseTime(since))}, the time of this data. If the data holds an earlier password, logins and replication can fail`,
+          `Secret ${name} may have changed since ${rfc3339(parseTime(since))}, the time of this data. If the data holds an earlier password, logins and replication can fail`,
         );
     }
   });

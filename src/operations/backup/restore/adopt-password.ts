@@ -4,7 +4,7 @@ import { Readable } from 'node:stream';
 import { keyText } from '../../accounts/sources.ts';
 import { failedTo } from '../../base/context.ts';
 import { unlessForbidden } from '../manifests.ts';
-import { hasChangedSince, type StoredAccount, storedAccounts } from '../passwords.ts';
+import { mayHaveChangedSince, type StoredAccount, storedAccounts } from '../passwords.ts';
 import type { Member } from '../transfer/member.ts';
 import type { DatabaseRun } from './run.ts';
 
@@ -14,7 +14,7 @@ async function newerAdministrator({ context, target, stored }: DatabaseRun): Pro
   if (account === undefined) return undefined;
   const { name } = account.secret;
   if (target.objects.some(({ kind, metadata }) => kind === 'Secret' && metadata.name === name)) return undefined;
-  return (await hasChangedSince(context, target.namespace, name, stored.backup.status.holdsUntil))
+  return (await mayHaveChangedSince(context, target.namespace, name, stored.backup.status.holdsUntil))
     ? account
     : undefined;
 }
@@ -32,6 +32,8 @@ export async function adoptPassword(
   if (!account) return;
   const { user, password, secret } = account;
   const onMessages = (text: string): void => {
+    if (text.includes('perdure-untried'))
+      context.warn(`it is not known whether the backup accepts the password of ${user} in ${keyText(secret)}`);
     if (text.includes('perdure-adopted'))
       context.warn(
         `the backup has an earlier password for ${user}, so the restored database gets the one in ${keyText(secret)}`,
