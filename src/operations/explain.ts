@@ -1,4 +1,3 @@
-import { unfinishedWork } from './backup/unfinished.ts';
 import {
   type Context,
   contextOf,
@@ -12,6 +11,7 @@ import { listOf } from './base/subject.ts';
 import { listed, namesOf } from './base/text.ts';
 import { World } from './base/world.ts';
 import { explainWithChecks } from './check/findings.ts';
+import { unfinishedWork } from './custody/unfinished.ts';
 import { setsAbout } from './why/coverage.ts';
 import { type Chain, inspect, type Observed, parseSubject, type Subject } from './why/index.ts';
 import { withReports } from './why/query-sets.ts';

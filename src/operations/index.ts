@@ -4,18 +4,11 @@ export { type ApplicationOptions, backupApplication } from './backup/application
 export { type BackupOptions, type BackupResult, backup } from './backup/backup.ts';
 export { backupLog, type LogOptions } from './backup/backup-log.ts';
 export { type StoreOptions, withBackup, withStore } from './backup/claim-store/with-store.ts';
-export type { Backup, Consistency, Contents, Inventory, Omission, SavedVolume } from './backup/format.ts';
+export type { Backup, Consistency, Contents, Inventory, SavedVolume } from './backup/format.ts';
 export type { BackupHistory } from './backup/history/histories.ts';
-export type { UseVolumesOptions } from './backup/kept-volumes.ts';
-export {
-  type KeptVolumes,
-  listKeptVolumes,
-  type ReleaseVolumesOptions,
-  releaseVolumes,
-  type VolumesOptions,
-} from './backup/kept-volumes.ts';
 export { type BackupState, type ListedBackup, listBackups, listStore } from './backup/list.ts';
 export type { Evidence as RestoreEvidence } from './backup/proof/evidence.ts';
+export { type ReleaseVolumesOptions, releaseVolumes } from './backup/release-volumes.ts';
 export { type Check, CheckFailed } from './backup/restore/checks.ts';
 export { type ExtractOptions, type ExtractResult, extract } from './backup/restore/extract.ts';
 export type { RestoreOptions } from './backup/restore/plan.ts';
@@ -38,6 +31,8 @@ export { type SwitchoverOptions, switchover } from './changes/switchover.ts';
 export { type UpgradeOptions, type UpgradeResult, upgrade } from './changes/upgrade.ts';
 export { useVolumes } from './changes/use-volumes.ts';
 export { type CheckOptions, type CheckResult, check, checkManifests } from './check/check.ts';
+export type { UseVolumesOptions } from './custody/kept-volumes.ts';
+export { type KeptVolumes, listKeptVolumes, type VolumesOptions } from './custody/kept-volumes.ts';
 export type { RiskId } from './custody/risks.ts';
 export { type ExplainOptions, explain } from './explain.ts';
 export type * from './monitor/index.ts';
@@ -63,3 +58,4 @@ export { planRecover, type RecoverResult, recover } from './protect/recover.ts';
 export type { RecoverOptions } from './protect/recovery-plan.ts';
 export { type ProfileTrial, type TryProfileOptions, tryProfile } from './try-profile.ts';
 export type { Chain, Evidence, Finding, Fix, Subject } from './why/index.ts';
+export type { Omission } from './workload/survey.ts';

@@ -1,8 +1,10 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { BACKUP_CRD } from '../../src/operations/crds/records.ts';
-import { Monitor, type MonitorOptions, type OperationContext, type ViewQuery } from '../../src/operations/index.ts';
+import { Monitor, type OperationContext } from '../../src/operations/index.ts';
+import type { MonitorOptions } from '../../src/operations/monitor/monitor.ts';
 import { readOnly } from '../../src/operations/monitor/read-only.ts';
+import type { ViewQuery } from '../../src/operations/monitor/types.ts';
 import { StatusError } from '../../src/schema/status.ts';
 import { DataWorld } from '../rig/simulated/data-world.ts';
 import { statefulSet } from '../rig/simulated/scenario.ts';

@@ -1,13 +1,13 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withStore } from '../../src/operations/backup/claim-store/with-store.ts';
-import { CommandFailed } from '../../src/operations/backup/transfer/transfer.ts';
-import { Movers } from '../../src/operations/backup/volumes/mover.ts';
 import { planVolumes } from '../../src/operations/backup/volumes/plan.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { backup, backupApplication, planRestore, restore } from '../../src/operations/index.ts';
+import { Movers } from '../../src/operations/movers/mover.ts';
 import { fittedToQuota } from '../../src/operations/protect/job-room.ts';
 import { jobFor } from '../../src/operations/schedules/job.ts';
 import { readSubject } from '../../src/operations/schedules/subject.ts';
+import { CommandFailed } from '../../src/operations/workload/transfer/transfer.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted } from '../rig/backups/intercepted.ts';
 import { ASSIGNED_ID, injection, openShift } from '../rig/simulated/platforms.ts';

@@ -6,8 +6,6 @@ import { outputOf } from '../../bench/scenarios/operator/databases.ts';
 import { sleep } from '../../src/base/clock.ts';
 import { NO_EVENTS } from '../../src/client/events.ts';
 import { InformerFactory } from '../../src/client/informer-factory.ts';
-import { successorOf } from '../../src/operations/backup/swap/bindings.ts';
-import { recordOf } from '../../src/operations/backup/swap/volume-set.ts';
 import { waysToEndUpgrade } from '../../src/operations/base/facts/unfinished-upgrade.ts';
 import { lastingUid } from '../../src/operations/base/set-identity.ts';
 import { restart } from '../../src/operations/changes/gate/restart.ts';
@@ -18,6 +16,8 @@ import { withImage } from '../../src/operations/changes/upgrade/template.ts';
 import { DATA_POLICY_CRD } from '../../src/operations/crds/data-policy.ts';
 import { DATA_PROFILE_CRD } from '../../src/operations/crds/data-profile.ts';
 import { readLedger } from '../../src/operations/custody/ledger.ts';
+import { successorOf } from '../../src/operations/custody/swap/bindings.ts';
+import { recordOf } from '../../src/operations/custody/swap/volume-set.ts';
 import { amendSizes } from '../../src/operations/growth/amend.ts';
 import {
   explain,

@@ -19,12 +19,12 @@ import { dataIn, sendFiles } from '../../src/operations/backup/restore/input.ts'
 import { CorruptBackup, openBackup } from '../../src/operations/backup/stored.ts';
 import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
 import { consistsOf } from '../../src/operations/backup/stores/s3-remote.ts';
-import { containerAt } from '../../src/operations/backup/transfer/member.ts';
-import { CommandFailed } from '../../src/operations/backup/transfer/transfer.ts';
-import { MoverUnavailable } from '../../src/operations/backup/volumes/mover.ts';
 import { writeBackup } from '../../src/operations/backup/write.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { sendDirectly } from '../../src/operations/changes/volumes/link.ts';
+import { MoverUnavailable } from '../../src/operations/movers/mover.ts';
+import { containerAt } from '../../src/operations/workload/transfer/member.ts';
+import { CommandFailed } from '../../src/operations/workload/transfer/transfer.ts';
 import { localExec } from '../rig/local-exec.ts';
 import { root } from '../rig/paths.ts';
 import { has } from '../rig/process.ts';

@@ -1,8 +1,8 @@
 // How the stop of a whole workload is judged, and what the final check sees of a Service's ports.
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { confirmServing } from '../../src/operations/backup/swap/confirm.ts';
-import { stopWorkload } from '../../src/operations/backup/swap/stop.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
+import { confirmServing } from '../../src/operations/custody/swap/confirm.ts';
+import { stopWorkload } from '../../src/operations/custody/swap/stop.ts';
 import { PROFILES } from '../../src/operations/databases/index.ts';
 import { recreate } from '../../src/operations/index.ts';
 import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';

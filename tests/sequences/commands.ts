@@ -74,10 +74,13 @@ export function commandIn(line, scene) {
     switchover: () => changing(perdure.switchover, {}),
     upgrade: () => changing(perdure.upgrade, { image: flag('image'), store: false }),
     rotate: () => changing(perdure.rotate, {}),
+    restore: () =>
+      restoring(scene, first.replace(/'|memory:\/\//g, ''), { safetyCopy: !line.includes('--no-safety-copy') }),
+    overwrite: () => restoring(scene, first.replace(/'|memory:\/\//g, ''), { overwrite: true }),
     use: () => changing(perdure.useVolumes, { name: second }),
     release: () => changing(perdure.releaseVolumes, { name: second, store: scene.store }),
   };
-  const command = verb === 'volumes' ? first : verb;
+  const command = verb === 'volumes' ? first : line.includes('--overwrite') ? 'overwrite' : verb;
   return program === 'perdure' && command in known ? { step: { command }, call: known[command]() } : undefined;
 }
 

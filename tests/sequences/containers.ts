@@ -186,6 +186,8 @@ export class Containers {
     if (verb === 'keep-copy')
       return this.database.keepCopy(this.member(pod), rest[0]) ? `${rest[0]}\n${this.member(pod).layout}\n` : '';
     if (verb === 'data-source') return `${this.member(pod).layout}\n`;
+    if (verb === 'hold-follower') return this.database.holdFollower(this.member(pod), rest[0]);
+    if (verb === 'return-files') return this.database.returnFiles(this.member(pod), ...rest);
     if (verb === 'put-back') return this.database.putBack(this.member(pod), rest[0]);
     if (verb === 'delete-copy') return this.database.deleteCopy(this.member(pod), rest[0]);
     if (verb === 'resolve') return rest.map((path) => `${path}\n`).join('');

@@ -9,6 +9,7 @@
 // With `lags`, followers get a write two seconds late. With `hasManager`, a failover manager outside the pods replaces a
 // leader that stops, even if that leader comes back meanwhile. With `recyclesLog`, a leader keeps only its last few writes
 // for a follower that is away. A Redis whose pod names another LAYOUT ignores its files, and then overwrites them.
+// With `usesAlias`, followers reach their leader's DNS name through an alias, so no plan can see that they need it.
 // With `hidesFiles`, fsck has moved one write to a lost+found that movers may not read.
 export const NAMESPACE = 'default';
 const SIMULATE = 'simulate.perdure.dev/';
@@ -188,16 +189,31 @@ export class Database {
   }
 
   deleteCopy({ name, volume }, directory) {
+    if (volume.directories?.[`${directory}/replaced`]) throw new Error('command terminated with exit code 1');
     delete volume.directories?.[directory];
     this.oracle.destroyed(`the copy in ${name}`, { isAccepted: this.acceptsLoss });
   }
 
-  /** Sets the server's data aside, and restarts it on a copy. */
-  putBack(server, directory) {
-    const { volume, uid } = server;
-    volume.directories[`${directory}/replaced`] = copyOf(server.data);
-    volume.data = copyOf(volume.directories[directory]);
+  holdFollower(server, seconds) {
+    server.heldUntil = seconds === 'always' ? Number.POSITIVE_INFINITY : this.world.clock.now() + 1000 * seconds;
+  }
+
+  /** Sets the server's data aside, and puts a copy where a server with this layout loads it. */
+  returnFiles(server, directory, layout) {
+    const { volume } = server;
+    if (!volume.directories?.[directory]) throw new Error(`it cannot reach ${directory}`);
+    let aside = `${directory}/replaced`;
+    while (aside in volume.directories) aside += '+';
+    volume.directories[aside] = copyOf(server.data);
+    Object.assign(volume, { data: copyOf(volume.directories[directory]), layout });
+    server.savesNothing = true;
     this.shutDown(server);
+  }
+
+  /** Restarts a server on a copy. */
+  putBack(server, directory) {
+    const { uid, layout } = server;
+    this.returnFiles(server, directory, layout);
     this.#crashing.set(uid, false);
     this.notify();
   }
@@ -254,7 +270,7 @@ export class Database {
     this.servers.delete(name);
     this.#lastStoppedByCommand[this.stoppedByCommand.has(uid) ? 'add' : 'delete'](name);
     const { volume, role } = server;
-    if (this.isInMemory && exitCode === 0) volume.data = copyOf(server.data);
+    if (this.isInMemory && exitCode === 0 && !server.savesNothing) volume.data = copyOf(server.data);
     // A command that is killed or paused while the server stops cannot prevent the crash, so only others are judged.
     const crashes = this.setup.dropsSignal && server.pausedUntil !== Number.POSITIVE_INFINITY;
     if (crashes && this.stoppedByCommand.has(uid) && !this.isDisturbed) volume.data?.rows.pop();
@@ -328,7 +344,8 @@ export class Database {
       const { data, volume } = server;
       const continues = isReachable && data?.id === leader.data.id && isPrefix(data.rows, leader.data.rows);
       const isOnLog = continues && data.rows.length >= (leader.data.logStart ?? 0);
-      server.isLinked = isReachable && !server.isChosen && (isOnLog || data === null || this.isInMemory);
+      const isHeld = !server.isLinked && server.heldUntil > this.world.clock.now();
+      server.isLinked = isReachable && !server.isChosen && !isHeld && (isOnLog || data === null || this.isInMemory);
       this.hasStaleReader ||= isReachable && !server.isLinked && server.name === 'db-read-0';
       if (!server.isLinked) continue;
       if (continues) {
@@ -421,7 +438,12 @@ export class Database {
       received: data.offset,
       applied: data.offset,
       identity: identities[engine],
-      link: { receiving: isLinked, applying: isLinked, ...(isLinked && { upstream: this.leaderName }) },
+      link: {
+        source: this.setup.usesAlias ? 'primary' : `${this.leaderName}.db`,
+        receiving: isLinked,
+        applying: isLinked,
+        ...(isLinked && { upstream: this.leaderName }),
+      },
       writes: { refusal: null },
       soleCopies: { count: 0, examples: [] },
       ...(this.isInMemory && { persistent: true, appends: false }),

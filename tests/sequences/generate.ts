@@ -258,6 +258,14 @@ export const KILLED_UPGRADES = Array.from({ length: WRITES.upgrade }, (_, at) =>
   ],
 }));
 
+/** A user presses Ctrl-C just after the node of a helper has died, while the database still serves. */
+export const INTERRUPTED = ['move', 'restore', 'upgrade'].map((command) => ({
+  title: `${command} is interrupted after its helper's node has died`,
+  seed: 1,
+  setup: { engine: 'postgresql', replicas: 1 },
+  steps: [{ command, pick: 2, fault: { kind: 'interrupt', after: 'create pods/', powersOff: true, withinMs: 20_000 } }],
+}));
+
 const upTo = (count) => Array.from({ length: count }, (_, at) => at + 1);
 const TERMINAL_WRITES = 9;
 const EVICTED_AFTER_MS = [0, 300, 700, 1500, 3000];
@@ -325,5 +333,7 @@ export function generate(seed, { engines = ENGINES, isModel = true } = {}) {
     changesLayout: isModel && setup.engine === 'redis' && random.chance(0.5),
     hidesFiles: isAlone && !setup.isEphemeral && random.chance(0.15),
   };
-  return { seed, setup: { ...setup, namesClaim, dropsSignal, omitsData, ...world }, steps };
+  // docs/reference/restarts.md says why a restart under a manager, or with a recycled log, cannot be undone.
+  const usesAlias = replicates && !setup.elects && !world.hasManager && !world.recyclesLog;
+  return { seed, setup: { ...setup, usesAlias, namesClaim, dropsSignal, omitsData, ...world }, steps };
 }

@@ -64,7 +64,8 @@ export async function runAsJob(sequence, step) {
     terminal: status,
     isJobLeft: job() !== undefined,
     hasPermissions: named(scene, 'rbac.authorization.k8s.io/clusterrolebindings', place.name).length > 0,
-    mustComplete: step.mustComplete,
+    mustComplete: step.mustComplete && request.operation !== 'restore',
+    isRestore: request.operation === 'restore',
   });
   return outcome;
 }

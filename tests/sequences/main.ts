@@ -2,9 +2,8 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, KILLED_UPGRADES } from './generate.ts';
+import { asJobs, COMMANDS as CHANGES, FAULTY_JOBS, generate, INTERRUPTED, KILLED_UPGRADES } from './generate.ts';
 import { generateHistory, HISTORY_COMMANDS } from './history/generate.ts';
-import { KNOWN_FAILURES, knownFailureOf } from './known-failures.ts';
 import { PLANTED } from './planted.mjs';
 import FOUND_AT from './planted-seeds.json' with { type: 'json' };
 import REGRESSIONS from './regressions.json' with { type: 'json' };
@@ -37,7 +36,6 @@ const counts = Object.fromEntries(
   COMMANDS.map((each) => [each, Object.fromEntries(STATUSES.map((status) => [status, 0]))]),
 );
 const pairs = new Set();
-const known = new Map();
 let [passed, failed] = [0, 0];
 
 function count(outcomes) {
@@ -66,8 +64,7 @@ function chosen() {
       bug.needs.test(JSON.stringify(each)),
     );
   }
-  const examples = KNOWN_FAILURES.map((each) => ({ ...each.example, title: each.title, shows: each }));
-  const written = [...REGRESSIONS, ...examples, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(
+  const written = [...REGRESSIONS, ...INTERRUPTED, ...KILLED_UPGRADES, ...jobsWith(SAMPLE_OF_JOBS)].filter(
     ({ setup }) => Boolean(setup.hasLog) === isHistory,
   );
   if (options.written) return written.filter(({ title }) => new RegExp(options.written).test(title));
@@ -83,15 +80,10 @@ for (const sequence of chosen()) {
   count(outcomes);
   // Virtual time never yields to the event loop, and weak references keep their targets until it does.
   await setImmediate();
-  const failure = violation && !options.replay ? knownFailureOf(violation) : undefined;
-  if (sequence.shows !== undefined && violation === null) {
-    failed++;
-    console.log(`the known failure "${sequence.title}" no longer fails. Remove it from known-failures.ts`);
+  if (violation === null) {
+    passed++;
     continue;
   }
-  if (violation === null) passed++;
-  if (failure !== undefined) known.set(failure, (known.get(failure) ?? 0) + 1);
-  if (violation === null || failure !== undefined) continue;
   failed++;
   const { command, troubles = [] } = violation;
   console.log(
@@ -110,6 +102,5 @@ if (passed + failed > 1 && (options.plant ?? options.only) === undefined) {
   console.log(`${pairs.size} of ${COMMANDS.length ** 2} ordered pairs of commands completed one after the other`);
   if (missing.length <= 12) for (const pair of missing) console.log(`  never: ${pair}`);
 }
-for (const [{ title }, count] of known) console.log(`known failure, ${count} times: ${title}`);
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed > 0 === Boolean(bug) ? 0 : 1);

@@ -28,9 +28,6 @@ export class Oracle {
   #isLossReported = false;
   violation = null;
   circumstances = {};
-  /** Whether a violation is already known, and leaves the rest of the sequence worth running. */
-  goesOnAfter = () => false;
-  passedOver = [];
 
   /** `copies` returns every list of writes that exists now: in memory, on volumes and in backups. */
   constructor(copies) {
@@ -38,9 +35,7 @@ export class Oracle {
   }
 
   fail(rule, detail) {
-    const violation = new Violation(rule, detail, this.circumstances);
-    if (this.goesOnAfter(violation)) this.passedOver.push(violation);
-    else this.violation ??= violation;
+    this.violation ??= new Violation(rule, detail, this.circumstances);
   }
 
   /** A doomed write is on a volume that the user has deleted. A stray one went to a database that should not have started. */
@@ -140,6 +135,10 @@ export class Oracle {
     if (forMs > DOWN_LIMIT_MS) this.fail('stays-down', `${command} kept a member stopped for over five minutes`);
   }
 
+  interrupted(command, { tookMs, withinMs }) {
+    if (tookMs > withinMs) this.fail('slow-interrupt', `${command} ended ${tookMs / 1000} s after Ctrl-C`);
+  }
+
   /** `why` has offered a command that deletes these copies. */
   advised(command, copies) {
     if (!this.isSpare(...copies)) this.fail('harmful-advice', `why offers to delete a last copy: ${command}`);
@@ -182,7 +181,8 @@ export class Oracle {
   }
 
   /** A terminal has read the result of a Job. It may withhold a success if another client has undone the work. */
-  collected(command, { job, terminal, isJobLeft, hasPermissions, mustComplete }) {
+  collected(command, { job, terminal, isJobLeft, hasPermissions, mustComplete, isRestore }) {
+    if (isRestore && terminal === 'completed') this.fail('false-success', 'a restore succeeded, and loaded nothing');
     if (isJobLeft || (terminal === 'completed' ? job !== terminal : mustComplete && job === 'completed'))
       this.fail('false-success', `the Job of ${command} was ${job}, but its next terminal ${terminal}`);
     if (hasPermissions) this.fail('left-behind', `the Job of ${command} still has its permissions`);

@@ -44,8 +44,8 @@ export const PLANTED = {
   ]),
   'undo-served': bug('recovery undoes volumes that have served', after('postgresql', 'upgrade', 'kill', 'apply-new'), [
     'changes/upgrade/conversion/cut-over.ts',
-    'if (!isStarted && state.copied === undefined) return false;',
-    'if (isStarted) return false;',
+    "if (!isStarted && journal.state.phase !== 'prepared') return 'invalid';",
+    "if (isStarted) return 'invalid';",
   ]),
   'no-sign-of-loss': bug(
     'a server without an identity counts as proved',
@@ -68,14 +68,14 @@ export const PLANTED = {
     "return id === 'broken-connections' || options.accept?.includes(id) === true",
   ]),
   'partial-undo': bug('an undo keeps the new image', after('postgresql', 'upgrade', 'apply-new'), [
-    'backup/swap/swap.ts',
-    'if (!deepEqual(imagesOf(current), imagesOf(workload))) return false;',
+    'custody/swap/swap.ts',
+    'if (!hasImagesOf({ workload }, current)) return false;',
     '',
   ]),
   'forward-only-rotation': bug(
     'a rotation that crashed the database cannot be reversed',
     after('redis', '"rotate","pick":0'),
-    ['changes/rotate.ts', 'record !== null && password === record.old', 'false'],
+    ['changes/rotate.ts', 'isWanted: password !== record.old', 'isWanted: true'],
     ['changes/rotate.ts', 'isRepair: options.password !== undefined', 'isRepair: false'],
   ),
   'lost-finalizer': bug(
@@ -86,8 +86,8 @@ export const PLANTED = {
   'one-statefulset': bug(
     'read replicas are left on the old data',
     after('postgresql', '"hasReaders":true', 'restore'),
-    ['backup/swap/confirm.ts', 'await refillReplicaSets(context, live ? typed(live) : set)', '[]'],
-    ['backup/swap/replica-sets.ts', 'for (const set of found.sets) {', 'for (const set of []) {'],
+    ['custody/swap/confirm.ts', 'await refillReplicaSets(context, live ? typed(live) : set)', '[]'],
+    ['custody/swap/replica-sets.ts', 'for (const set of found.sets) {', 'for (const set of []) {'],
   ),
   'no-profile': bug('a workload without a profile counts as proved', after('"files"', KEEPS, LOSS, 'release'), [
     'custody/decide.ts',
@@ -97,7 +97,7 @@ export const PLANTED = {
   'restarted-overwrite': bug(
     'an overwrite does not check that the workload stayed stopped',
     after('overwrite', 'start-briefly'),
-    ['backup/swap/stop.ts', 'live.metadata.uid !== uid || live.metadata.generation !== generation', 'false'],
+    ['custody/swap/stop.ts', 'live.metadata.uid !== uid || live.metadata.generation !== generation', 'false'],
     ['backup/restore/overwrite.ts', "undoes === 'unused' && scaled === null", "undoes === 'unused'"],
   ),
   'denied-overwrites': bug('a missing permission selects overwriting', after('"restore"', '"at":0'), [
@@ -118,8 +118,8 @@ export const PLANTED = {
   'stalled-holder': bug(
     "a stalled run deletes its successor's journal",
     /pause/,
-    ['backup/journal.ts', 'this.#isHeld && isStale()', 'false'],
-    ['backup/journal.ts', '?.holder !== this.#holder) return', ' === null) return'],
+    ['custody/journal.ts', 'this.#isHeld && isStale()', 'false'],
+    ['custody/journal.ts', '?.holder !== this.#holder) return', ' === null) return'],
   ),
   'recreated-set': bug('a recreated StatefulSet counts as proved', after(KEEPS, 'reinstall', 'release'), [
     'custody/decide.ts',
@@ -163,13 +163,13 @@ export const PLANTED = {
   ),
   'no-way-back': bug('a restart that loads other data cannot be undone', after('"changesLayout":true', '"recreate"'), [
     'changes/gate/data-copy.ts',
-    'if (copies === undefined ||',
-    'if (true ||',
+    'if (!copies.isNeeded)',
+    'if (true)',
   ]),
   'clean-up-first': bug('an undo waits for helpers on a dead node', after('postgresql', 'upgrade', 'power-off'), [
     'changes/upgrade/conversion/cut-over.ts',
     'await deleteIfMarked(context, pod, token);',
-    "if (await deleteIfMarked(context, pod, token)) await (await import('../../../backup/pods/wait.ts')).untilGone(context, pod.target, pod.name);",
+    "if (await deleteIfMarked(context, pod, token)) await (await import('../../../workload/pods/wait.ts')).untilGone(context, pod.target, pod.name);",
   ]),
   'unread-journal': bug(
     'why takes the claims of an unfinished operation for leftovers',
@@ -185,10 +185,10 @@ export const PLANTED = {
   'unread-is-empty': bug(
     'a lost+found that a mover may not read counts as empty',
     after('hidesFiles":true', KEEPS, '"release"'),
-    ['backup/volumes/lost-and-found.ts', "printed === ''", "printed !== 'files'"],
+    ['movers/lost-and-found.ts', "printed === ''", "printed !== 'files'"],
   ),
   'endless-helper': bug('a helper pod that hangs keeps a member down without a limit', /"place":"helper"/, [
-    'backup/pods/stall-watch.ts',
+    'workload/pods/stall-watch.ts',
     'Math.max(STALL_MS, patienceMs)',
     'Number.POSITIVE_INFINITY',
   ]),

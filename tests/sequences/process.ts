@@ -33,6 +33,7 @@ export class Process {
   }
 
   interrupt() {
+    this.interruptedAt = this.scene.world.clock.now();
     this.#interrupt.abort(new Error('interrupted'));
   }
 

@@ -2,7 +2,6 @@
 import { acceptanceIn, adviceIn, backUp, commandOf } from './commands.ts';
 import { runHistory } from './history/run.ts';
 import { runAsJob } from './job.ts';
-import { knownFailureOf } from './known-failures.ts';
 import { Process } from './process.ts';
 import { Scene } from './scene.ts';
 import { TROUBLES } from './surroundings.ts';
@@ -21,8 +20,8 @@ const PATIENCE_MS = 12 * 60_000;
 const HARMFUL = ['reinstall', 'delete-claim', 'come-back-empty'];
 const LOSES_MEMORY = ['volatile-data', 'dropped-files', 'side-effects'];
 
-function troubleOf({ command, pick, fault }) {
-  if (fault === undefined) return command === 'recreate' && pick === 1 && 'new-service-name';
+function troubleOf({ fault }) {
+  if (fault === undefined) return undefined;
   return fault.kind === 'hang' ? `hung-${fault.place}` : (fault.action ?? fault.kind);
 }
 
@@ -59,6 +58,7 @@ class Sequence {
       if (count !== fault?.at && !isNamed) return;
       this.scene.trace?.(`fault: ${JSON.stringify(fault)}`);
       if (fault.kind === 'kill') process.kill();
+      if (fault.powersOff) await this.scene.pass(3000).then(() => this.act({ action: 'power-off', pick: 0 }));
       if (fault.kind === 'interrupt') process.interrupt();
       if (fault.kind === 'evict-helpers') beside.push(this.scene.evictHelpers(fault.afterMs));
       if (fault.kind === 'hang') process.hang = fault;
@@ -104,6 +104,10 @@ class Sequence {
     watch();
     const outcome = await process.run(operation);
     timer.cancel();
+    oracle.interrupted(command, {
+      tookMs: clock.now() - process.interruptedAt,
+      withinMs: process.step.fault?.withinMs,
+    });
     if (outcome.status === 'failed' && keepsDown()) oracle.keepsDown(command, { hasEnded: true });
     return outcome;
   }
@@ -274,13 +278,12 @@ export async function runSequence({ seed, setup, steps }, trace = undefined) {
   // The quota controller runs only if the controllers watch every kind, which takes time.
   const scene = await Scene.start(seed, setup, trace, { everyKind: JSON.stringify(steps).includes('fill-quota') });
   const sequence = new Sequence(scene);
-  scene.oracle.goesOnAfter = (violation) => knownFailureOf(violation)?.leavesData === true;
   const play = async () => {
     await scene.install();
     await sequence.act({ action: 'back-up' });
     for (const step of steps) if (!scene.oracle.violation) await sequence.step(step);
     if (!scene.oracle.violation) await sequence.recover();
-    return { outcomes: sequence.outcomes, violation: scene.oracle.violation ?? scene.oracle.passedOver[0] ?? null };
+    return { outcomes: sequence.outcomes, violation: scene.oracle.violation };
   };
   return scene.world.clock.settle(play()).finally(() => scene.stop());
 }
@@ -298,7 +301,7 @@ export async function shrink(sequence, rule) {
   for (const change of simpler) {
     const candidate = { ...sequence, ...change };
     const { violation } = await runSequence(candidate);
-    if (violation?.rule === rule && knownFailureOf(violation) === undefined) return shrink(candidate, rule);
+    if (violation?.rule === rule) return shrink(candidate, rule);
   }
   return sequence;
 }

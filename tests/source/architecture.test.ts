@@ -145,7 +145,9 @@ describe('architecture', () => {
       'why',
       'check',
       'monitor',
+      'workload',
       'custody',
+      'movers',
       'backup',
       'changes',
       'growth',
@@ -183,7 +185,7 @@ describe('architecture', () => {
   it('lets only custody/effects.ts delete, evict, scale to zero or wipe in backups and changes', () => {
     const effects = /[cC]lient\s*\.delete\(|'eviction', |spec: \{[^}]*replicas: 0\b|rm -rf \{\}/;
     const acting = files.filter(
-      ({ name, text }) => /^operations\/(backup|changes|custody)\//.test(name) && effects.test(text),
+      ({ name, text }) => /^operations\/(backup|changes|custody|movers|workload)\//.test(name) && effects.test(text),
     );
     expect(acting.map(({ name }) => name)).toEqual(['operations/custody/effects.ts']);
   });

@@ -2,7 +2,8 @@ import { expect, it } from 'vitest';
 import type { KubeObject } from '../../schema/object.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { patroni } from '../databases/patroni/profile.ts';
-import { isStateOf, setApart } from './apart.ts';
+import { isStateOf } from '../workload/leader-records.ts';
+import { setApart } from './apart.ts';
 
 const object = (kind: string, rest: object): KubeObject => ({
   apiVersion: 'v1',

@@ -1,12 +1,11 @@
 import { isRecord } from '../../base/json.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import type { Container, StatefulSet } from '../base/observed.ts';
 import { QUIET } from '../databases/background-work.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import { containerFor, type DataProfile } from '../members/index.ts';
-import { movedTo } from './owners.ts';
-import { isWorkload } from './workload.ts';
+import { movedTo } from '../workload/owners.ts';
+import { isWorkload } from '../workload/workload.ts';
 
 interface Move {
   /** The source namespace; `to` is the target namespace. */
@@ -179,17 +178,4 @@ function unpublished(service: KubeObject): KubeObject {
     metadata,
     spec: Object.fromEntries(Object.entries(service.spec).filter(([key]) => inside.includes(key))),
   };
-}
-
-/**
- * Whether the set's members record their leader in this object. Restoring such an object would make the new members
- * wait for or follow the old leader.
- */
-export function isStateOf(set: StatefulSet, profile: DataProfile, { metadata }: KubeObject): boolean {
-  const { labels = {}, annotations = {} } = metadata;
-  return (
-    (backupMethodOf(profile)?.stateAnnotations ?? []).some((key) => key in annotations) &&
-    Object.keys(labels).length > 0 &&
-    labelSelectorMatcher({ matchLabels: labels }).matches(set.spec.template.metadata?.labels)
-  );
 }

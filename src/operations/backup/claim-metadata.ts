@@ -3,8 +3,8 @@
 import type { KubeObject } from '../../schema/object.ts';
 import type { Labels } from '../../schema/selectors.ts';
 import type { StatefulSet } from '../base/observed.ts';
-import { isClaimOf } from './claims.ts';
-import type { Marks } from './owners.ts';
+import { isClaimOf } from '../workload/claims.ts';
+import type { Marks } from '../workload/owners.ts';
 
 /** Holds `ClaimMetadata` as JSON. It is set on the StatefulSet's manifest in a backup, never on a live object. */
 const ANNOTATION = 'perdure.dev/claim-metadata';

@@ -2,7 +2,7 @@ import { promisify } from 'node:util';
 import * as zlib from 'node:zlib';
 import { through, unzstd } from '../../base/zlib-streams.ts';
 import { OperationError } from '../base/context.ts';
-import type { Compression } from './format.ts';
+import type { Compression } from '../workload/transfer/filters.ts';
 import { piecesOf } from './stores/pieces.ts';
 import type { BackupStore } from './stores/store.ts';
 

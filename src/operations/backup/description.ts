@@ -1,6 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
+import type { Compression } from '../workload/transfer/filters.ts';
 import { parseDocuments, readText } from './documents.ts';
-import { type Backup, type Compression, LATEST_FORMAT, type StoredFile } from './format.ts';
+import { type Backup, LATEST_FORMAT, type StoredFile } from './format.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
 
 /** Matches a backup's name, which is the name of a workload or application followed by a timestamp. */

@@ -1,6 +1,8 @@
 import type { PartialScope } from '../databases/cluster-backup.ts';
 import type { LogSpan } from '../databases/log/span.ts';
-import type { Measured } from './transfer/receipt.ts';
+import type { Omission } from '../workload/survey.ts';
+import type { Compression } from '../workload/transfer/filters.ts';
+import type { Measured } from '../workload/transfer/receipt.ts';
 
 /**
  * The version of the backup format. Format 1 lacks the field `formatVersion` and the proofs described in
@@ -12,8 +14,6 @@ export const FORMAT_VERSION = 3;
  * earlier releases can read all other backups.
  */
 export const LATEST_FORMAT = 4;
-
-export type Compression = 'gzip' | 'zstd';
 
 /** A backup's description, stored as `backup.yaml`. Each archived piece of a database's log has one too. */
 export interface Backup {
@@ -219,11 +219,6 @@ export interface Inventory {
   readonly claimSizes?: Readonly<Record<string, string>>;
   /** The UIDs of all the workload's claims, keyed by claim name. Absent in backups of earlier releases. */
   readonly claimUids?: Readonly<Record<string, string>>;
-}
-
-export interface Omission {
-  readonly name: string;
-  readonly reason: string;
 }
 
 export interface Location {

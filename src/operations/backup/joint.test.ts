@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { contextOf } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { nameOf } from '../workload/objects.ts';
+import { partnersAmong } from '../workload/partners.ts';
 import type { Backup } from './format.ts';
 import { isPartner, joinManifests, joinSets, splitSets } from './joint.ts';
-import { partnersAmong } from './partners.ts';
 import { targetOf } from './restore/target.ts';
-import { nameOf } from './swap/objects.ts';
 
 const setOf = (name: string, serviceName = 'peers', { image = 'kafka', replicas = 1, args = [] as string[] } = {}) =>
   ({

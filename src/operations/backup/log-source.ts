@@ -1,7 +1,7 @@
 // Lets a `LogMethod` run commands in a member's pod, so that it can archive the database's transaction log.
 import { PassThrough } from 'node:stream';
 import type { LogLeader } from '../databases/log/method.ts';
-import { type Member, rowsOf } from './transfer/member.ts';
+import { type Member, rowsOf } from '../workload/transfer/member.ts';
 
 export const logSourceOf = (member: Member): LogLeader => ({
   name: member.name,

@@ -13,7 +13,7 @@ import {
 } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
-import { isStatus, StatusError } from '../../schema/status.ts';
+import { isStatus } from '../../schema/status.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import {
   DATA_POLICIES,
@@ -23,15 +23,17 @@ import {
   policyFor,
   policySpec,
 } from '../base/data-policy.ts';
-import type { Container, Pod, StatefulSet } from '../base/observed.ts';
+import type { Pod, StatefulSet } from '../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { FORMER_UIDS_ANNOTATION, LINEAGE_ANNOTATION, ORIGINAL_UID_ANNOTATION } from '../base/set-identity.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
+import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from '../workload/claims.ts';
+import { isServiceOf, namesNeeded } from '../workload/references.ts';
+import { isDeployment } from '../workload/workload.ts';
 import { withClaimMetadata } from './claim-metadata.ts';
-import { claimSizesOf, claimUidsOf, namedClaimsOf, RESTORE_ANNOTATION } from './claims.ts';
 import { withManagersOf } from './field-managers.ts';
 import { ownPolicies } from './own-policies.ts';
 import { withSchedules } from './saved-schedules.ts';
-import { isDeployment } from './workload.ts';
 
 const ROLES = { ...CLUSTER_ROLES, resource: 'roles' };
 const ROLE_BINDINGS = { ...CLUSTER_ROLES, resource: 'rolebindings' };
@@ -47,42 +49,6 @@ const LOCAL_ANNOTATIONS = [
   PARTITION_ANNOTATION,
   'deployment.kubernetes.io/revision',
 ];
-
-interface Names {
-  readonly configMaps: ReadonlySet<string>;
-  readonly secrets: ReadonlySet<string>;
-}
-
-/** The ConfigMaps and Secrets that a workload's pods use. With `optional: false`, only those that they need to start. */
-export function namesNeeded({ spec }: StatefulSet, { optional = true } = {}): Names {
-  const configMaps = new Set<string | undefined>();
-  const secrets = new Set<string | undefined>();
-  const nameIn = (reference?: { readonly name?: string | undefined; readonly optional?: boolean | undefined }) =>
-    optional || !reference?.optional ? reference?.name : undefined;
-  const { initContainers = [], containers = [], volumes = [], imagePullSecrets = [] } = spec.template.spec ?? {};
-  for (const { env = [], envFrom = [] } of [...initContainers, ...containers] as readonly Container[]) {
-    for (const { valueFrom } of env) {
-      configMaps.add(nameIn(valueFrom?.configMapKeyRef));
-      secrets.add(nameIn(valueFrom?.secretKeyRef));
-    }
-    for (const { configMapRef, secretRef } of envFrom) {
-      configMaps.add(nameIn(configMapRef));
-      secrets.add(nameIn(secretRef));
-    }
-  }
-  for (const { configMap, secret, projected } of volumes) {
-    configMaps.add(nameIn(configMap));
-    secrets.add(nameIn(secret && { name: secret.secretName, optional: secret.optional }));
-    for (const source of projected?.sources ?? []) {
-      configMaps.add(nameIn(source.configMap));
-      secrets.add(nameIn(source.secret));
-    }
-  }
-  for (const { name } of imagePullSecrets) secrets.add(nameIn({ name, optional: true }));
-  const named = (names: ReadonlySet<string | undefined>): ReadonlySet<string> =>
-    new Set([...names].flatMap((name) => (name === undefined || name === '' ? [] : [name])));
-  return { configMaps: named(configMaps), secrets: named(secrets) };
-}
 
 interface Manifests {
   readonly manifests: readonly KubeObject[];
@@ -181,19 +147,6 @@ export async function manifestsFor(client: Client, { set, pods, profile, withSec
 
 export const manifestOf = (object: KubeObject): KubeObject => withManagersOf(object, portable(asWritten(object)));
 
-/** Whether an error is a 404. This checks the status code, because the 404 for an unknown kind has no `reason`. */
-export const isMissing = (error: unknown): boolean => error instanceof StatusError && error.code === 404;
-
-export const nullIfMissing = (error: unknown): null => {
-  if (isMissing(error)) return null;
-  throw error;
-};
-
-export function unlessForbidden(error: unknown): null {
-  if (isStatus(error, 'Forbidden')) return null;
-  throw error;
-}
-
 interface Reference {
   readonly kind?: string;
   readonly name: string;
@@ -211,26 +164,6 @@ function bindingFor(account: string, binding: KubeObject): readonly KubeObject[]
     ({ kind, name, namespace }) => kind === 'ServiceAccount' && name === account && (namespace || own) === own,
   );
   return isBound ? [{ ...binding, subjects: [{ kind: 'ServiceAccount', name: account }] }] : [];
-}
-
-export function isServiceOf(set: StatefulSet, pods: readonly Pod[], { metadata, spec }: KubeObject): boolean {
-  // Skip a Service that a DataPolicy owns, because the policy recreates it.
-  if (metadata.ownerReferences?.some(({ kind }) => kind === 'DataPolicy')) return false;
-  if (metadata.name === set.spec.serviceName) return true;
-  const labels = set.spec.template.metadata?.labels ?? {};
-  const selector = Object.entries<string>(spec?.selector ?? {});
-  // A Service without a selector can still belong to the workload, because the database may write the endpoints itself.
-  // Match such a Service by its name or labels.
-  if (selector.length === 0)
-    return metadata.name === set.metadata.name || labelSelectorMatcher(set.spec.selector).matches(metadata.labels);
-  const podLabels = pods.map((pod) => pod.metadata.labels ?? {});
-  if (podLabels.some((each) => selector.every(([key, value]) => each[key] === value))) return true;
-  // No pod matches the selector now, but the Service may still belong to the workload. For example, it may select
-  // `role=replica` while no member has that role.
-  return (
-    selector.some(([key]) => key in labels) &&
-    selector.every(([key, value]) => (key in labels ? labels[key] === value : podLabels.some((each) => key in each)))
-  );
 }
 
 /**

@@ -9,12 +9,12 @@ import type { StatefulSet } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import type { DataProfile } from '../members/index.ts';
-import { clusterAccess, databaseAccess } from './cluster-access.ts';
+import { clusterAccess, databaseAccess } from '../workload/cluster-access.ts';
+import { workloadOf } from '../workload/database.ts';
+import { isWorkload, referenceTo } from '../workload/workload.ts';
 import { unshared } from './restore/isolation.ts';
 import { readManifests, type SaveOrder } from './save.ts';
 import { settingsOf } from './settings.ts';
-import { workloadOf } from './source.ts';
-import { isWorkload, referenceTo } from './workload.ts';
 
 interface Surroundings {
   readonly namespace: string;

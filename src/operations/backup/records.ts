@@ -3,9 +3,10 @@ import type { Client, Target } from '../../client/client.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
-import { deleteObject, deleteOwn } from '../custody/effects.ts';
+import { isMissing } from '../base/reads.ts';
+import { deleteOwn } from '../custody/effects.ts';
+import { nameOf } from '../workload/objects.ts';
 import { type Backup, storedBytes, withoutObjects } from './format.ts';
-import { isMissing } from './manifests.ts';
 
 /** How many Restore records are kept for each StatefulSet in a namespace. */
 const MOST_RESTORES = 20;
@@ -87,7 +88,7 @@ export class Records {
         (each) => each.spec.statefulSet === spec.statefulSet,
       );
       own.sort((a, b) => (a.status.startedAt < b.status.startedAt ? 1 : -1));
-      for (const old of own.slice(MOST_RESTORES)) await deleteObject({ client: this.#client }, target, old);
+      for (const old of own.slice(MOST_RESTORES)) await deleteOwn({ client: this.#client }, target, nameOf(old));
     });
   }
 }

@@ -2,18 +2,19 @@ import { type Context, OperationError } from '../base/context.ts';
 import { detail, listed } from '../base/text.ts';
 import { filesMayLag } from '../databases/file-copies.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
+import type { Workload } from '../workload/database.ts';
+import { podsIn } from '../workload/pods/claims.ts';
+import { type Volume, volumesOf } from '../workload/volumes.ts';
+import { runningPods } from '../workload/workload.ts';
 import { type Backup, bytesOf, weakest } from './format.ts';
-import { podsIn } from './pods/claims.ts';
 import { inventoryOf } from './proof/inventory.ts';
 import { otherShards } from './proof/shards.ts';
-import { type Volume, volumesOf } from './proof/volumes.ts';
 import { owned } from './retention/owner.ts';
 import { copiedVolumes, endOf, readManifests, type SaveOrder, savedElsewhere, totalsOf } from './save.ts';
-import { describe, type Workload } from './source.ts';
+import { describe } from './source.ts';
 import { planVolumes, type VolumePlan } from './volumes/plan.ts';
 import { saveVolumes } from './volumes/save.ts';
 import { inSession } from './volumes/session.ts';
-import { runningPods } from './workload.ts';
 import { writeBackup } from './write.ts';
 
 /**

@@ -6,15 +6,16 @@ import { backupMethodOf, checkChoice, shardingOf } from '../databases/backup-met
 import { fileCopyRuleFor } from '../databases/file-copies.ts';
 import { whyVersionUnknown } from '../databases/known-versions.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
-import { adviseLogin, warnOfDatabase } from './advice.ts';
+import { adviseLogin, warnOfDatabase } from '../workload/advice.ts';
+import type { Workload } from '../workload/database.ts';
+import { OtherTopology } from '../workload/leader.ts';
+import { readShardedPartners } from '../workload/partners.ts';
 import type { Backup } from './format.ts';
-import { OtherTopology } from './leader.ts';
-import { readShardedPartners } from './partners.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
 import { saveClaims } from './save-claims.ts';
 import { saveCluster } from './save-cluster.ts';
 import { saveDatabase } from './save-database.ts';
-import { openSource, type Workload } from './source.ts';
+import { openSource } from './source.ts';
 import { CopyRefused, planVolumes } from './volumes/plan.ts';
 
 export async function saveOwnBackup(context: Context, workload: Workload, order: SaveOrder): Promise<Backup> {

@@ -6,11 +6,12 @@ import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import type { Pod } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
-import type { BackupStatus, Omission, SavedVolume } from './format.ts';
+import type { Workload } from '../workload/database.ts';
+import type { Omission } from '../workload/survey.ts';
+import type { Volume } from '../workload/volumes.ts';
+import type { BackupStatus, SavedVolume } from './format.ts';
 import { manifestOf, manifestsFor } from './manifests.ts';
-import type { Volume } from './proof/volumes.ts';
 import type { Ownership } from './retention/owner.ts';
-import type { Workload } from './source.ts';
 import type { VolumeOptions } from './volumes/plan.ts';
 import type { Destination } from './write.ts';
 

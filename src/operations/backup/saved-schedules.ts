@@ -1,7 +1,7 @@
 // Records a workload's BackupSchedules in its backup. They are not saved as objects, so no restore creates one unasked.
 import type { KubeObject } from '../../schema/object.ts';
 import { type BackupSchedule, covers, type ScheduleSpec, subjectOf } from '../base/backup-schedule.ts';
-import { isDeployment } from './workload.ts';
+import { isDeployment } from '../workload/workload.ts';
 
 /** Holds `SavedSchedule[]` as JSON. It is set on the workload's manifest in a backup, never on a live object. */
 const ANNOTATION = 'perdure.dev/backup-schedules';

@@ -2,8 +2,8 @@
 
 import type { KubeObject } from '../../schema/object.ts';
 import { OperationError } from '../base/context.ts';
+import { isWorkload } from '../workload/workload.ts';
 import { withTexts } from './apart.ts';
-import { isWorkload } from './workload.ts';
 
 export interface Setting {
   readonly line: string;

@@ -1,31 +1,22 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import { policySpec } from '../base/data-policy.ts';
-import type { KnownData } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import type { BackupMethod, LeaderCopy } from '../databases/backup-method.ts';
 import { backupMethodOf, type MethodChoice } from '../databases/backup-methods.ts';
-import { PROFILE_ANNOTATION } from '../databases/profile.ts';
-import { type DataProfile, profileFor, profilesIn } from '../members/index.ts';
-import { readPolicyOf } from '../policy/reader.ts';
+import type { DataProfile } from '../members/index.ts';
+import { clusterAccess } from '../workload/cluster-access.ts';
+import type { Workload } from '../workload/database.ts';
+import { workloadOf } from '../workload/database.ts';
+import { checkTopology, findLeader, type Leader } from '../workload/leader.ts';
+import type { Compression } from '../workload/transfer/filters.ts';
+import { type Member, memberOf } from '../workload/transfer/member.ts';
+import { isDeployment, resourceOf, type WorkloadKind } from '../workload/workload.ts';
 import { readKeys } from './age/keys.ts';
-import { clusterAccess } from './cluster-access.ts';
 import { chooseCompression } from './compression.ts';
-import {
-  type Backup,
-  type BackupStatus,
-  type Compression,
-  FORMAT_VERSION,
-  LATEST_FORMAT,
-  type PieceStatus,
-} from './format.ts';
+import { type Backup, type BackupStatus, FORMAT_VERSION, LATEST_FORMAT, type PieceStatus } from './format.ts';
 import { lineageOf } from './history/lineage.ts';
-import { checkTopology, findLeader, type Leader } from './leader.ts';
-import { unlessForbidden } from './manifests.ts';
 import { type BackupStore, openStore } from './stores/index.ts';
-import { type Member, memberOf } from './transfer/member.ts';
-import { isDeployment, resourceOf, type WorkloadKind } from './workload.ts';
 import type { Destination } from './write.ts';
 
 export interface DestinationOptions {
@@ -45,13 +36,6 @@ export interface SourceOptions extends DestinationOptions {
   readonly kind?: WorkloadKind | undefined;
 }
 
-export interface Workload {
-  readonly set: StatefulSet;
-  readonly profile: DataProfile | undefined;
-  /** The identity and position of the data, as the workload's DataPolicy last recorded them. */
-  readonly history?: readonly KnownData[] | undefined;
-}
-
 /** The source of a backup that uses the database's own backup tool: the leader, and the commands to run on it. */
 export interface Source extends Workload {
   readonly profile: DataProfile;
@@ -69,21 +53,6 @@ export async function openDestination({ store: given, keyFile, compress }: Desti
     throw new OperationError('restic encrypts by itself, and cannot deduplicate encrypted data. Omit --key-file');
   const compression = chooseCompression(store, compress);
   return { store, recipients, compression, prefersZstd: compression === 'gzip' && compress === undefined };
-}
-
-export async function workloadOf({ client }: Context, set: StatefulSet): Promise<Workload> {
-  const { namespace = '', name = '' } = set.metadata;
-  // Read the connection settings from the workload's DataPolicy. If there is no policy, or the user may not read it,
-  // the backup uses the settings that it discovers from the pod.
-  const policy = isDeployment(set) ? null : await readPolicyOf(client, namespace, name).catch(unlessForbidden);
-  const { connection } = policySpec(policy ?? undefined);
-  const profile = profileFor(set, await profilesIn(client), connection.container);
-  const named = set.metadata.annotations?.[PROFILE_ANNOTATION];
-  if (named !== undefined && profile === undefined)
-    throw new OperationError(
-      `its annotation ${PROFILE_ANNOTATION} names the profile ${named}, which does not exist or may not be read`,
-    );
-  return { set, profile: profile && { ...profile, connection }, history: policy?.status?.history };
 }
 
 export async function readWorkload(context: Context, { namespace, name, kind }: SourceOptions): Promise<Workload> {

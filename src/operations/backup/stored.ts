@@ -1,6 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../schema/object.ts';
 import { OperationError } from '../base/context.ts';
+import { Digest } from '../workload/transfer/digest.ts';
+import type { Measured } from '../workload/transfer/receipt.ts';
 import { decrypt, payloadKeyOf } from './age/decrypt.ts';
 import { type Identity, readKeys } from './age/keys.ts';
 import { decompressed } from './compression.ts';
@@ -17,9 +19,7 @@ import {
 } from './description.ts';
 import { formatDocuments, readDocuments } from './documents.ts';
 import { type Backup, type StoredFile, type TestStatus, withoutObjects } from './format.ts';
-import { Digest } from './stores/digest.ts';
 import { type BackupStore, DESCRIPTION } from './stores/store.ts';
-import type { Measured } from './transfer/receipt.ts';
 
 /** The bytes that the store returned differ from those that were written. */
 export class CorruptBackup extends OperationError {

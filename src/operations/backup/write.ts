@@ -3,18 +3,18 @@ import { pipeline } from 'node:stream/promises';
 import { allOf } from '../../base/promises.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, unlessCancelled } from '../base/context.ts';
+import { Digest, digestOf } from '../workload/transfer/digest.ts';
+import { type Compression, supports, ZSTD } from '../workload/transfer/filters.ts';
+import type { Member, Values } from '../workload/transfer/member.ts';
+import { withProgress } from '../workload/transfer/progress.ts';
+import { type Measured, mismatch } from '../workload/transfer/receipt.ts';
 import { encrypt } from './age/encrypt.ts';
 import { compressed } from './compression.ts';
 import { Helpers } from './direct/helpers.ts';
 import { saveDirectly } from './direct/save.ts';
 import { formatDocuments } from './documents.ts';
-import { type Backup, type Compression, type StoredFile, withoutObjects } from './format.ts';
-import { Digest, digestOf } from './stores/digest.ts';
+import { type Backup, type StoredFile, withoutObjects } from './format.ts';
 import { AccessDenied, type BackupStore, type Draft, fromStore } from './stores/store.ts';
-import { supports, ZSTD } from './transfer/filters.ts';
-import type { Member, Values } from './transfer/member.ts';
-import { withProgress } from './transfer/progress.ts';
-import { type Measured, mismatch } from './transfer/receipt.ts';
 
 /** Where a backup goes, and in which form. */
 export interface Destination {

@@ -56,3 +56,15 @@ export const forCluster = (
     .replace(/(\| |\$\()kubectl\b/g, (_, before: string) => before + own)
     .replace(/^perdure (?:up|down|image load)\b/, (start) => start + dataDir)
     .replace(/^perdure (?!(?:up|down|image load)\b).*/, (whole) => whole + reach);
+
+/** Builds the `perdure` command line that a user would type. Flags that are false, empty or undefined are left out. */
+export function commandLine(
+  words: string,
+  { namespace }: { readonly namespace: string },
+  flags: Readonly<Record<string, string | boolean | undefined>> = {},
+): string {
+  const given = Object.entries(flags).flatMap(([flag, value]) =>
+    value ? [`--${flag}`, ...(value === true ? [] : [shellQuote(value)])] : [],
+  );
+  return ['perdure', words, ...given, '-n', namespace].join(' ');
+}

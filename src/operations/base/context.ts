@@ -88,6 +88,8 @@ export interface Context extends TransferOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly signal: AbortSignal;
+  /** The caller's own signal. Clean-up goes on after it, but waits only for what is quick. */
+  readonly interrupt?: AbortSignal | undefined;
   /** Every message that has been passed to `warn`. */
   readonly warnings: readonly string[];
   /** The IDs of the risks that the user has accepted for this call (custody/risks.ts). */
@@ -96,8 +98,10 @@ export interface Context extends TransferOptions {
   readonly lendsShell?: boolean | undefined;
   /** The UIDs of the pods that were given more time in vain. Without it, none is given any (members/patience.ts). */
   readonly hanging?: Set<string> | undefined;
-  /** Runs a command in a helper pod, and aborts its signal if it stalls (backup/pods/stall-watch.ts). */
+  /** Runs a command in a helper pod, and aborts its signal if it stalls (workload/pods/stall-watch.ts). */
   watchHelper?<T>(place: HelperPlace, command: (signal: AbortSignal) => Promise<T>): Promise<T>;
+  /** Whether this call holds its operation's lock (custody/journal.ts). */
+  holdsLock?(): boolean;
   report(progress: Progress): void;
   warn(warning: string | Reason): void;
 }
@@ -113,6 +117,7 @@ export function contextOf(
     clock: clock ?? foregroundClock,
     random: random ?? systemRandom,
     signal: signal ?? new AbortController().signal,
+    interrupt: signal,
     transfer,
     moverImage,
     transfers: [],
@@ -137,7 +142,11 @@ export const transfersOf = ({ transfers }: Context): { readonly transfers?: read
 export const lending = (context: Context, lendsShell = true): Context => ({ ...context, lendsShell });
 
 /** Returns a context that ignores cancellation. Use it for work that must finish, such as cleaning up. */
-export const uncancellable = (context: Context): Context => ({ ...context, signal: new AbortController().signal });
+export const uncancellable = (context: Context): Context => ({
+  ...context,
+  signal: new AbortController().signal,
+  hanging: context.interrupt?.aborted ? undefined : context.hanging,
+});
 
 /** Waits, and rejects as soon as the operation is cancelled. */
 export function pause({ clock, signal }: Pick<Context, 'clock' | 'signal'>, delayMs: number): Promise<void> {
@@ -174,4 +183,10 @@ export function unlessCancelled<T>(signal: AbortSignal, work: Promise<T>): Promi
     if (signal.aborted) abort();
     work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
   });
+}
+
+export interface PlannedStep {
+  /** A stable, machine-readable name. */
+  readonly name: string;
+  readonly description: string;
 }

@@ -142,6 +142,21 @@ export interface ActionStatus {
   readonly state?: string;
 }
 
+/** A copy of a leader's data on its own volume, for the time of its restart (policy/restart-copy.ts). */
+export interface DataCopy {
+  readonly path: string;
+  /** The files that it was made from. */
+  readonly source: string;
+  readonly items: number;
+}
+
+export interface RestartStatus extends DataCopy {
+  readonly member: string;
+  /** The pod that had the data. */
+  readonly uid: string;
+  readonly phase: 'Kept' | 'PuttingBack' | 'Failed';
+}
+
 /** The data formats that an image was observed to work with. */
 export interface ObservedFormat {
   readonly image: string;
@@ -249,6 +264,7 @@ export interface PolicyStatus extends StoredReason {
   readonly revision?: string;
   readonly permit?: Permit;
   readonly approval?: Approval;
+  readonly restart?: RestartStatus;
   readonly heldEvictions?: readonly HeldEviction[];
   readonly health?: HealthStatus;
   readonly history?: readonly KnownData[];

@@ -22,3 +22,6 @@ export type Fact<T> = Known<T> | Unknown;
 export const unknown = (why: string): Unknown => ({ known: false, why });
 
 export const isUnknown = (value: object): value is Unknown => 'known' in value && value.known === false;
+
+/** The sign of lost data where only amounts can be compared: ordinary use rarely halves one. */
+export const hasHalved = (now: number, before: number): boolean => now * 2 < before;

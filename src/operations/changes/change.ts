@@ -1,17 +1,18 @@
 // What all changes to a running StatefulSet have in common.
 
 import type { KubeObject } from '../../schema/object.ts';
-import type { Journal, JournalState } from '../backup/journal.ts';
-import type { Permission } from '../backup/permissions.ts';
-import type { PlannedStep } from '../backup/restore/steps.ts';
-import type { Swap } from '../backup/swap/volume-set.ts';
+import type { PlannedStep } from '../base/context.ts';
 import { type Context, OperationError, type TransferPath } from '../base/context.ts';
-import type { ActionStatus, Connection, PolicyStatus } from '../base/data-policy.ts';
+import type { ActionStatus, Connection, DataCopy, PolicyStatus } from '../base/data-policy.ts';
 import type { Member, SetFacts } from '../base/facts/set-facts.ts';
 import type { KnownData } from '../base/member-facts.ts';
-import { listed, shellQuote } from '../base/text.ts';
+import { listed } from '../base/text.ts';
+import type { Journal } from '../custody/journal.ts';
 import type { Standing } from '../custody/outcome.ts';
+import type { OperationRecord } from '../custody/record.ts';
 import type { Acceptance } from '../custody/risks.ts';
+import type { Swap } from '../custody/swap/volume-set.ts';
+import type { Permission } from '../workload/permissions.ts';
 
 export interface ChangeOptions extends Acceptance {
   readonly namespace: string;
@@ -93,19 +94,11 @@ export interface Disruption {
   readonly savedTo?: string | undefined;
 }
 
-/** A copy of a leader's data on its own volume (see gate/data-copy.ts). */
-export interface DataCopy {
-  readonly path: string;
-  /** The files that it was made from. */
-  readonly source: string;
-  readonly items: number;
-}
-
 /**
  * The progress of a change, as saved in its journal (a ConfigMap). Each field is written before the step that it
  * describes begins. The journal is stored in users' clusters, so later Perdure releases must be able to read it.
  */
-export interface ChangeState extends JournalState {
+export interface ChangeState extends OperationRecord {
   readonly command: string;
   /** Earlier observations of the database, for the safety checks. They stand in for a DataPolicy's status. */
   readonly memory?: Pick<PolicyStatus, 'history' | 'formats' | 'members'> | undefined;
@@ -113,10 +106,10 @@ export interface ChangeState extends JournalState {
   readonly standing?: Standing | undefined;
   readonly disruption?: Disruption | undefined;
   /**
-   * Present while the volumes of the stopped member are being swapped. `isReversed` means that the member is getting
+   * Present while the volumes of the stopped member are being swapped. In the phase `undoing`, the member is getting
    * its own volumes back, because it may have run on them since.
    */
-  readonly swap?: (Swap & { readonly isReversed?: boolean }) | undefined;
+  readonly swap?: Swap | undefined;
   /** The leader that was asked to step down. */
   readonly formerLeader?: string;
   readonly keptVolumes?: readonly string[];
@@ -124,10 +117,10 @@ export interface ChangeState extends JournalState {
   readonly login?: Pick<Connection, 'username' | 'secret'> | undefined;
   /** The StatefulSet that the safety checks look at, if the change affects several StatefulSets of one database. */
   readonly focus?: string | undefined;
-  /** The new password has been verified. */
-  readonly isRotated?: boolean;
   /** Present while the StatefulSet is being deleted and recreated. */
   readonly replacing?: { readonly uid: string; readonly before: KubeObject } | undefined;
+  /** The manifest to which a failed restart returns. */
+  readonly former?: KubeObject | undefined;
   /** The managedFields to restore once the StatefulSet has been patched. */
   readonly managedFields?: KubeObject['metadata']['managedFields'] | undefined;
   /** The address of the backup from before an upgrade. */
@@ -147,8 +140,6 @@ export interface CutOverState {
     readonly checksums?: boolean | undefined;
     readonly moverImage?: string | undefined;
   };
-  /** Only the new version remains to be started. */
-  readonly isCommitted?: boolean;
 }
 
 /** A member's restart during this change. `healthyAt` and `crashedAt` are readings of the monotonic clock. */
@@ -209,15 +200,3 @@ export function refuse(reason: string): never {
 export const memberOf = ({ name, members }: SetFacts, wanted: string): Member =>
   members.find((each) => each.name === wanted || `${each.ordinal}` === wanted) ??
   refuse(`sts/${name} has no member ${wanted}; it has ${listed(members.map((each) => each.name)) || 'none'}`);
-
-/** Builds the `perdure` command line that a user would type. Flags that are false, empty or undefined are left out. */
-export function commandLine(
-  words: string,
-  { namespace }: Pick<ChangeOptions, 'namespace'>,
-  flags: Readonly<Record<string, string | boolean | undefined>> = {},
-): string {
-  const given = Object.entries(flags).flatMap(([flag, value]) =>
-    value ? [`--${flag}`, ...(value === true ? [] : [shellQuote(value)])] : [],
-  );
-  return ['perdure', words, ...given, '-n', namespace].join(' ');
-}

@@ -1,15 +1,14 @@
 // A change keeps a history of the leader's data (its identity and log position) to detect data loss. If the change
 // fails, the ledger keeps that history for the next change.
+
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { holdingsOf } from '../backup/custodian.ts';
-import { relatedSets } from '../backup/database.ts';
-import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
-import { nameOf } from '../backup/swap/objects.ts';
 import { ACCEPT_DATA, DATA_POLICIES, OVERRIDE_ANNOTATION } from '../base/data-policy.ts';
 import { setNameOf } from '../base/facts/owner.ts';
 import type { KnownData } from '../base/member-facts.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { lastingUid } from '../base/set-identity.ts';
+import { holdingsOf } from '../custody/custodian.ts';
 import { ledgerName, readLedger, updateLedger } from '../custody/ledger.ts';
 import {
   historyIn,
@@ -22,7 +21,10 @@ import {
 } from '../custody/losses.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
 import { readPolicyOf } from '../policy/reader.ts';
+import { relatedSets } from '../workload/database.ts';
+import { nameOf } from '../workload/objects.ts';
 import { type Run, refuse } from './change.ts';
+import { releaseFollowers } from './gate/data-copy.ts';
 import { whyNotBack } from './gate/judge.ts';
 import { look } from './gate/view.ts';
 import { waitUntil } from './wait.ts';
@@ -98,8 +100,8 @@ export async function acceptLoss(run: Run): Promise<void> {
   const { context, options, journal } = run;
   const { namespace, name } = options;
   // Reading the members drops the history of a related StatefulSet that turns out to be another database.
-  await look(run);
-  if (!options.dryRun) await store(run, []);
+  const view = await look(run);
+  if (!options.dryRun) await store(run, []).then(() => releaseFollowers(run, view));
   journal.state = { ...journal.state, memory: { ...journal.state.memory, history: [] } };
   if (options.dryRun) return;
   const read = () => readPolicyOf(context.client, namespace, name).catch(unlessForbidden);

@@ -1,20 +1,20 @@
 import { NODES, STORAGE_CLASSES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isClaimOf } from '../backup/claims.ts';
-import { nullIfMissing } from '../backup/manifests.ts';
-import { podsIn } from '../backup/pods/claims.ts';
-import { affinitiesOf, nodesWithin } from '../backup/pods/nodes.ts';
-import { nameOf } from '../backup/swap/objects.ts';
-import { claimsIn, volumeOf } from '../backup/swap/rebind.ts';
+import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import { isNodeReady } from '../base/facts/node-facts.ts';
 import { isDone } from '../base/facts/pod-facts.ts';
 import type { Node } from '../base/observed.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import { listed } from '../base/text.ts';
+import { claimsIn, volumeOf } from '../custody/swap/rebind.ts';
+import { isClaimOf } from '../workload/claims.ts';
+import { nameOf } from '../workload/objects.ts';
+import { podsIn } from '../workload/pods/claims.ts';
+import { affinitiesOf, nodesWithin } from '../workload/pods/nodes.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
-  commandLine,
   inSequence,
   memberOf,
   NO_WORK,

@@ -1,16 +1,16 @@
-import { bindingOf, successorOf } from '../backup/swap/bindings.ts';
-import { newSetId } from '../backup/swap/swap.ts';
-import { commandFor, setsIn, type VolumeSet } from '../backup/swap/volume-set.ts';
+import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
 import { accepts } from '../custody/risks.ts';
+import { bindingOf, successorOf } from '../custody/swap/bindings.ts';
+import { newSetId } from '../custody/swap/swap.ts';
+import { commandFor, setsIn, type VolumeSet } from '../custody/swap/volume-set.ts';
 import { leadersOf } from '../policy/snapshot.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
   type ChangeState,
-  commandLine,
   inSequence,
   memberOf,
   type Run,

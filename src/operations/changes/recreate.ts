@@ -2,19 +2,19 @@ import { deepEqual } from '../../base/json.ts';
 import { compareQuantity } from '../../base/quantity.ts';
 import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isClaimOf } from '../backup/claims.ts';
-import { detached, nameOf } from '../backup/swap/objects.ts';
-import { claimsIn } from '../backup/swap/rebind.ts';
-import { typed } from '../backup/swap/stop.ts';
+import { commandLine } from '../base/commands.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { listed } from '../base/text.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
+import { claimsIn } from '../custody/swap/rebind.ts';
 import { dataImage } from '../policy/snapshot.ts';
 import { lossByTemplate } from '../policy/template-loss.ts';
+import { isClaimOf } from '../workload/claims.ts';
+import { detached, nameOf, typed } from '../workload/objects.ts';
+import type { ChangeState } from './change.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
-  commandLine,
   inSequence,
   NO_WORK,
   type Run,
@@ -25,7 +25,7 @@ import {
 import { whyBusy } from './gate/judge.ts';
 import { steadyCheck } from './gate/restart.ts';
 import { givenImage, type View } from './gate/view.ts';
-import { type Change, runChange } from './run.ts';
+import { runChange } from './run.ts';
 import {
   changedFields,
   displacedPaths,
@@ -36,6 +36,8 @@ import {
 } from './set/compare.ts';
 import { planConnections } from './set/plan-connections.ts';
 import { admitted, permissionsToReplace, replaceSet, whyNotReplaceable } from './set/replace.ts';
+import { formerManifest, isOnDelete, RestartUndone, withoutRollout } from './set/revert.ts';
+import { undoRestart } from './set/undo-restart.ts';
 import { planPods, restoreStrategy } from './set/update-pods.ts';
 import { capacityOf, planGrowth, requestOf } from './volumes/grow.ts';
 
@@ -47,22 +49,6 @@ export interface RecreateOptions extends ChangeOptions {
    * container are deleted.
    */
   readonly allowUnmount?: boolean | undefined;
-}
-
-const isOnDelete = ({ spec }: KubeObject): boolean => spec.updateStrategy?.type === 'OnDelete';
-
-/**
- * Returns the manifest with the `OnDelete` strategy, for use while the pods are updated. The changed strategy also
- * tells a later run that the update is unfinished. If the manifest already uses `OnDelete`, an annotation marks the
- * update as unfinished instead.
- */
-function held(manifest: KubeObject): KubeObject {
-  const { metadata, spec } = manifest;
-  if (!isOnDelete(manifest)) return { ...manifest, spec: { ...spec, updateStrategy: { type: 'OnDelete' } } };
-  return {
-    ...manifest,
-    metadata: { ...metadata, annotations: { ...metadata.annotations, [RECREATING_ANNOTATION]: 'true' } },
-  };
 }
 
 /** @throws OperationError if the members would start without their data */
@@ -111,7 +97,8 @@ async function planClaims(run: Run, view: View, wanted: KubeObject): Promise<Wor
   return inSequence(...parts);
 }
 
-async function plan(run: Run, view: View, options: RecreateOptions): Promise<Work> {
+async function plan(run: Run, view: View, options: RecreateOptions, earlier?: ChangeState): Promise<Work> {
+  run.journal.state = { ...run.journal.state, former: earlier?.former };
   const { set, snapshot } = view;
   const given = await admitted(run, options.manifest);
   const wanted = merged(detached(set), given);
@@ -137,10 +124,17 @@ async function plan(run: Run, view: View, options: RecreateOptions): Promise<Wor
   const checks = isApplied && !isHeld ? snapshot.facts.members.map(steadyCheck) : [];
   const change = (live: KubeObject): KubeObject => {
     const next = merged(live, given);
-    return isHeld ? held(next) : next;
+    return isHeld ? withoutRollout(next) : next;
   };
   const description = `recreate sts/${options.name} with the new ${listed(fields) || 'manifest'}; its pods keep running`;
-  const replace: Step = { name: 'recreate', description, run: (within) => replaceSet(within, change) };
+  const replace: Step = {
+    name: 'recreate',
+    description,
+    async run(within) {
+      if (isHeld && !isUnfinished) await within.journal.save({ former: formerManifest(set, wanted) });
+      await replaceSet(within, change);
+    },
+  };
   const resume: Step = {
     name: 'strategy',
     description: isOnDelete(wanted) ? 'record that all pods are updated' : 'turn rolling updates on again',
@@ -165,11 +159,22 @@ async function warnIfHeld({ namespace, name, manifest }: RecreateOptions, contex
     );
 }
 
+const apply = (options: RecreateOptions, context: OperationContext): Promise<ChangeResult> =>
+  runChange(context, options, {
+    operation: 'recreate',
+    command: commandLine('recreate -f FILE', options),
+    plan: (run, view, earlier) => plan(run, view, options, earlier),
+    undo: undoRestart,
+  });
+
 /** Applies a manifest that changes immutable fields, and restarts only the members that need it. @throws OperationError */
 export function recreate(options: RecreateOptions, context: OperationContext): Promise<ChangeResult> {
-  const command = commandLine('recreate -f FILE', options);
-  const change: Change = { operation: 'recreate', command, plan: (run, view) => plan(run, view, options) };
-  return runChange(context, options, change).catch(async (error: unknown) => {
+  return apply(options, context).catch(async (error: unknown) => {
+    // The members that had restarted before return under the usual checks.
+    if (error instanceof RestartUndone && error.former !== undefined)
+      await apply({ ...options, manifest: error.former, confirm: undefined }, context).catch(({ message }: Error) =>
+        contextOf(context).warn(`other members may still have the new pod template: ${message}`),
+      );
     await warnIfHeld(options, context);
     throw error;
   });

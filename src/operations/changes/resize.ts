@@ -1,21 +1,13 @@
 import { canonicalQuantity, compareQuantity, quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isClaimOf } from '../backup/claims.ts';
-import { unlessForbidden } from '../backup/manifests.ts';
-import { nameOf } from '../backup/swap/objects.ts';
-import { classOf } from '../backup/swap/preflight.ts';
-import { claimsIn } from '../backup/swap/rebind.ts';
+import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
-import {
-  type ChangeOptions,
-  type ChangeResult,
-  commandLine,
-  inSequence,
-  NO_WORK,
-  type Run,
-  refuse,
-  type Work,
-} from './change.ts';
+import { unlessForbidden } from '../base/reads.ts';
+import { classOf } from '../custody/swap/preflight.ts';
+import { claimsIn } from '../custody/swap/rebind.ts';
+import { isClaimOf } from '../workload/claims.ts';
+import { nameOf } from '../workload/objects.ts';
+import { type ChangeOptions, type ChangeResult, inSequence, NO_WORK, type Run, refuse, type Work } from './change.ts';
 import type { View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { planTemplates } from './set/templates.ts';

@@ -5,17 +5,18 @@ import { accountsOf } from '../accounts/find.ts';
 import { presentAccounts } from '../accounts/present.ts';
 import { ACCEPTS } from '../accounts/reports.ts';
 import { isSameKey, keyText, readSources } from '../accounts/sources.ts';
-import { recognizeWorkload } from '../backup/advice.ts';
-import { clusterAccess } from '../backup/cluster-access.ts';
-import { deniedAmong, permissions } from '../backup/permissions.ts';
+import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import { listed, namesOf } from '../base/text.ts';
+import { recover } from '../custody/recover.ts';
 import { annotationAdvice } from '../members/recognize.ts';
+import { recognizeWorkload } from '../workload/advice.ts';
+import { clusterAccess } from '../workload/cluster-access.ts';
+import { deniedAmong, permissions } from '../workload/permissions.ts';
 import {
   type ChangeOptions,
   type ChangeResult,
   type ChangeState,
-  commandLine,
   inSequence,
   NO_WORK,
   type Run,
@@ -37,6 +38,7 @@ import { checkManifests, checkMembers, checkRepairable, refuseIf } from './passw
 import {
   createRecord,
   deleteRecord,
+  finishing,
   passwordIn,
   type Rotation,
   readRecord,
@@ -82,9 +84,6 @@ export interface RotateOptions extends ChangeOptions {
  * the usual complexity rules.
  */
 const generate = (random: Random): string => `${nameSuffix(random, 28)}_Pw1`;
-
-const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
-  commandLine(`rotate sts/${sets[0]}`, options, { user });
 
 const waysOut = (run: Run, rotation: Rotation): string =>
   `To finish it: ${finishing(run, rotation)}. To reverse it, add --password-file with the value of the key old in Secret ${recordName(rotation.secret)}`;
@@ -217,11 +216,15 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   const saved = await readRecord(run, fresh.secret);
   const record = saved && (await reconcile(run, saved, fresh, options));
   const password = options.password ?? saved?.new;
-  const isInPlace = record === null && (password === undefined ? earlier?.isRotated : password === fresh.old);
+  const isInPlace =
+    record === null && (password === undefined ? earlier?.phase === 'committed' : password === fresh.old);
   const hasBegun = record !== null && (await resume(run, record, fresh, password));
   const stored = `Secret ${recordName(fresh.secret)}`;
-  const reverses = record !== null && password === record.old;
-  if (reverses && !hasBegun)
+  const recovery =
+    record &&
+    recover({ phase: 'prepared' }, { isWanted: password !== record.old, replacement: 'valid', isDisplaced: hasBegun });
+  const reverses = record !== null && recovery === 'undo';
+  if (record !== null && recovery === 'discard')
     return stepOf(record, 'cancel', `delete ${stored}, whose new password no member has`, deleteRecord);
   const asked: Rotation = reverses
     ? { ...record, old: record.new, new: record.old, published: undefined, isRecovery: true }

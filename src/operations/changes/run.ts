@@ -5,9 +5,6 @@
 import { nameSuffix } from '../../base/random.ts';
 import { rfc3339, rfc3339Micro } from '../../base/time.ts';
 import { CONFIG_MAPS, EVENTS, STATEFUL_SETS } from '../../client/resources.ts';
-import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../backup/journal.ts';
-import { deniedAmong, permissions } from '../backup/permissions.ts';
-import { whyNoRecordsFit } from '../backup/swap/quota.ts';
 import {
   type Context,
   contextOf,
@@ -18,8 +15,11 @@ import {
   uncancellable,
 } from '../base/context.ts';
 import { shortened } from '../base/text.ts';
+import { abandonedJournal, checkNoRival, type FoundJournal, Journal, type JournalKey } from '../custody/journal.ts';
 import { merged } from '../custody/losses.ts';
+import { whyNoRecordsFit } from '../custody/quota.ts';
 import { accepting, accepts } from '../custody/risks.ts';
+import { deniedAmong, permissions } from '../workload/permissions.ts';
 import {
   type ChangeOptions,
   type ChangePlan,
@@ -30,12 +30,15 @@ import {
   refuse,
   type Work,
 } from './change.ts';
+import { release } from './gate/hold.ts';
 import { releaseLogs } from './gate/keep-log.ts';
 import { confirmOutcome, confirmUnchanged, keepShortfall, recordOutcome, standingIn } from './gate/outcome.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';
-import { advanceLedger, awaitReturn, confirmRestarts, untilHealthy } from './gate/restart.ts';
+import { advanceLedger, awaitReturn, concludeRestart, confirmRestarts, untilHealthy } from './gate/restart.ts';
 import { look, type View } from './gate/view.ts';
 import { acceptLoss, dropMemory, keepLoss, keepMemory, recall } from './memory.ts';
+import { settleSet } from './set/replace.ts';
+import { RestartUndone } from './set/revert.ts';
 import { settle } from './settle.ts';
 import type { CopyOptions } from './volumes/relocate.ts';
 
@@ -61,6 +64,8 @@ export interface Change {
    * @throws OperationError
    */
   plan(run: Run, view: View, earlier: ChangeState | undefined): Promise<Work>;
+  /** Runs first after a failure, and returns the error to report. */
+  undo?(run: Run, error: Error): Promise<Error>;
   /** Runs under the lock after a failure or Ctrl-C, once the current step is finished or undone. */
   afterFailure?(run: Run): Promise<void>;
 }
@@ -121,7 +126,7 @@ async function confirm({ confirm }: ChangeOptions, plan: ChangePlan): Promise<vo
   if ((await confirm?.(plan)) === false) throw new OperationError('cancelled; nothing was changed');
 }
 
-async function recover(
+async function takeOver(
   context: Context,
   options: ChangeOptions,
   abandoned: FoundJournal<ChangeState>,
@@ -130,18 +135,26 @@ async function recover(
   await confirm(options, recoveryPlan(options, change, abandoned.state));
   const run = runOf(context, options, abandoned.state, abandoned.state.memory?.history);
   const { name: step, description } = recovery(abandoned.state);
+  const { disruption, cutOver, command } = abandoned.state;
+  const isRepair = change.isRepair || (change.mayUndo && change.command !== command);
+  let failure: Error | undefined;
+  // A member that does not come back must not keep the lock from the command that repairs it.
+  const onceStarted = (): Promise<void> =>
+    concludeRestart(run).catch((error: Error) => {
+      run.context.signal.throwIfAborted();
+      if (!isRepair || error instanceof RestartUndone) failure = error;
+    });
   await run.journal.lock(abandoned);
   try {
     context.report({ kind: 'step', step, description });
-    await settle(run);
+    await settle(run, onceStarted);
     await keepShortfall(run);
     await keepMemory(run);
     await run.journal.release(false);
   } finally {
     await run.journal.release(true);
   }
-  const { disruption, cutOver, command } = abandoned.state;
-  const isRepair = change.isRepair || (change.mayUndo && change.command !== command);
+  if (failure !== undefined) throw failure;
   if (disruption !== undefined)
     await awaitReturn(run, { ...disruption, wasHealthy: disruption.wasHealthy && !isRepair });
   if (cutOver !== undefined && !isRepair)
@@ -171,7 +184,12 @@ async function carryOut(run: Run, { steps }: Work, planned: View, change: Change
     const { token, keptVolumes = [] } = journal.state;
     await context.job?.complete({ locks: [{ ...keyOf(options), token }], result: { done: true, keptVolumes } });
     await journal.release(false);
-  } catch (error) {
+  } catch (thrown) {
+    const undoing = context.signal.aborted ? undefined : change.undo?.(run, thrown as Error);
+    const error =
+      (await undoing?.catch(({ message }: Error) =>
+        context.warn(`the last restart could not be undone: ${message}`),
+      )) ?? thrown;
     if (journal.isHeld) await cleanUp({ ...run, context: uncancellable(context) }, error as Error, change);
     throw error;
   } finally {
@@ -183,6 +201,16 @@ async function carryOut(run: Run, { steps }: Work, planned: View, change: Change
 async function cleanUp(run: Run, { message }: Error, change: Change): Promise<void> {
   const { context, journal } = run;
   const hasDisrupted = journal.state.disruption !== undefined || run.restarts.length > 0;
+  const { disruption } = journal.state;
+  // Only the journal leads a later run to the copy, and the leader's start may be minutes away.
+  if (context.interrupt?.aborted && disruption?.copy !== undefined)
+    return settleSet(run)
+      .then(() => release(run))
+      .then(() =>
+        context.warn(
+          `${disruption.member} may be restarting, and its followers wait for up to two minutes. To check its data and finish: ${journal.state.command}`,
+        ),
+      );
   context.report({ kind: 'waiting', reason: `cleaning up after a failure: ${shortened(message)}` });
   await settle(run)
     .then(() => change.afterFailure?.(run))
@@ -208,11 +236,12 @@ export async function runChange(
   const empty = { operation, namespace, name, done: false, keptVolumes: [], restarts: [], warnings: context.warnings };
   const abandoned = await abandonedJournal<ChangeState>(context, keyOf(options));
   if (abandoned !== null && dryRun) return { ...empty, ...recoveryPlan(options, change, abandoned.state) };
-  const earlier = abandoned === null ? undefined : await recover(context, options, abandoned, change);
+  const earlier = abandoned === null ? undefined : await takeOver(context, options, abandoned, change);
   await checkNoRival(context, keyOf(options));
   const recalled = await recall({ context, options });
   const isRerun = earlier?.command === command;
   const state: ChangeState = {
+    phase: 'preparing',
     command,
     token: nameSuffix(context.random, 12),
     startedAt: rfc3339Micro(context.clock.now()),

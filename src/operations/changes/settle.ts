@@ -1,11 +1,11 @@
-import { uidsOf } from '../backup/claims.ts';
-import { deleteIfMarked, isMarked } from '../backup/created.ts';
-import type { Created } from '../backup/journal.ts';
-import { untilCleanedUp } from '../backup/pods/wait.ts';
-import { nameOf } from '../backup/swap/objects.ts';
-import { claimsIn } from '../backup/swap/rebind.ts';
 import { OperationError } from '../base/context.ts';
+import { deleteIfMarked, isMarked } from '../custody/created.ts';
 import { recordsLoss } from '../custody/losses.ts';
+import type { Created } from '../custody/record.ts';
+import { claimsIn } from '../custody/swap/rebind.ts';
+import { uidsOf } from '../workload/claims.ts';
+import { nameOf } from '../workload/objects.ts';
+import { untilCleanedUp } from '../workload/pods/wait.ts';
 import type { Run } from './change.ts';
 import { podNamed, release } from './gate/hold.ts';
 import { endDisruption } from './gate/restart.ts';
@@ -38,13 +38,14 @@ async function whyLastCopy(run: Run, { target, name }: Created): Promise<string 
  * Finishes or undoes every step that the change's journal shows as begun, so that all members can run again. This
  * function is safe to call again after an interruption.
  */
-export async function settle(run: Run): Promise<void> {
+export async function settle(run: Run, onceStarted?: () => Promise<void>): Promise<void> {
   const { context, journal } = run;
   await settleSet(run);
   await settleManagers(run);
   await settleCutOver(run);
   await settleSwap(run);
   await release(run);
+  await onceStarted?.();
   // Delete in reverse order of creation, so that pods are deleted before the claims that they mount.
   for (const each of journal.state.created.toReversed()) {
     const why = await whyLastCopy(run, each);

@@ -1,3 +1,4 @@
+import { commandLine } from '../base/commands.ts';
 import { type OperationContext, OperationError } from '../base/context.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { restartOf } from '../databases/day-two.ts';
@@ -11,16 +12,7 @@ import { canSwitchOver, choosesLeader, switchoverTo } from '../policy/gates.ts';
 import { PolicyReader } from '../policy/reader.ts';
 import { allMembers } from '../policy/sets.ts';
 import { leadersOf, type PolicySnapshot, reportOf, whyUnhealthy } from '../policy/snapshot.ts';
-import {
-  type ChangeOptions,
-  type ChangeResult,
-  commandLine,
-  memberOf,
-  NO_WORK,
-  type Run,
-  refuse,
-  type Work,
-} from './change.ts';
+import { type ChangeOptions, type ChangeResult, memberOf, NO_WORK, type Run, refuse, type Work } from './change.ts';
 import { complete, requestSwitchover, untilSucceeded } from './gate/actions.ts';
 import { whyBusy } from './gate/judge.ts';
 import { rereadIfUnhealthy } from './gate/patience.ts';

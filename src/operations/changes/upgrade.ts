@@ -1,5 +1,5 @@
 import { metadataHostsOf } from '../backup/metadata-store.ts';
-import { hasMembers, isSharded, readPartners } from '../backup/partners.ts';
+import { commandLine } from '../base/commands.ts';
 import type { OperationContext } from '../base/context.ts';
 import type { Rollout } from '../base/facts/unfinished-upgrade.ts';
 import { shellQuote } from '../base/text.ts';
@@ -18,16 +18,8 @@ import {
 import { PROFILES } from '../members/index.ts';
 import { responds } from '../members/verdicts.ts';
 import { dataImage, leadersOf, type PolicySnapshot, reportOf } from '../policy/snapshot.ts';
-import {
-  type ChangeResult,
-  type ChangeState,
-  commandLine,
-  inSequence,
-  NO_WORK,
-  type Run,
-  refuse,
-  type Work,
-} from './change.ts';
+import { hasMembers, isSharded, readPartners } from '../workload/partners.ts';
+import { type ChangeResult, type ChangeState, inSequence, NO_WORK, type Run, refuse, type Work } from './change.ts';
 import { givenImage, type View } from './gate/view.ts';
 import { runChange } from './run.ts';
 import { planMajor, planStart } from './upgrade/conversion/plan.ts';

@@ -1,23 +1,20 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import { observe } from '../backup/custodian.ts';
-import { findJournal } from '../backup/journal.ts';
-import { isReplacementGone, lockFor, type UseVolumesOptions } from '../backup/kept-volumes.ts';
-import { warnOfNewerSecrets } from '../backup/passwords.ts';
-import { parkedBindings } from '../backup/swap/bindings.ts';
-import { withProofOf } from '../backup/swap/format-1.ts';
-import { warnOfNamedClaims } from '../backup/swap/immutable-fields.ts';
-import { nameOf } from '../backup/swap/objects.ts';
-import { checkWhole } from '../backup/swap/run-swap.ts';
-import { typed } from '../backup/swap/stop.ts';
-import { setName, setsIn, type VolumeSet, volumeNames } from '../backup/swap/volume-set.ts';
-import { type UsedVolumes, useWorkloadVolumes } from '../backup/use-kept-volumes.ts';
 import { contextOf, type OperationContext } from '../base/context.ts';
 import { crashed } from '../base/facts/followers.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import { listed } from '../base/text.ts';
+import { observe } from '../custody/custodian.ts';
 import { mayDestroy } from '../custody/decide.ts';
+import { findJournal } from '../custody/journal.ts';
+import { isReplacementGone, lockFor, type UseVolumesOptions } from '../custody/kept-volumes.ts';
 import { readLedger } from '../custody/ledger.ts';
 import { accepts, flagFor } from '../custody/risks.ts';
+import { parkedBindings } from '../custody/swap/bindings.ts';
+import { withProofOf } from '../custody/swap/format-1.ts';
+import { warnOfNamedClaims } from '../custody/swap/immutable-fields.ts';
+import { checkWhole } from '../custody/swap/run-swap.ts';
+import { setName, setsIn, type VolumeSet, volumeNames } from '../custody/swap/volume-set.ts';
+import { type UsedVolumes, useWorkloadVolumes } from '../custody/use-kept-volumes.ts';
 import { rulesOf } from '../databases/day-two.ts';
 import { seriesOf, versionIn } from '../databases/upgrade-paths.ts';
 import { allMembers } from '../policy/sets.ts';
@@ -29,6 +26,8 @@ import {
   whyUnavailable,
   whyUnhealthy,
 } from '../policy/snapshot.ts';
+import { nameOf, typed } from '../workload/objects.ts';
+import { warnOfNewerSecrets } from '../workload/passwords.ts';
 import { type ChangeState, inSequence, memberOf, type Run, refuse, type Step, type Work } from './change.ts';
 import { planStops } from './gate/evict.ts';
 import type { Judge } from './gate/judge.ts';

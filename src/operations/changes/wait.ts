@@ -1,7 +1,7 @@
 import { humanDuration } from '../../base/time.ts';
 import { StatusError } from '../../schema/status.ts';
-import { watchingHelpers } from '../backup/pods/stall-watch.ts';
 import { OperationError, pause } from '../base/context.ts';
+import { watchingHelpers } from '../workload/pods/stall-watch.ts';
 import type { Run } from './change.ts';
 
 const TIMEOUT_MS = 15 * 60_000;

@@ -100,6 +100,14 @@ const status = observedStatus('What the policy is doing.', {
     wellSince: time('When the member became healthy again.'),
     followedUp: flag("Whether the profile's afterStart was started for the new pod."),
   }),
+  restart: object("The copy of a leader's data that is kept while a rollout restarts it.", {
+    member: text('The name of the pod.'),
+    uid: text('The UID of the pod that had the data.'),
+    phase: text('Kept, PuttingBack (it has started with other data) or Failed (the copy could not be put back).'),
+    path: text('The directory of the copy, in the container.'),
+    source: text('The files that it was made from.'),
+    items: integer('How many keys without an expiry it has.'),
+  }),
   heldEvictions: listOf(
     'The members whose eviction was refused in the last ten minutes, and that have not stopped since.',
     {

@@ -1,6 +1,7 @@
 // Decides whether kept volumes may be deleted, and how each operation changes the ledger. A volume goes only with a
 // proof: its successor is in service, on the recorded volumes, with the recorded identity and at least its position.
 
+import { hasHalved } from '../base/fact.ts';
 import { setNameOf } from '../base/facts/owner.ts';
 import type { KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
@@ -77,7 +78,8 @@ function whyOtherStream(known: KnownData, data: SetDataFacts, isWatched: boolean
   const leader = data.members.find(({ role, shard }) => role === 'leader' && shard === known.shard);
   if (!leader?.identity?.known || leader.identity.value.of !== 'stream') return undefined;
   const { id, parent, items = 0 } = leader.identity.value;
-  if (items * 2 < (known.items ?? 0)) return `may have lost data (${leader.name} has ${items} of ${known.items} keys)`;
+  if (hasHalved(items, known.items ?? 0))
+    return `may have lost data (${leader.name} has ${items} of ${known.items} keys)`;
   const continues = id === known.identity || (parent?.id === known.identity && parent.until >= (known.position ?? 0));
   if (!continues && setNameOf(leader.name) !== setNameOf(known.member))
     return `may have lost data (it now has that of ${leader.name})`;

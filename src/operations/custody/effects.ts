@@ -2,9 +2,10 @@
 // deleted only as its caller has read and judged it, never as a later object of the same name.
 
 import type { Client, Target } from '../../client/client.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS } from '../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
+import { ownObject, type Permit } from './permits.ts';
 
 type Read = Pick<KubeObject, 'metadata'>;
 interface Actor {
@@ -15,16 +16,34 @@ const unlessGone = (error: unknown): void => {
   if (!isStatus(error, 'NotFound')) throw error;
 };
 
-/** Deletes an object, unless it is gone or another object has taken its name. */
-export async function deleteObject(
+async function deleteAsRead(
   { client }: Actor,
   target: Target,
-  { metadata: { name = '', uid = '' } }: Read,
-  options: { readonly gracePeriodSeconds?: number } = {},
+  { metadata }: Read,
+  options: object = {},
 ): Promise<void> {
+  const { name = '', uid = '' } = metadata;
   await client
     .delete(target, name, { ...options, propagationPolicy: 'Background', preconditions: { uid } })
     .catch((error: unknown) => isStatus(error, 'Conflict') || unlessGone(error));
+}
+
+/** Deletes an object, unless it is gone or another object has taken its name. */
+export const deleteObject = (
+  actor: Actor,
+  target: Target,
+  object: Read,
+  _: Permit<'remove'>,
+  options: { readonly gracePeriodSeconds?: number } = {},
+): Promise<void> => deleteAsRead(actor, target, object, options);
+
+export const deleteClaim = (actor: Actor, claim: Read, _: Permit<'erase'>): Promise<void> =>
+  deleteAsRead(actor, { ...PERSISTENT_VOLUME_CLAIMS, namespace: claim.metadata.namespace ?? '' }, claim);
+
+/** Deletes an object that has a name that only Perdure gives. */
+export async function deleteOwn({ client }: Actor, target: Target, name: string): Promise<void> {
+  ownObject(target, name);
+  await client.delete(target, name).catch(unlessGone);
 }
 
 /** Deletes an object, unless it is gone. @throws StatusError with the reason Conflict if it has changed */
@@ -32,6 +51,7 @@ export async function deleteUnchanged(
   { client }: Actor,
   target: Target,
   { metadata: { name = '', uid = '', resourceVersion = '' } }: Read,
+  _: Permit<'remove'>,
   propagationPolicy: 'Background' | 'Orphan' = 'Background',
 ): Promise<void> {
   await client.delete(target, name, { propagationPolicy, preconditions: { uid, resourceVersion } }).catch(unlessGone);
@@ -42,37 +62,13 @@ export const scaleToZero = (
   { client }: Actor,
   target: Target,
   { metadata }: Read,
+  _: Permit<'remove'>,
   spec: object = {},
 ): Promise<KubeObject> =>
   client.patch<KubeObject>(target, metadata.name ?? '', 'merge', {
     metadata: { uid: metadata.uid },
     spec: { ...spec, replicas: 0 },
   });
-
-/** Deletes an object that only Perdure creates, under a name that no user's object has: a helper pod or a record. */
-export const deleteOwn = ({ client }: Actor, target: Target, name: string): Promise<void> =>
-  client.delete(target, name).then(() => {}, unlessGone);
-
-/**
- * Why a claim may be deleted:
- * - `retained`: it has no volume, or its volume outlives it.
- * - `never-served`: this operation created it, and no workload has had it.
- * - `proved`: `mayDestroy` found that the database has superseded it.
- * - `accepted`: the user has accepted the loss of its data.
- */
-export type Permit = 'retained' | 'never-served' | 'proved' | 'accepted';
-
-/** Deletes a claim. `retained` is checked again. @throws Error if it does not hold */
-export async function deleteClaim(context: Actor, claim: KubeObject, permit: Permit): Promise<void> {
-  const { namespace = '', name, uid } = claim.metadata;
-  const { volumeName } = claim.spec;
-  if (volumeName && permit === 'retained') {
-    const volume = await context.client.get<KubeObject>(PERSISTENT_VOLUMES, volumeName).catch(unlessGone);
-    if (volume && volume.spec.claimRef?.uid === uid && volume.spec.persistentVolumeReclaimPolicy !== 'Retain')
-      throw new Error(`claim ${name} was not deleted, because that would delete its volume ${volumeName}`);
-  }
-  await deleteObject(context, { ...PERSISTENT_VOLUME_CLAIMS, namespace }, claim);
-}
 
 /** Asks whether a deletion would be admitted, without making it. */
 export const tryDeleting = (
@@ -82,9 +78,14 @@ export const tryDeleting = (
   propagationPolicy?: 'Orphan',
 ): Promise<unknown> => client.delete(target, name, { ...(propagationPolicy && { propagationPolicy }), dryRun: true });
 
-/** Stops a member by eviction, so that its disruption budget and DataPolicy apply. */
-export function evictPod({ client }: Actor, { metadata }: Read, dryRun: boolean): Promise<unknown> {
+/** Stops a member by eviction, so that its disruption budget and DataPolicy apply. Without a permit, it only asks. */
+export function evictPod(
+  { client }: Actor,
+  { metadata }: Read,
+  permit: Permit<'remove'> | 'dry-run',
+): Promise<unknown> {
   const { namespace = '', name = '', uid } = metadata;
+  const dryRun = permit === 'dry-run';
   const eviction = {
     apiVersion: 'policy/v1',
     kind: 'Eviction',
@@ -96,10 +97,9 @@ export function evictPod({ client }: Actor, { metadata }: Read, dryRun: boolean)
 
 const WIPE = 'cd "$1" && find . -mindepth 1 -maxdepth 1 ! -name lost+found -exec rm -rf {} +';
 
-/** Empties the volume that a mover has mounted at `path`. Its content must be in a backup that was read back. */
-export const wipe = (mover: { run(command: readonly string[]): Promise<unknown> }, path: string): Promise<unknown> =>
-  mover.run(['sh', '-c', WIPE, 'sh', path]);
-
-/** Deletes a copy that was made in a member before its restart. The member must be seen to have that data. */
-export const deleteCopy = (exec: (command: readonly string[]) => Promise<unknown>, path: string): Promise<unknown> =>
-  exec(['sh', '-c', 'rm -rf "$2"', 'sh', 'delete-copy', path]);
+/** Empties the volume that a mover has mounted at `path`. */
+export const wipe = (
+  mover: { run(command: readonly string[]): Promise<unknown> },
+  path: string,
+  _: Permit<'erase'>,
+): Promise<unknown> => mover.run(['sh', '-c', WIPE, 'sh', path]);

@@ -1,6 +1,7 @@
 // The ledger is the one record of what is known about a database's data: which kept volumes it has superseded, and which
 // losses are not accepted. It is a ConfigMap without an owner, so it outlives the workload, and its facts belong to
 // volumes. Later releases must be able to read it.
+
 import { deepEqual, parsedObject } from '../../base/json.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
@@ -10,6 +11,7 @@ import type { KnownData } from '../base/member-facts.ts';
 import { deleteUnchanged } from './effects.ts';
 import type { FileSample } from './file-sample.ts';
 import type { Standing } from './outcome.ts';
+import { ownObject } from './permits.ts';
 
 /** What shows that a database still has the data that it had. */
 export interface Evidence {
@@ -118,7 +120,7 @@ async function write(context: Context, place: Place, change: (ledger: Ledger) =>
   if (record === null) {
     const metadata = { name: ledgerName(place) };
     await context.client.create(target, { apiVersion: 'v1', kind: 'ConfigMap', metadata, data });
-  } else if (data === undefined) await deleteUnchanged(context, target, record);
+  } else if (data === undefined) await deleteUnchanged(context, target, record, ownObject(target, ledgerName(place)));
   else await context.client.update(target, { ...record, data });
 }
 

@@ -2,14 +2,13 @@
 import { compareQuantity, formatQuantity, quantityOf, quantityValue } from '../../base/quantity.ts';
 import { parseTime } from '../../base/time.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { isClaimOf } from '../backup/claims.ts';
-import { nameOf } from '../backup/swap/objects.ts';
-import { typed } from '../backup/swap/stop.ts';
 import type { VolumeUsage } from '../base/evidence.ts';
 import type { Reason } from '../base/reason.ts';
 import { whyNotReplaceable } from '../changes/set/replace.ts';
 import { capacityOf, requestOf } from '../changes/volumes/grow.ts';
 import { bytesText } from '../why/messages.ts';
+import { isClaimOf } from '../workload/claims.ts';
+import { nameOf, typed } from '../workload/objects.ts';
 import { growth } from './reasons.ts';
 import {
   claimTemplates,

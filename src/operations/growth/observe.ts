@@ -1,12 +1,12 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { podsIn } from '../backup/pods/claims.ts';
-import { claimsIn } from '../backup/swap/rebind.ts';
 import type { Context } from '../base/context.ts';
 import type { VolumeUsage } from '../base/evidence.ts';
 import { claimNames } from '../base/facts/pod-facts.ts';
 import type { Pod } from '../base/observed.ts';
+import { claimsIn } from '../custody/swap/rebind.ts';
 import { readNodeUsage } from '../why/inspect.ts';
+import { podsIn } from '../workload/pods/claims.ts';
 import type { GrowthFacts } from './decide.ts';
 import { readUsageInPod } from './pod-usage.ts';
 import { LIMIT_ANNOTATION } from './settings.ts';

@@ -5,19 +5,30 @@
 // StatefulSet's users cannot write.
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { findJournal } from '../backup/journal.ts';
-import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
+import { commandLine } from '../base/commands.ts';
 import type { Context } from '../base/context.ts';
-import { type ChangeOptions, type ChangeState, commandLine, NO_WORK } from '../changes/change.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
+import { type ChangeOptions, type ChangeState, NO_WORK } from '../changes/change.ts';
 import { type Change, runChange } from '../changes/run.ts';
 import { planTemplates } from '../changes/set/templates.ts';
+import { findJournal } from '../custody/journal.ts';
 import { RECREATING } from './settings.ts';
 
 /**
  * A change records its progress in a journal, so that it can resume after an interruption. These are the journal fields
  * that a recreation by this controller writes. A journal with any other field belongs to another command.
  */
-const OWN_FIELDS = ['command', 'token', 'startedAt', 'created', 'memory', 'keptVolumes', 'standing', 'replacing'];
+const OWN_FIELDS = [
+  'command',
+  'phase',
+  'token',
+  'startedAt',
+  'created',
+  'memory',
+  'keptVolumes',
+  'standing',
+  'replacing',
+];
 const TIMEOUT_MS = 2 * 60_000;
 
 /** `home` is the controller's namespace. */

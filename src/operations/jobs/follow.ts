@@ -1,13 +1,14 @@
 import { CONFIG_MAPS, JOBS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { nullIfMissing } from '../backup/manifests.ts';
-import { stateOf } from '../backup/pods/stuck.ts';
-import { unfinishedWork } from '../backup/unfinished.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
 import { isDone, isTerminating } from '../base/facts/pod-facts.ts';
 import type { Condition, Pod } from '../base/observed.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import { deleteUnchanged } from '../custody/effects.ts';
+import { ownObject } from '../custody/permits.ts';
+import { unfinishedWork } from '../custody/unfinished.ts';
+import { stateOf } from '../workload/pods/stuck.ts';
 import { JOB_LABEL } from './objects.ts';
 import { cancelCommand, type JobPlace, type JobRecord, readRecord, revoke } from './record.ts';
 
@@ -17,7 +18,7 @@ const POLL_MS = 1000;
 export async function remove(context: Context, { namespace, name }: JobPlace, { object, state, attempt }: JobRecord) {
   // Only the record names the grant. But a Job that has not begun may be about to, so it first loses its record.
   if (attempt > 0) await revoke(context, state);
-  await deleteUnchanged(context, { ...CONFIG_MAPS, namespace }, object);
+  await deleteUnchanged(context, { ...CONFIG_MAPS, namespace }, object, ownObject(CONFIG_MAPS, name));
   if (attempt === 0) await revoke(context, state);
   await context.client.delete({ ...JOBS, namespace }, name, { propagationPolicy: 'Background' }).catch(nullIfMissing);
 }

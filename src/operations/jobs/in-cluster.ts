@@ -1,10 +1,10 @@
 import { sha256Hex } from '../../base/hash.ts';
 import { parseTime } from '../../base/time.ts';
-import { unlessForbidden } from '../backup/manifests.ts';
 import type { RestorePlan } from '../backup/restore/restore.ts';
-import { PENDING_MS } from '../backup/volumes/mover.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../base/context.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import type { ChangePlan } from '../changes/change.ts';
+import { PENDING_MS } from '../movers/mover.ts';
 import { follow, observeJob, remove } from './follow.ts';
 import { cancelCommand, type JobPlace, type JobRecord, readRecord } from './record.ts';
 import { actsAgain, isBackup, type JobRequest, type Work, workOf } from './request.ts';
@@ -43,6 +43,8 @@ async function stillHolds(
 ): Promise<boolean> {
   // A script may rely on a backup having every write from before its command.
   if (isBackup(request) || contextOf(given).clock.now() - parseTime(at) >= FRESH_MS) return false;
+  // The data may have been damaged again since, and a success would say that this command has replaced it.
+  if (request.operation === 'restore') return error !== undefined;
   if (error !== undefined || actsAgain(request)) return true;
   // Another change may have reversed this one.
   return work({ dryRun: true }, planning({ ...given, onProgress() {} })).then(

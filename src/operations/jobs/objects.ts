@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
-import { helperPod, JOB_CONTAINER, JOB_USER, RESTRICTED } from '../backup/pods/helper-pod.ts';
-import { JOB_LIMITS } from '../backup/pods/sizes.ts';
 import { containerCommand } from '../schedules/loaded-package.ts';
+import { helperPod, JOB_CONTAINER, JOB_USER, RESTRICTED } from '../workload/pods/helper-pod.ts';
+import { JOB_LIMITS } from '../workload/pods/sizes.ts';
 import type { JobPlace } from './record.ts';
 
 export const JOB_FILES = '/job';

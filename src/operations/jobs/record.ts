@@ -2,8 +2,8 @@
 import type { Target } from '../../client/client.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { nullIfMissing } from '../backup/manifests.ts';
 import type { Completion, Context, Progress } from '../base/context.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import type { ChangePlan } from '../changes/change.ts';
 
 export interface JobPlace {

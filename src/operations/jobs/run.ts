@@ -1,14 +1,18 @@
 // What a Job's pod does. Resuming is the operations' own work; this file only makes sure that none completes twice.
+
 import { rfc3339 } from '../../base/time.ts';
 import type { Target } from '../../client/client.ts';
 import { CONFIG_MAPS, JOBS, PODS } from '../../client/resources.ts';
 import { StatusError } from '../../schema/status.ts';
-import { findJournal, type JournalKey, type JournalState } from '../backup/journal.ts';
-import { isMissing } from '../backup/manifests.ts';
-import { isOfMover } from '../backup/volumes/mover.ts';
 import { type Completion, type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
+import { isMissing } from '../base/reads.ts';
 import type { ChangePlan } from '../changes/change.ts';
 import { deleteUnchanged } from '../custody/effects.ts';
+import { findJournal, type JournalKey } from '../custody/journal.ts';
+import { ownObject } from '../custody/permits.ts';
+import type { JournalState } from '../custody/record.ts';
+import { isOfMover } from '../movers/mover.ts';
+import { nameOf } from '../workload/objects.ts';
 import { type JobPlace, type JobState, readRecord, recordData, revoke } from './record.ts';
 import { Reporter } from './reporter.ts';
 import { actsAgain, isBackup, type JobRequest, type Work, workOf } from './request.ts';
@@ -24,7 +28,12 @@ async function wrapUp(context: Context, { locks, result }: Completion, { plan }:
   for (const { token, ...key } of locks) {
     const journal = await findJournal<JournalState>(context, key as JournalKey);
     if (journal?.state.token === token)
-      await deleteUnchanged(context, { ...CONFIG_MAPS, namespace: key.namespace }, journal.object);
+      await deleteUnchanged(
+        context,
+        { ...CONFIG_MAPS, namespace: key.namespace },
+        journal.object,
+        ownObject(CONFIG_MAPS, nameOf(journal.object)),
+      );
   }
   context.warn("the Job's pod was killed just after the operation had passed its checks. Take a new backup");
   return { ...plan, ...result };

@@ -2,6 +2,7 @@
 
 import { sha256Hex } from '../../base/hash.ts';
 import { rfc3339 } from '../../base/time.ts';
+import { hasHalved } from '../base/fact.ts';
 import { ordinalIn } from '../base/facts/owner.ts';
 import type { Identity, KnownData, MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
@@ -29,7 +30,7 @@ function lossOfStream(known: KnownData, member: string, { id, parent, items, emp
   const isLost =
     parent?.id === known.identity
       ? parent.until < position
-      : empty === true || (highest >= MIN_ITEMS && items * 2 < highest);
+      : empty === true || (highest >= MIN_ITEMS && hasHalved(items, highest));
   return isLost ? trouble.LeaderLostData({ member, items, highest }) : null;
 }
 

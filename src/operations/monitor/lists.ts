@@ -4,6 +4,7 @@ import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import { BACKUP_SCHEDULES, BACKUPS } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, setsOf } from '../base/data-policy.ts';
 import { OPERATOR_LEASE } from '../base/facts/operator.ts';
+import { JOURNAL_LABEL } from '../base/operation-record.ts';
 import { DATA_PROFILES } from '../databases/profile.ts';
 import { setsInParts } from '../policy/backup-gate.ts';
 import { PRIORITY_CLASSES, VOLUME_ATTACHMENTS } from '../why/observe.ts';
@@ -79,6 +80,13 @@ export const LISTS = {
   },
   backups: { resource: BACKUPS, optional: true, indexes: { set: byRecord } },
   restores: { resource: { ...BACKUPS, resource: 'restores' }, optional: true, indexes: { set: byRecord } },
+  journals: {
+    resource: resources.CONFIG_MAPS,
+    labelSelector: `${JOURNAL_LABEL},${JOURNAL_LABEL}!=backup`,
+    optional: true,
+    trimmed: true,
+    indexes: { set: (journal) => [keyIn(journal, (journal.metadata.name ?? '').replace(/^perdure-\w+-/, ''))] },
+  },
   cronJobs: { resource: resources.CRON_JOBS, optional: true },
   schedules: { resource: BACKUP_SCHEDULES, optional: true },
 } as const satisfies Readonly<Record<string, Kind>>;

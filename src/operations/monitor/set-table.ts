@@ -38,9 +38,18 @@ export function observedIn(namespaces: readonly string[], { cache, fill, answers
   const reports = observed.statefulSets.flatMap(
     ({ metadata }) => answers.peek(objectKey(metadata.namespace, metadata.name ?? '')) ?? [],
   );
-  const { schedules, cronJobs, profiles } = cache.lists;
-  const backups = namespaces.flatMap((namespace) => [...schedules.all(namespace), ...cronJobs.all(namespace)]);
-  return { ...observed, volumeUsage, reports, beside: [...backups, ...observed.networkPolicies, ...profiles.all()] };
+  const { schedules, cronJobs, journals, profiles } = cache.lists;
+  const others = namespaces.flatMap((namespace) =>
+    [schedules, cronJobs, journals].flatMap((list) => list.all(namespace)),
+  );
+  const unseen = { ...observed.unseen, ...(journals.state !== 'live' && { journals: journals.state }) };
+  return {
+    ...observed,
+    volumeUsage,
+    reports,
+    unseen,
+    beside: [...others, ...observed.networkPolicies, ...profiles.all()],
+  };
 }
 
 /**

@@ -25,6 +25,7 @@ type ListState = 'loading' | 'live' | 'forbidden' | 'unserved' | 'failed';
 export interface ListSpec {
   readonly target: Target;
   readonly fieldSelector?: string;
+  readonly labelSelector?: string;
   readonly indexes?: Readonly<Record<string, IndexFunction<KubeObject>>>;
   /** Drops `managedFields` to save memory, for kinds where nothing reads them. */
   readonly trimmed?: boolean;
@@ -82,9 +83,12 @@ export class WatchedList {
   start(): void {
     if (this.#running !== undefined) return;
     this.#retry?.cancel();
-    const { target, fieldSelector, indexes = {} } = this.#spec;
+    const { target, indexes = {}, fieldSelector, labelSelector } = this.#spec;
     const client = this.#reporting((error) => this.#running === informer && this.#failed(error));
-    const informer: Informer = new Informer(client, this.#clock, target, fieldSelector ? { fieldSelector } : {});
+    const informer: Informer = new Informer(client, this.#clock, target, {
+      ...(fieldSelector && { fieldSelector }),
+      ...(labelSelector && { labelSelector }),
+    });
     for (const [name, index] of Object.entries(indexes)) informer.addIndex(name, index);
     this.#running = informer;
     void informer.start().then(() => {

@@ -25,6 +25,7 @@ import { whyContested, whyMixed } from './conflicts.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
 import { decide, needsAnswers } from './decide.ts';
 import type { Decision } from './decision.ts';
+import { newPermit } from './decision.ts';
 import { Executor, type Observation } from './executor.ts';
 import { outdatedOf } from './fence.ts';
 import { HOLD_RENEWAL_MS, newHolds, withCurrentHolds } from './held-evictions.ts';
@@ -295,6 +296,7 @@ export class DataPolicies {
       await this.#executor.record(found);
       return 1;
     }
+    if (needs && (await this.#executor.followRestart(found))) return 1;
     const decision = await this.#decide(found);
     const decided = withServices(statusAfter(snapshot, decision), problems, snapshot);
     const status = withWebhooks(
@@ -321,8 +323,8 @@ export class DataPolicies {
     const { snapshot } = found;
     const draft = decide(snapshot);
     if (draft.switchover !== undefined) return decide(await this.#reader.withCordons(snapshot));
-    const [{ permit }, { permit: held }] = [draft, snapshot.status];
-    if (permit?.reason !== 'Update' || (permit.uid === held?.uid && permit.since === held.since)) return draft;
+    const permit = newPermit(draft, snapshot);
+    if (permit?.reason !== 'Update') return draft;
     const nextStart = await whyNextStartDiffers(this.#database, found, permit.member);
     return nextStart === null ? draft : decide({ ...snapshot, nextStart });
   }

@@ -37,7 +37,8 @@ export function needsAnswers(snapshot: ObjectSnapshot): boolean {
   const { facts, status, spec } = snapshot;
   if (isStopped(snapshot)) return status.permit !== undefined;
   const isDue = outdatedOf(facts).length + facts.condemned.length > 0 || status.afterRolloutDue === true;
-  return status.permit !== undefined || status.action !== undefined || (!spec.paused && !facts.onDelete && isDue);
+  const isUnderWay = (status.permit ?? status.action ?? status.restart) !== undefined;
+  return isUnderWay || (!spec.paused && !facts.onDelete && isDue);
 }
 
 /**
@@ -51,7 +52,7 @@ export function decide(snapshot: PolicySnapshot): Decision {
   if (snapshot.override === END_PERMIT) return withoutPermit(snapshot);
   const state = checkPermit(snapshot);
   const { overrideUsed, events, ...ongoing } = checkAction(snapshot, state.permit);
-  const isIdle = ongoing.permit === undefined && ongoing.action === undefined;
+  const isIdle = (ongoing.permit ?? ongoing.action ?? snapshot.status.restart) === undefined;
   const base: DecisionBase = {
     ...ongoing,
     events: [...events, ...state.events],
@@ -126,6 +127,11 @@ function nextStep(snapshot: PolicySnapshot, state: PermitState, idle: DecisionBa
   const { permit, events } = idle;
   const { partition, currentRevision, updateRevision: revision } = facts;
   const ofSet = (why: Reason) => about(facts.name, why);
+  if (status.restart?.phase === 'Failed' && snapshot.override === undefined) {
+    const { member, path } = status.restart;
+    const why = about(member, progress.DataNotPutBack({ member, path }), overrideCommand(snapshot, ACCEPT_DATA));
+    return { ...idle, phase: 'Held', why };
+  }
   if (facts.onDelete) return { ...idle, phase: 'Held', why: ofSet(progress.OnDeleteStrategy({})) };
   if (spec.paused) return { ...idle, phase: 'Paused', why: ofSet(progress.Paused({})) };
   if (!isObserved(facts)) {

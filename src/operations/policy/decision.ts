@@ -162,3 +162,7 @@ export function overdue(
   if (!isStale(permit, snapshot) || gate() === null) return { remove: { member, uid } };
   return isStale(permit, snapshot, 2) ? null : {};
 }
+
+/** The permit that a decision grants, unless the status has it already. */
+export const newPermit = ({ permit }: Decision, { status: { permit: held } }: PolicySnapshot): Permit | undefined =>
+  permit?.uid === held?.uid && permit?.since === held?.since ? undefined : permit;

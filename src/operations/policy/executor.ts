@@ -5,7 +5,8 @@ import { type ActionStatus, POLICY_ANNOTATION, type PolicyStatus } from '../base
 import type { SetFacts } from '../base/facts/set-facts.ts';
 import { afterStep } from './actions.ts';
 import { DatabaseClient, type DatabaseClientOptions } from './database-client.ts';
-import { type Decision, type Switchover, switchoverFailed } from './decision.ts';
+import { type Decision, newPermit, type Switchover, switchoverFailed } from './decision.ts';
+import { beginRestart, followRestart, withRestart } from './leader-restart.ts';
 import { ownsPartitionField, recordedPartition, writePartition } from './partition.ts';
 import { objectOf, PolicyReader, type PolicyTarget } from './reader.ts';
 import { about, progress, type Statement } from './reasons.ts';
@@ -49,7 +50,14 @@ export class Executor {
    */
   async carryOut(found: Observation, decision: Decision, status: PolicyStatus): Promise<void> {
     const { remove, switchover, removeVoter, forget, action, step } = decision;
-    await this.#store(found, status, decision.events, decision.overrideUsed === true);
+    const permit = newPermit(decision, found.snapshot);
+    const isUpdate = permit?.reason === 'Update' || permit?.reason === 'LetGo';
+    // An earlier pod's copy stays on record until it has been judged.
+    const isFree = status.restart === undefined || status.restart.uid === permit?.uid;
+    const restarts = isUpdate && isFree && found.snapshot.facts.members.some(({ name }) => name === permit.member);
+    const begun = restarts ? await beginRestart(this.#database, found, permit.member) : undefined;
+    const next = begun ? withRestart(status, begun, found.snapshot.now) : status;
+    await this.#store(found, next, decision.events, decision.overrideUsed === true);
     await this.#writePartitions(found, decision.partition);
     if (remove !== undefined) {
       const target = { ...PODS, namespace: found.snapshot.facts.namespace };
@@ -68,6 +76,16 @@ export class Executor {
     }
     if (step === true && action !== undefined) await this.#step(found, action);
     if (switchover !== undefined) await this.#switchOver(found, switchover);
+  }
+
+  /** Advances the restart of a leader. Returns true if that has changed the status, which must then be read again. */
+  async followRestart(found: Observation): Promise<boolean> {
+    const { status, now } = found.snapshot;
+    if (status.restart === undefined) return false;
+    return followRestart(this.#database, found, status.restart, async (outcome) => {
+      await this.#store(found, withRestart(status, outcome, now), [], false);
+      if (outcome.why) this.#options.recorder.event(found.set, 'Warning', 'DataPolicy', outcome.why.message);
+    });
   }
 
   async #store(found: Observation, status: PolicyStatus, events: readonly Statement[], overrideUsed: boolean) {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { set } from '../base/testing/objects.ts';
-import { UNKNOWN } from '../members/query.ts';
+import { UNKNOWN } from '../members/facts.ts';
 import { membersAfter } from './members.ts';
 
 it('records a new error of a silent member, but not one that differs only in its figures', () => {

@@ -183,6 +183,14 @@ export const progress = reasons({
   SwitchoverComplete: (p: LeaderChange) => `${p.to} took over from ${p.from} as the leader${inShard(p)}`,
   Failover: (p: LeaderChange & { afterStop?: boolean }) =>
     `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}${p.afterStop ? `, after ${p.from} was stopped` : '; the policy did not request it'}`,
+  RestartUnprotected: (p: Member & { error: string }) =>
+    `if ${p.member} starts with other data, its restart may not be reversible: ${p.error}`,
+  RestartCopyKept: (p: Member & { path: string }) =>
+    `the data that ${p.member} had before its restart is kept in its directory ${p.path}. Check its data, and delete that directory`,
+  DataPutBack: (p: Member & { path: string }) =>
+    `${p.member} started with other data, and has its former data again. Any writes that it took in between are only in its directory ${p.path}/replaced`,
+  DataNotPutBack: (p: Member & { path: string }) =>
+    `${p.member} started with other data, and its former data could not be put back from its directory ${p.path}. Its followers are kept from copying it`,
   ActionStarted: (p: OfAction) => `started ${activity(p)}`,
   ActionRunning: (p: Advance) =>
     `${activity(p)}${detail(p.cause?.message ?? (p.remaining === undefined ? undefined : `${p.remaining} left`))}${p.error === undefined ? '' : `; the last attempt failed: ${p.error}`}`,

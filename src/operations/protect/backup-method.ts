@@ -1,15 +1,16 @@
 // Finds what would make every run of a new schedule fail.
-import { unlessForbidden } from '../backup/manifests.ts';
-import type { Workload } from '../backup/source.ts';
+
 import { CopyRefused, planVolumes } from '../backup/volumes/plan.ts';
-import { isDeployment, referenceTo } from '../backup/workload.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
 import { NO_SHELL } from '../databases/shell/script.ts';
 import { containerFor } from '../members/index.ts';
 import { shellImageOf } from '../members/lent-shell/containers.ts';
 import { tryShell } from '../members/lent-shell/lend.ts';
+import type { Workload } from '../workload/database.ts';
+import { isDeployment, referenceTo } from '../workload/workload.ts';
 import type { ProtectFacts } from './plan.ts';
 
 export const withoutShellAdvice = (set: StatefulSet): string =>

@@ -1,13 +1,13 @@
 import { rfc3339Micro } from '../../base/time.ts';
 import { NETWORK_POLICIES } from '../../client/resources.ts';
 import type { Inventory } from '../backup/format.ts';
-import { latestEvent } from '../backup/latest-event.ts';
-import { unlessForbidden } from '../backup/manifests.ts';
-import { podsIn } from '../backup/pods/claims.ts';
 import { BACKUP_SCHEDULES, BACKUPS, type BackupSchedule, RUN_NOW_ANNOTATION, TASKS } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import { waitUntil } from '../changes/wait.ts';
+import { latestEvent } from '../workload/latest-event.ts';
+import { podsIn } from '../workload/pods/claims.ts';
 import { addressOf } from './backup-objects.ts';
 import { egressGaps } from './egress.ts';
 import { TO_SHIP, wasReplayed } from './log.ts';

@@ -1,15 +1,15 @@
 // Finds the profile and the login of a workload, where its image and its container do not give them.
 
 import { controllerOf } from '../../client/meta.ts';
-import { recognizeWorkload } from '../backup/advice.ts';
 import { backsUp } from '../backup/saved-schedules.ts';
-import { workloadOf } from '../backup/source.ts';
-import { isDeployment, resourceOf } from '../backup/workload.ts';
 import type { Context } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { type DataProfile, PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { findInitLogin, hasAnswer, type LoginSecret } from '../members/init-login.ts';
 import { withProfile } from '../members/recognize.ts';
+import { recognizeWorkload } from '../workload/advice.ts';
+import { workloadOf } from '../workload/database.ts';
+import { isDeployment, resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';
 

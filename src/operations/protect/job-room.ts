@@ -1,15 +1,15 @@
 // The operator may not create pods, even in a dry run, so it cannot fit a schedule's Jobs into a quota. `protect` can.
 
 import type { KubeObject } from '../../schema/object.ts';
-import { exceedsQuota, firstAdmitted } from '../backup/pods/admit.ts';
-import type { Resources } from '../backup/pods/helper-pod.ts';
-import { JOB_LIMITS } from '../backup/pods/sizes.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
 import { listed } from '../base/text.ts';
 import { jobFor } from '../schedules/job.ts';
 import { readSubject } from '../schedules/subject.ts';
+import { exceedsQuota, firstAdmitted } from '../workload/pods/admit.ts';
+import type { Resources } from '../workload/pods/helper-pod.ts';
+import { JOB_LIMITS } from '../workload/pods/sizes.ts';
 
 /**
  * Returns a new schedule whose Jobs fit the namespace's quotas. It gets `resources` only if the default ones do not fit,

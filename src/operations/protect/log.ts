@@ -1,11 +1,12 @@
 // Decides whether a schedule ships the log, and finds out whether a restore test replayed it.
 import { whyLogCannotShip } from '../backup/backup-log.ts';
-import { unlessForbidden } from '../backup/manifests.ts';
-import { openSource, workloadOf } from '../backup/source.ts';
+import { openSource } from '../backup/source.ts';
 import { BACKUPS } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
+import { workloadOf } from '../workload/database.ts';
 import type { Order } from './options.ts';
 import { gap } from './reasons.ts';
 

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../schema/object.ts';
-import { unlessForbidden } from '../backup/manifests.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { unlessForbidden } from '../base/reads.ts';
 import { initSecretsOf } from '../members/init-login.ts';
 import { WEBHOOK } from '../operator/configuration.ts';
 import { readInstallation } from '../operator/install/installation.ts';

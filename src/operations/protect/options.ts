@@ -1,7 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
 import type { SavedSchedule } from '../backup/saved-schedules.ts';
-import type { WorkloadKind } from '../backup/workload.ts';
 import type { Reason } from '../base/reason.ts';
+import type { WorkloadKind } from '../workload/workload.ts';
 
 export interface ProtectOptions {
   readonly namespace: string;

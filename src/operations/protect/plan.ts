@@ -1,7 +1,6 @@
 import { controllerOf } from '../../client/meta.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { backsUp } from '../backup/saved-schedules.ts';
-import { isDeployment, referenceTo } from '../backup/workload.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { OperationError } from '../base/context.ts';
 import { policyFor, setsOf } from '../base/data-policy.ts';
@@ -17,6 +16,7 @@ import { NO_SHELL } from '../databases/shell/script.ts';
 import { type LoginSecret, loginAdvice } from '../members/init-login.ts';
 import { annotationAdvice, failoverManagerOf } from '../members/recognize.ts';
 import { specError } from '../schedules/times.ts';
+import { isDeployment, referenceTo } from '../workload/workload.ts';
 import { withoutShellAdvice } from './backup-method.ts';
 import { addressOf, backupObjects, jobStoreOf, objectsAround } from './backup-objects.ts';
 import { drainGaps } from './drains.ts';

@@ -3,14 +3,14 @@ import { SECRETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { parseKeys } from '../backup/age/keys.ts';
 import { whyNoStore } from '../backup/claim-store/store-job.ts';
-import { isMissing, unlessForbidden } from '../backup/manifests.ts';
-import { podsIn } from '../backup/pods/claims.ts';
 import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { isMissing, unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import { readInstallation } from '../operator/install/installation.ts';
 import { type OperatorStatus, statusOf } from '../operator/install/status.ts';
+import { podsIn } from '../workload/pods/claims.ts';
 import type { ProtectOptions } from './options.ts';
 import { gap } from './reasons.ts';
 

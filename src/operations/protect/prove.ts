@@ -1,9 +1,11 @@
 // The first run of a new schedule is its proof: only that has the schedule's account, image, network and store.
-import { readWorkload, type Workload } from '../backup/source.ts';
+
+import { readWorkload } from '../backup/source.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
 import { filesMayLag } from '../databases/file-copies.ts';
 import { hasOwnBackup } from '../databases/profile.ts';
+import type { Workload } from '../workload/database.ts';
 import { whyCopiesFail } from './backup-method.ts';
 import { type BackupOutcome, firstBackup } from './first-backup.ts';
 import type { Order } from './options.ts';

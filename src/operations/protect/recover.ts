@@ -1,11 +1,11 @@
-import { nullIfMissing } from '../backup/manifests.ts';
 import { planRestore, type RestorePlan, restore } from '../backup/restore/restore.ts';
 import type { RestoreResult } from '../backup/restore/result.ts';
-import { resourceOf } from '../backup/workload.ts';
 import { type Context, contextOf, failedTo, type OperationContext } from '../base/context.ts';
 import { DATA_POLICIES, type DataPolicy } from '../base/data-policy.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import { waitUntil } from '../changes/wait.ts';
 import { onlyClientsAffected } from '../policy/client-trouble.ts';
+import { resourceOf } from '../workload/workload.ts';
 import type { Order, ProtectResult } from './options.ts';
 import { protect } from './protect.ts';
 import { readExisting, targetFor } from './read.ts';

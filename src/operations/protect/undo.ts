@@ -1,14 +1,16 @@
 // Takes back what a run of `protect` created, after its schedule has failed. Backups are never deleted.
+
 import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { withStore } from '../backup/claim-store/with-store.ts';
-import { podsIn, usersOf } from '../backup/pods/claims.ts';
-import { until } from '../backup/pods/wait.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule, SCHEDULE_LABEL } from '../base/backup-schedule.ts';
 import type { Context } from '../base/context.ts';
 import type { Reason } from '../base/reason.ts';
 import { deleteObject } from '../custody/effects.ts';
+import { justCreated, type Permit } from '../custody/permits.ts';
 import { describeObject } from '../operator/install/owned.ts';
+import { podsIn, usersOf } from '../workload/pods/claims.ts';
+import { until } from '../workload/pods/wait.ts';
 import { readExisting, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
 
@@ -30,9 +32,9 @@ async function whyKept(context: Context, claim: KubeObject): Promise<string | nu
   return isEmpty ? null : 'it holds a backup';
 }
 
-async function remove(context: Context, object: KubeObject): Promise<void> {
+async function remove(context: Context, object: KubeObject, permit: Permit<'remove' | 'erase'>): Promise<void> {
   const { namespace = '', uid } = object.metadata;
-  await deleteObject(context, targetFor(object), object);
+  await deleteObject(context, targetFor(object), object, permit);
   await until(context, 'it is gone', async () => (await readExisting(context, object))?.metadata.uid !== uid);
   if (object.kind !== 'BackupSchedule') return;
   // A Job needs its permissions until it has cleaned up.
@@ -51,7 +53,7 @@ export async function undo(context: Context, created: readonly KubeObject[]): Pr
   for (const object of created.toReversed()) {
     try {
       const why = object.kind === 'PersistentVolumeClaim' ? await whyKept(context, object) : null;
-      if (why === null) await remove(context, object);
+      if (why === null) await remove(context, object, justCreated(object, { holdsData: false }));
       else left.push(gap.NotRemoved({ object: describeObject(object), why }));
     } catch (error) {
       context.signal.throwIfAborted();

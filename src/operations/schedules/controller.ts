@@ -10,7 +10,6 @@ import { JOBS, PERSISTENT_VOLUME_CLAIMS, STATEFUL_SETS } from '../../client/reso
 import type { WorkQueue } from '../../client/work-queue.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
 import {
   BACKUP_SCHEDULES,
   type BackupSchedule,
@@ -22,6 +21,7 @@ import {
   type Task,
 } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, type DataPolicy, setsOf } from '../base/data-policy.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { waitsForBackup } from '../policy/backup-gate.ts';
 import { decideSchedule, type JobState } from './decide.ts';

@@ -1,9 +1,9 @@
 import type { Client } from '../../client/client.ts';
 import { PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { JOB_USER } from '../backup/pods/helper-pod.ts';
-import { constraintOf, forOpenShift } from '../backup/pods/openshift.ts';
 import { SCHEDULE_LABEL } from '../base/backup-schedule.ts';
+import { JOB_USER } from '../workload/pods/helper-pod.ts';
+import { constraintOf, forOpenShift } from '../workload/pods/openshift.ts';
 
 /**
  * On OpenShift, leaves a Job's user to the platform. The operator may not create pods, even in a dry run, so it

@@ -3,11 +3,11 @@ import type { Client } from '../../client/client.ts';
 import { JOBS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import { JOB_CONTAINER } from '../backup/pods/helper-pod.ts';
-import { isLost } from '../backup/pods/lost.ts';
 import type { RunReport } from '../base/backup-schedule.ts';
 import type { Condition, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
+import { JOB_CONTAINER } from '../workload/pods/helper-pod.ts';
+import { isLost } from '../workload/pods/lost.ts';
 import type { JobState } from './decide.ts';
 
 const MAX_ERROR_LENGTH = 1000;

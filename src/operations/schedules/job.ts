@@ -1,15 +1,6 @@
 import { fnv32a } from '../../base/hash.ts';
 import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
-import { largest } from '../backup/claims.ts';
-import {
-  helperPod,
-  JOB_CONTAINER,
-  JOB_USER,
-  memberResources,
-  RESTRICTED,
-  type Resources,
-} from '../backup/pods/helper-pod.ts';
 import { scheduleOwner } from '../backup/retention/owner.ts';
 import { partSizes } from '../backup/stores/s3-parts.ts';
 import {
@@ -21,6 +12,15 @@ import {
   type Task,
 } from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { largest } from '../workload/claims.ts';
+import {
+  helperPod,
+  JOB_CONTAINER,
+  JOB_USER,
+  memberResources,
+  RESTRICTED,
+  type Resources,
+} from '../workload/pods/helper-pod.ts';
 import { containerCommand } from './loaded-package.ts';
 import type { Subject } from './subject.ts';
 

@@ -2,10 +2,10 @@ import type { Client } from '../../client/client.ts';
 import { DEPLOYMENTS, SERVICE_ACCOUNTS } from '../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../schema/object.ts';
 import type { Labels } from '../../schema/selectors.ts';
-import { nullIfMissing, unlessForbidden } from '../backup/manifests.ts';
-import { helperLabels, selectorsIn } from '../backup/pods/labels.ts';
 import { type BackupSchedule, covers, subjectOf } from '../base/backup-schedule.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
+import { helperLabels, selectorsIn } from '../workload/pods/labels.ts';
 
 /** The workload that a schedule backs up, and the settings that the schedule's Jobs inherit from that workload. */
 export interface Subject {

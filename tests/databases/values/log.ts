@@ -2,8 +2,8 @@
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { compareContents, contentsOf, countedIn } from '../../../src/operations/backup/proof/contents.ts';
-import { rowsOf } from '../../../src/operations/backup/transfer/member.ts';
 import type { LogDriver, LogEnd, LogSource, Measurement } from '../../../src/operations/databases/log-driver.ts';
+import { rowsOf } from '../../../src/operations/workload/transfer/member.ts';
 import type { Server } from './server.ts';
 
 export class Archive {

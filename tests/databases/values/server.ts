@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { contentsOf, countedIn } from '../../../src/operations/backup/proof/contents.ts';
-import { rowsOf } from '../../../src/operations/backup/transfer/member.ts';
 import type { BackupProfile } from '../../../src/operations/databases/backup-profile.ts';
+import { rowsOf } from '../../../src/operations/workload/transfer/member.ts';
 import { retry } from '../../rig/waiting.ts';
 
 type Command = readonly string[];

@@ -11,28 +11,28 @@ import type { StatefulSet } from '../../base/observed.ts';
 import { lastingUid } from '../../base/set-identity.ts';
 import { listed, shellQuote } from '../../base/text.ts';
 import { hasOwnBackup } from '../../databases/profile.ts';
+import { claimsFor } from '../../workload/claims.ts';
+import { type Workload, workloadOf } from '../../workload/database.ts';
+import { OnlyFollowers } from '../../workload/leader.ts';
+import type { Omission } from '../../workload/survey.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { isWorkload, referenceTo } from '../../workload/workload.ts';
 import { type BackupOptions, type BackupResult, type Subject, takeBackup } from '../backup.ts';
 import { removeParts } from '../catalog.ts';
 import {
   type Backup,
   FORMAT_VERSION,
   type Inventory,
-  type Omission,
   type Part,
   sourceBytesOf,
   storedBytes,
   weakest,
 } from '../format.ts';
-import { OnlyFollowers } from '../leader.ts';
 import { manifestOf } from '../manifests.ts';
-import { volumesOf } from '../proof/volumes.ts';
 import { OTHER_SECRETS } from '../retention/change.ts';
 import { endOf, type SaveOrder, totalsOf } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveWorkload } from '../save-workload.ts';
-import { type Workload, workloadOf } from '../source.ts';
-import { claimsFor } from '../volumes/select.ts';
-import { isWorkload, referenceTo } from '../workload.ts';
 import { writeBackup } from '../write.ts';
 import { type Membership, objectsOf } from './objects.ts';
 

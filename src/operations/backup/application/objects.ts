@@ -2,8 +2,8 @@ import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { parseLabelSelector } from '../../../schema/selectors.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import { isMissing } from '../manifests.ts';
-import { isWorkload } from '../workload.ts';
+import { isMissing } from '../../base/reads.ts';
+import { isWorkload } from '../../workload/workload.ts';
 
 const v1 = (group: string, ...resources: readonly string[]): readonly ResourceId[] =>
   resources.map((resource) => ({ group, version: 'v1', resource }));

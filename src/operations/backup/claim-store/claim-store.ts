@@ -1,8 +1,10 @@
 import { PassThrough, Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { compact } from '../../databases/shell/script.ts';
+import { digestOf } from '../../workload/transfer/digest.ts';
+import type { Measured } from '../../workload/transfer/receipt.ts';
+import type { Streams } from '../../workload/transfer/transfer.ts';
 import { type Serve, servedRemote, servedUpload } from '../direct/served.ts';
-import { digestOf } from '../stores/digest.ts';
 import { ABANDONED_MS, DRAFT, DRAFT_SUFFIX } from '../stores/drafts.ts';
 import {
   type BackupStore,
@@ -13,8 +15,6 @@ import {
   type Listing,
   type Remote,
 } from '../stores/store.ts';
-import type { Measured } from '../transfer/receipt.ts';
-import type { Streams } from '../transfer/transfer.ts';
 import FILES from './files.sh?raw' with { type: 'text' };
 
 /** Runs a command where the claim is mounted, and proves that its input or output arrived whole. */

@@ -4,15 +4,16 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { deleteObject } from '../../custody/effects.ts';
-import { firstAdmitted } from '../pods/admit.ts';
-import { claimIn, podsIn } from '../pods/claims.ts';
-import { type Found, labelOfUsers } from '../pods/selinux.ts';
-import { leavingRoom } from '../pods/sizes.ts';
-import { addressOf, runs, until, untilPod } from '../pods/wait.ts';
-import { quotasIn } from '../swap/quota.ts';
-import { VOLUME_SET_LABEL } from '../swap/volume-set.ts';
-import type { Place } from '../transfer/member.ts';
-import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
+import { justCreated } from '../../custody/permits.ts';
+import { quotasIn } from '../../custody/quota.ts';
+import { VOLUME_SET_LABEL } from '../../custody/swap/volume-set.ts';
+import { type MoverOptions, PENDING_MS } from '../../movers/mover.ts';
+import { firstAdmitted } from '../../workload/pods/admit.ts';
+import { claimIn, podsIn } from '../../workload/pods/claims.ts';
+import { type Found, labelOfUsers } from '../../workload/pods/selinux.ts';
+import { leavingRoom } from '../../workload/pods/sizes.ts';
+import { addressOf, runs, until, untilPod } from '../../workload/pods/wait.ts';
+import type { Place } from '../../workload/transfer/member.ts';
 import { type ClaimPlace, claimAddress } from './address.ts';
 import { LEASE_SECONDS, STORE_CONTAINER, storeJob, whyNoStore } from './store-job.ts';
 
@@ -117,7 +118,7 @@ export async function mountStore(context: Context, place: ClaimPlace, options: S
   const close = async (): Promise<void> => {
     timer.cancel();
     // If this fails, the Job's deadline removes it.
-    await deleteObject(context, jobs, job).catch(() => {});
+    await deleteObject(context, jobs, job, justCreated(job, { holdsData: false })).catch(() => {});
   };
   const pod = await startedPod(context, job, options).catch(async (error: unknown) => {
     await close();

@@ -1,12 +1,12 @@
 // The Job whose pod mounts a claim, so that a command outside the cluster can use it as a store.
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import { isClaimOf } from '../claims.ts';
-import { usersOf } from '../pods/claims.ts';
-import { helperPod, JOB_CONTAINER, JOB_USER, RESTRICTED } from '../pods/helper-pod.ts';
-import { type Found, withLabel } from '../pods/selinux.ts';
-import { templateNames } from '../proof/volumes.ts';
-import { referenceTo } from '../workload.ts';
+import { isClaimOf } from '../../workload/claims.ts';
+import { usersOf } from '../../workload/pods/claims.ts';
+import { helperPod, JOB_CONTAINER, JOB_USER, RESTRICTED } from '../../workload/pods/helper-pod.ts';
+import { type Found, withLabel } from '../../workload/pods/selinux.ts';
+import { templateNames } from '../../workload/volumes.ts';
+import { referenceTo } from '../../workload/workload.ts';
 
 export const STORE_MOUNT = '/backups';
 export const STORE_CONTAINER = 'store';

@@ -1,13 +1,13 @@
 import { PODS } from '../../../client/resources.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
+import { AGENT_IMAGE, AGENT_START_MS } from '../../movers/mover.ts';
+import { checkHelpers } from '../../workload/pods/lost.ts';
+import { untilCleanedUp } from '../../workload/pods/wait.ts';
+import { transfer } from '../../workload/transfer/transfer.ts';
 import { Agent } from '../direct/launch.ts';
 import type { Serve } from '../direct/served.ts';
-import { checkHelpers } from '../pods/lost.ts';
-import { untilCleanedUp } from '../pods/wait.ts';
 import type { BackupChoice } from '../restore/find.ts';
 import { type BackupStore, isClaimAddress } from '../stores/index.ts';
-import { transfer } from '../transfer/transfer.ts';
-import { AGENT_IMAGE, AGENT_START_MS } from '../volumes/mover.ts';
 import { type ClaimPlace, claimAddress, claimPlaceOf } from './address.ts';
 import { ClaimStore } from './claim-store.ts';
 import { mountStore, type StoreOptions, type StorePod } from './mount.ts';

@@ -3,13 +3,15 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import type { Recorded } from '../../custody/created.ts';
 import { deleteObject } from '../../custody/effects.ts';
-import type { Recorded } from '../created.ts';
-import { claimIn, MOVER_LABEL, podsIn } from '../pods/claims.ts';
-import { whyAnyExclusive } from '../pods/exclusive.ts';
-import type { Member } from '../transfer/member.ts';
-import { AGENT_IMAGE, AGENT_START_MS, type Mover, Movers } from '../volumes/mover.ts';
-import { VOLUMES } from '../volumes/mover-pod.ts';
+import { ownObject } from '../../custody/permits.ts';
+import { AGENT_IMAGE, AGENT_START_MS, type Mover, Movers } from '../../movers/mover.ts';
+import { VOLUMES } from '../../movers/mover-pod.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { claimIn, MOVER_LABEL, podsIn } from '../../workload/pods/claims.ts';
+import { whyAnyExclusive } from '../../workload/pods/exclusive.ts';
+import type { Member } from '../../workload/transfer/member.ts';
 import { Agent } from './launch.ts';
 import type { Beside } from './piped.ts';
 
@@ -57,7 +59,7 @@ export class Helpers {
     this.#cleanUps.push(async () => {
       await movers.stopAll();
       for (const pod of (await podsIn(context, namespace)).filter(isDone))
-        await deleteObject(uncancellable(context), { ...PODS, namespace }, pod);
+        await deleteObject(uncancellable(context), { ...PODS, namespace }, pod, ownObject(PODS, nameOf(pod)));
     });
     return movers;
   }

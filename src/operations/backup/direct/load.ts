@@ -1,10 +1,10 @@
 // Sends stored files to a command without passing them through the API server.
 import { type Context, failedTo } from '../../base/context.ts';
+import { type Measured, mismatch } from '../../workload/transfer/receipt.ts';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
 import { compressionOf, storedName } from '../description.ts';
 import type { StoredFile } from '../format.ts';
 import { CorruptBackup, type StoredBackup } from '../stored.ts';
-import { type Measured, mismatch } from '../transfer/receipt.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
 import { type Defer, isWorthAHelper, tryDirectly, whyNotDirect } from './choose.ts';
 import { Helpers } from './helpers.ts';
 import type { Agent } from './launch.ts';

@@ -1,8 +1,8 @@
 import { nameSuffix } from '../../../base/random.ts';
 import type { Context } from '../../base/context.ts';
 import { compact } from '../../databases/shell/script.ts';
-import type { Member, Values } from '../transfer/member.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
+import type { Member, Values } from '../../workload/transfer/member.ts';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
 import type { Agent } from './launch.ts';
 import SCRIPT from './pipe.sh?raw' with { type: 'text' };
 import { type Direction, HEARTBEAT_MS, PIPE_CLOSED } from './protocol.ts';

@@ -1,6 +1,6 @@
 // The messages between a command and its agent: the Node.js program that moves data in a helper pod.
-import type { Compression } from '../format.ts';
-import type { Measured } from '../transfer/receipt.ts';
+import type { Compression } from '../../workload/transfer/filters.ts';
+import type { Measured } from '../../workload/transfer/receipt.ts';
 
 /** One HTTP request that the command has authorized. The agent never has the store's credentials. */
 export interface SignedRequest {

@@ -1,10 +1,11 @@
 // Stores a command's output without passing it through the API server.
 import { createHash } from 'node:crypto';
 import { type Context, failedTo } from '../../base/context.ts';
-import type { Compression, StoredFile } from '../format.ts';
+import type { Compression } from '../../workload/transfer/filters.ts';
+import type { Member } from '../../workload/transfer/member.ts';
+import { type Measured, mismatch } from '../../workload/transfer/receipt.ts';
+import type { StoredFile } from '../format.ts';
 import { type BackupStore, type Draft, fromStore } from '../stores/store.ts';
-import type { Member } from '../transfer/member.ts';
-import { type Measured, mismatch } from '../transfer/receipt.ts';
 import { type Defer, isWorthAHelper, tryDirectly, whyNotDirect } from './choose.ts';
 import { claimMounts, type Helpers } from './helpers.ts';
 import type { Agent } from './launch.ts';

@@ -2,12 +2,12 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { largest } from '../claims.ts';
+import { largest } from '../../workload/claims.ts';
+import { isDeployment, isWorkload } from '../../workload/workload.ts';
 import type { Backup } from '../format.ts';
 import { manifestsFor } from '../manifests.ts';
 import type { Source } from '../source.ts';
 import type { StoredBackup } from '../stored.ts';
-import { isDeployment, isWorkload } from '../workload.ts';
 import { isLater } from './windows.ts';
 
 /** A pod template that the leader does not run may be that of a failed rollout. */

@@ -1,12 +1,12 @@
 // Measures the source at the end of a log piece, so that a restore has something to compare the replayed data with.
 import type { Context } from '../../base/context.ts';
 import { containerFor } from '../../members/index.ts';
+import { surveyOf } from '../../workload/survey.ts';
+import { rowsOf } from '../../workload/transfer/member.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
 import { logSourceOf } from '../log-source.ts';
 import { countedContents, recordContents } from '../proof/record-contents.ts';
-import { surveyOf } from '../proof/survey.ts';
 import type { Source } from '../source.ts';
-import { rowsOf } from '../transfer/member.ts';
 import { isLater } from './windows.ts';
 
 export interface MeasureOptions {

@@ -1,3 +1,4 @@
+import { hasHalved } from '../../base/fact.ts';
 import { counted, listed } from '../../base/text.ts';
 import type { Contents, Counted, Reading } from '../format.ts';
 
@@ -154,7 +155,7 @@ export function compareContents(
  * amount was `found`, because the database may not have loaded the data at all.
  */
 export function allowingDeletions(outcome: Outcome, found: number, expected: number): Outcome {
-  if (outcome.result !== 'failed' || found === 0 || found * 2 < expected) return outcome;
+  if (outcome.result !== 'failed' || found === 0 || hasHalved(found, expected)) return outcome;
   const detail = `${outcome.detail}. This backup has passed the check before, so clients may have deleted the data`;
   return { result: 'unknown', incomplete: true, detail };
 }
@@ -174,7 +175,7 @@ export function compareReadings(source: readonly Reading[], restored: Reading): 
   const isSmaller = restored.lines < least('lines') || restored.bytes < least('bytes');
   const wasIdle = new Set(source.map(({ sha256 }) => sha256)).size === 1;
   const sizes = `${restored.lines} lines and ${restored.bytes} bytes; the source had ${least('lines')} and ${least('bytes')}`;
-  if (isSmaller && (wasIdle || restored.bytes < least('bytes') / 2))
+  if (isSmaller && (wasIdle || hasHalved(restored.bytes, least('bytes'))))
     return { result: 'failed', detail: `read prints only ${sizes}` };
   if (wasIdle || isSmaller)
     return { result: 'unknown', detail: `read prints different data than on the source: ${sizes}` };

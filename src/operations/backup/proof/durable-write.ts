@@ -1,4 +1,4 @@
-import { rowsOf } from '../transfer/member.ts';
+import { rowsOf } from '../../workload/transfer/member.ts';
 import type { Outcome } from './contents.ts';
 
 /** The check that the restored server can write to its volume. It says nothing about the backup. */

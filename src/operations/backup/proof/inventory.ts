@@ -1,10 +1,11 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import type { Inventory, Omission } from '../format.ts';
-import { namesNeeded } from '../manifests.ts';
-import { isWithin, type Survey } from './survey.ts';
-import { kindOf, sourceOf, type Volume, volumesOf } from './volumes.ts';
+import { namesNeeded } from '../../workload/references.ts';
+import type { Omission } from '../../workload/survey.ts';
+import { isWithin, type Survey } from '../../workload/survey.ts';
+import { kindOf, sourceOf, type Volume, volumesOf } from '../../workload/volumes.ts';
+import type { Inventory } from '../format.ts';
 
 interface Source {
   readonly set: StatefulSet;

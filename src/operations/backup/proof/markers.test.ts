@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import type { Member } from '../transfer/member.ts';
+import type { Member } from '../../workload/transfer/member.ts';
 import { createMarkers, findMarkers } from './markers.ts';
 
 const local = { text: async ([program, ...args]) => String(execFileSync(program, args)) } as Member;

@@ -5,9 +5,9 @@ import { posix } from 'node:path';
 import { familiesOf, pathsOf } from '../../databases/conventions.ts';
 import { DATABASES } from '../../databases/index.ts';
 import { shell } from '../../databases/shell/script.ts';
-import { type Member, rowsOf } from '../transfer/member.ts';
+import { isWithin, type Survey } from '../../workload/survey.ts';
+import { type Member, rowsOf } from '../../workload/transfer/member.ts';
 import script from './markers.sh?raw' with { type: 'text' };
-import { isWithin, type Survey } from './survey.ts';
 
 const KNOWN = pathsOf(DATABASES.flatMap(familiesOf), 'markers');
 const RECORDS_SETUP = /(^|[._-])(initiali[sz]ed|seeded|provisioned|populated|migrated|imported|done|completed?)$/i;

@@ -3,8 +3,8 @@ import type { Context } from '../../base/context.ts';
 import type { Container } from '../../base/observed.ts';
 import { isDataless, otherServers } from '../../databases/other-servers.ts';
 import { hasTwoServers, processesOf, recognitionOf } from '../../members/recognize.ts';
+import type { Survey } from '../../workload/survey.ts';
 import type { Source } from '../source.ts';
-import type { Survey } from './survey.ts';
 
 /** How the name of such an omission begins. */
 export const OTHER_SERVER = 'the server ';

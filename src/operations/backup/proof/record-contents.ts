@@ -1,11 +1,11 @@
 import type { Context } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import type { Survey } from '../../workload/survey.ts';
+import { rowsOf } from '../../workload/transfer/member.ts';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
 import type { Contents, Reading } from '../format.ts';
 import type { Source } from '../source.ts';
-import { rowsOf } from '../transfer/member.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
 import { contentsOf, countedIn } from './contents.ts';
-import type { Survey } from './survey.ts';
 
 export const NOT_COUNTED: Contents = { unknown: 'the backup was taken with --no-counts' };
 

@@ -1,6 +1,6 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import type { Omission } from '../format.ts';
+import type { Omission } from '../../workload/survey.ts';
 
 /**
  * Matches MongoDB's role in a sharded cluster, given as an option, in a configuration file, or as the value of

@@ -3,9 +3,9 @@
 import { Readable } from 'node:stream';
 import { keyText } from '../../accounts/sources.ts';
 import { failedTo } from '../../base/context.ts';
-import { unlessForbidden } from '../manifests.ts';
-import { mayHaveChangedSince, type StoredAccount, storedAccounts } from '../passwords.ts';
-import type { Member } from '../transfer/member.ts';
+import { unlessForbidden } from '../../base/reads.ts';
+import { mayHaveChangedSince, type StoredAccount, storedAccounts } from '../../workload/passwords.ts';
+import type { Member } from '../../workload/transfer/member.ts';
 import type { DatabaseRun } from './run.ts';
 
 /** The administrator, if its Secret is newer than the backup and is not restored with it. */

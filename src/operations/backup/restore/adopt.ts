@@ -3,14 +3,13 @@
 import { controllerOf } from '../../../client/meta.ts';
 import { PODS, REPLICA_SETS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { create } from '../created.ts';
-import { nullIfMissing } from '../manifests.ts';
-import { until } from '../pods/wait.ts';
-import { TEMPLATE_HASH } from '../workload.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { create } from '../../custody/created.ts';
+import { until } from '../../workload/pods/wait.ts';
+import { firstMember, TEMPLATE_HASH } from '../../workload/workload.ts';
 import { loaderOf } from './load.ts';
 import { LOADED_FILE, LOADER, memberLabels, RESTORED_HASH } from './loader.ts';
 import type { DatabaseRun } from './run.ts';
-import { firstMember } from './storage.ts';
 
 /**
  * Gives the loaded pod the StatefulSet's labels and revision, so that the StatefulSet adopts the pod. The StatefulSet

@@ -1,5 +1,6 @@
 // Detects backups taken after a data loss. Scheduled backups continue after data is lost, so the newest backup may lack
 // the very data that the user wants to restore.
+import { hasHalved } from '../../base/fact.ts';
 import type { Listed } from '../catalog.ts';
 import type { Backup } from '../format.ts';
 import { hasSameSource } from '../history/histories.ts';
@@ -22,7 +23,7 @@ export function lastBeforeLoss(backup: Backup, earlier: readonly Backup[], all: 
   if (now === undefined) return undefined;
   const larger = earlier.find((each) => {
     const before = countOf(each);
-    return before?.unit === now.unit && before.total > 2 * now.total;
+    return before?.unit === now.unit && hasHalved(now.total, before.total);
   });
   return all.some((each) => each.backup === larger && each.files.includes(ACCEPTED)) ? undefined : larger;
 }

@@ -1,4 +1,4 @@
-import { confirmServing } from '../swap/confirm.ts';
+import { confirmServing } from '../../custody/swap/confirm.ts';
 import { CheckFailed } from './checks.ts';
 import type { Run } from './run.ts';
 

@@ -1,5 +1,5 @@
-import { type Mover, type Movers, MoverUnavailable } from '../volumes/mover.ts';
-import type { MoverSpec } from '../volumes/mover-pod.ts';
+import { type Mover, type Movers, MoverUnavailable } from '../../movers/mover.ts';
+import type { MoverSpec } from '../../movers/mover-pod.ts';
 import { checkDatabases, type DatabaseVerdict, outcomeOfDatabases } from '../volumes/sqlite.ts';
 import { CheckFailed } from './checks.ts';
 import type { Run } from './run.ts';

@@ -1,11 +1,11 @@
 import { failedTo, OperationError, unlessCancelled } from '../../base/context.ts';
 import { counted } from '../../base/text.ts';
+import { withProgress } from '../../workload/transfer/progress.ts';
 import { snapshotsOf } from '../description.ts';
 import { type Input, mayLoadDirectly } from '../direct/load.ts';
 import { isLater } from '../history/windows.ts';
 import { isPartner } from '../joint.ts';
 import type { CorruptBackup, StoredBackup } from '../stored.ts';
-import { withProgress } from '../transfer/progress.ts';
 import { dataIn } from './input.ts';
 import type { Run } from './run.ts';
 

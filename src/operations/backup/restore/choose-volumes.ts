@@ -2,8 +2,8 @@ import { quantityValue } from '../../../base/quantity.ts';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
+import { isDeployment } from '../../workload/workload.ts';
 import type { Backup, SavedVolume } from '../format.ts';
-import { isDeployment } from '../workload.ts';
 import { type Sizes, sizeFor } from './reshape.ts';
 
 /** A saved volume, and the claim that it goes to. */

@@ -2,9 +2,9 @@ import { NETWORK_POLICIES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import { deniedDns } from '../../base/facts/network-policies.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { listed, namesOf } from '../../base/text.ts';
-import { unlessForbidden } from '../manifests.ts';
-import { referenceTo } from '../workload.ts';
+import { referenceTo } from '../../workload/workload.ts';
 import type { Target } from './target.ts';
 
 /**

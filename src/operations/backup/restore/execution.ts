@@ -1,17 +1,18 @@
 import { rfc3339 } from '../../../base/time.ts';
 import { NAMESPACES } from '../../../client/resources.ts';
+import type { PlannedStep } from '../../base/context.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { deleteIfMarked } from '../../custody/created.ts';
 import { deleteOwn } from '../../custody/effects.ts';
-import { deleteIfMarked } from '../created.ts';
-import { Journal } from '../journal.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { Journal } from '../../custody/journal.ts';
+import { returnReplicaSets } from '../../custody/swap/replica-sets.ts';
+import { isOfMover } from '../../movers/mover.ts';
+import { isDeployment, resourceOf } from '../../workload/workload.ts';
 import { DURABLE_WRITE } from '../proof/durable-write.ts';
 import { Records } from '../records.ts';
 import type { StoredBackup } from '../stored.ts';
-import { returnReplicaSets } from '../swap/replica-sets.ts';
-import { isOfMover } from '../volumes/mover.ts';
-import { isDeployment, resourceOf } from '../workload.ts';
 import { CheckFailed, LOG_CONTENTS } from './checks.ts';
 import { explainKill } from './killed.ts';
 import { checkStillStopped } from './overwrite.ts';
@@ -20,7 +21,7 @@ import { warnOfUnsaved } from './record.ts';
 import { type RestoreResult, resultOf } from './result.ts';
 import { rollBack, watchAbandonedTests } from './roll-back.ts';
 import type { Run } from './run.ts';
-import type { PlannedStep, Step } from './steps.ts';
+import type { Step } from './steps.ts';
 import { abortSwap } from './swap-in.ts';
 
 export const UNDO: PlannedStep = { name: 'roll-back', description: 'delete what an interrupted restore left behind' };
@@ -81,10 +82,10 @@ export class Execution {
     if (abandoned !== undefined) await journal.acquire(abandoned.journal);
     this.#hasBegun = true;
     this.#sweep = ownsNamespace ? await watchAbandonedTests(context, target) : undefined;
-    if (abandoned?.decision === 'roll-back') {
+    if (abandoned?.recovery === 'discard') {
       this.#announce(UNDO);
       await rollBack(context, target, journal.state);
-    } else if (abandoned?.decision === 'ignore' && target.inPlace) {
+    } else if (abandoned?.recovery === 'leave' && target.inPlace) {
       // Its helper pods hold no data, but would keep the claims in use.
       const { created, token } = journal.state;
       for (const each of created) if (each.target.resource === 'pods') await deleteIfMarked(context, each, token);
@@ -113,7 +114,7 @@ export class Execution {
         await explainKill(context, this.#run.target.set.metadata, error);
         throw error;
       });
-      if (step === this.#plan.loading.at(-1)) await journal.save({ reached: 'loaded', checks: [...found.checks] });
+      if (step === this.#plan.loading.at(-1)) await journal.save({ phase: 'prepared', checks: [...found.checks] });
       if (this.#steps.length === 0 && this.#run.swaps?.savesCopy === false) warnOfUnsaved(this.#run);
     }
   }
@@ -122,7 +123,7 @@ export class Execution {
   async #mayHaveClients(): Promise<boolean> {
     const { context, target, journal } = this.#run;
     if (target.test) return false;
-    if (journal.state.reached !== 'loaded') return journal.state.reached === 'started';
+    if (journal.state.phase !== 'prepared') return journal.state.phase === 'committed';
     const sets = { ...resourceOf(target.set), namespace: target.namespace };
     const found = context.client.get(sets, target.set.metadata.name ?? '').catch(nullIfMissing);
     return found.then(
@@ -168,7 +169,7 @@ export class Execution {
     const stays =
       this.#plan.state.rtoSeconds !== undefined ||
       this.#begun.has('finish') ||
-      (context.signal.aborted && journal.state.reached === 'started');
+      (context.signal.aborted && journal.state.phase === 'committed');
     return abortSwap({ ...this.#run, context: { ...context, signal: journal.lost.signal } }, stays);
   }
 

@@ -8,10 +8,10 @@ import { CONFIG_MAPS, SECRETS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
-import type { Placed } from '../leader-records.ts';
-import { nullIfMissing } from '../manifests.ts';
-import { selectorOf } from '../pods/labels.ts';
+import type { Placed } from '../../workload/leader-records.ts';
+import { selectorOf } from '../../workload/pods/labels.ts';
 import type { Target } from './target.ts';
 
 export const FIELD_MANAGER = 'perdure-restore';

@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
 import { contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import { isWithin } from '../../workload/survey.ts';
+import { withProgress } from '../../workload/transfer/progress.ts';
 import type { Backup, SavedVolume } from '../format.ts';
-import { isWithin } from '../proof/survey.ts';
 import { whileReading } from '../retention/markers.ts';
 import { extractInto, untar } from '../stores/local-files.ts';
-import { withProgress } from '../transfer/progress.ts';
 import { ordinalIn } from './choose-volumes.ts';
 import { type BackupChoice, findBackup } from './find.ts';
 

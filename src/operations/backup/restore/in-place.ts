@@ -6,27 +6,26 @@ import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { counted, listed } from '../../base/text.ts';
-import { type Backup, sourceBytesOf } from '../format.ts';
-import { nullIfMissing, unlessForbidden } from '../manifests.ts';
-import { deniedAmong, permissions } from '../permissions.ts';
-import { podsIn, usersOf } from '../pods/claims.ts';
-import { whyCordoned } from '../pods/cordons.ts';
-import { type Volume, volumesOf } from '../proof/volumes.ts';
-import { warnOfImmutableFields, withPresentFields } from '../swap/immutable-fields.ts';
-import { nameOf } from '../swap/objects.ts';
+import { warnOfImmutableFields, withPresentFields } from '../../custody/swap/immutable-fields.ts';
 import {
   checkCanStop,
   checkNotTerminating,
   checkSwappable,
   missingPermission,
   whyNoNewVolumes,
-} from '../swap/preflight.ts';
-import { claimsIn, volumeOf } from '../swap/rebind.ts';
-import { typed } from '../swap/stop.ts';
-import { setsIn } from '../swap/volume-set.ts';
-import { claimsFor } from '../volumes/select.ts';
-import { podsOf, referenceTo, resourceOf } from '../workload.ts';
+} from '../../custody/swap/preflight.ts';
+import { claimsIn, volumeOf } from '../../custody/swap/rebind.ts';
+import { setsIn } from '../../custody/swap/volume-set.ts';
+import { claimsFor } from '../../workload/claims.ts';
+import { nameOf, typed } from '../../workload/objects.ts';
+import { deniedAmong, permissions } from '../../workload/permissions.ts';
+import { podsIn, usersOf } from '../../workload/pods/claims.ts';
+import { whyCordoned } from '../../workload/pods/cordons.ts';
+import { type Volume, volumesOf } from '../../workload/volumes.ts';
+import { podsOf, referenceTo, resourceOf } from '../../workload/workload.ts';
+import { type Backup, sourceBytesOf } from '../format.ts';
 import { checkAccepted } from './place.ts';
 import type { Target } from './target.ts';
 

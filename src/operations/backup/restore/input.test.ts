@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { contextOf } from '../../base/context.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
 import { sendFiles } from './input.ts';
 
 it.each([

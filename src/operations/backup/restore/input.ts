@@ -1,12 +1,12 @@
 import type { Context } from '../../base/context.ts';
+import { DECOMPRESS, supports } from '../../workload/transfer/filters.ts';
+import type { Member } from '../../workload/transfer/member.ts';
+import { withProgress } from '../../workload/transfer/progress.ts';
+import type { Streams } from '../../workload/transfer/transfer.ts';
 import { compressionOf, dataOf } from '../description.ts';
 import { type Input, loadDirectly } from '../direct/load.ts';
 import type { Invocation } from '../direct/piped.ts';
 import type { StoredBackup } from '../stored.ts';
-import { DECOMPRESS, supports } from '../transfer/filters.ts';
-import type { Member } from '../transfer/member.ts';
-import { withProgress } from '../transfer/progress.ts';
-import type { Streams } from '../transfer/transfer.ts';
 
 /**
  * Prepares a backup's file as the input of a command in a pod. The file is decompressed in the container if that is

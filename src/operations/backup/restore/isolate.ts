@@ -6,13 +6,15 @@ import { CONFIG_MAPS, NETWORK_POLICIES, NODES, SECRETS, SERVICES } from '../../.
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { Condition } from '../../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
-import { deleteOwn } from '../../custody/effects.ts';
+import { deleteObject } from '../../custody/effects.ts';
+import { underLock } from '../../custody/permits.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import type { DataProfile } from '../../members/index.ts';
+import { namesNeeded } from '../../workload/references.ts';
+import { referenceTo } from '../../workload/workload.ts';
 import { isMetadataStore } from '../joint.ts';
-import { namesNeeded, unlessForbidden } from '../manifests.ts';
-import { referenceTo } from '../workload.ts';
 import { databaseOnly, ISOLATION } from './isolation.ts';
 import { loaderOf, locationsOf } from './load.ts';
 import { offline } from './offline.ts';
@@ -87,8 +89,10 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
   for (const { kind, metadata, data } of changed)
     await client.patch({ ...resourceFor(kind), namespace }, metadata.name ?? '', 'merge', { data });
   for (const { kind, metadata, spec } of [...objects, ...target.peers])
-    if (kind === 'Service' && spec.type === 'ExternalName')
-      await deleteOwn({ client }, { ...SERVICES, namespace }, metadata.name ?? '');
+    if (kind === 'Service' && spec.type === 'ExternalName') {
+      const service = await client.get({ ...SERVICES, namespace }, metadata.name ?? '').catch(nullIfMissing);
+      if (service !== null) await deleteObject(context, { ...SERVICES, namespace }, service, underLock(context));
+    }
   target.set = set;
   const without = [...alone.removed, ...(keepsDns ? [] : ['DNS']), "other namespaces' addresses"];
   warn(`only the database of ${referenceTo(set)} starts, without ${listed(without, 10)}, because ${because}`);

@@ -3,8 +3,8 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { Container, StatefulSet } from '../../base/observed.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
-import { MOVER_LABEL } from '../pods/claims.ts';
-import { kindOf, sourceOf, type Volume, volumesOf } from '../proof/volumes.ts';
+import { MOVER_LABEL } from '../../workload/pods/claims.ts';
+import { kindOf, sourceOf, type Volume, volumesOf } from '../../workload/volumes.ts';
 
 export const ISOLATION = 'perdure-restore-test';
 /**

@@ -2,21 +2,22 @@ import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
 import { counted } from '../../base/text.ts';
-import { create, isMarked } from '../created.ts';
+import { create, isMarked } from '../../custody/created.ts';
+import { type Mover, Movers } from '../../movers/mover.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { snapshotsOf } from '../description.ts';
 import { mayLoadDirectly } from '../direct/load.ts';
-import { claimIn } from '../pods/claims.ts';
-import { volumesOf } from '../proof/volumes.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
 import { archiveCommand, isEmpty, loadSnapshot } from '../volumes/commands.ts';
-import { type Mover, Movers } from '../volumes/mover.ts';
 import { checkSqlite, type Loaded } from './check-sqlite.ts';
 import { CheckFailed } from './checks.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
 import { sendFiles } from './input.ts';
 import { loaderPodName } from './loader.ts';
 import type { DatabaseRun, Run } from './run.ts';
-import { firstMember, memberClaims } from './storage.ts';
+import { memberClaims } from './storage.ts';
 
 /** Creates a claim, unless this restore has already created it. An in-place restore reuses an existing claim. */
 export async function provideClaim(run: Run, claim: KubeObject): Promise<void> {

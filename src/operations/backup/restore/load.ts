@@ -1,19 +1,19 @@
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { failedTo } from '../../base/context.ts';
-import { deleteOwn } from '../../custody/effects.ts';
+import { create, isMarked, removeHelper } from '../../custody/created.ts';
 import type { Replayed } from '../../databases/log-driver.ts';
 import { noteShell } from '../../members/lent-shell/with-shell.ts';
-import { create, isMarked } from '../created.ts';
+import { admittedWithin } from '../../workload/pods/admit.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
+import { bySize } from '../../workload/pods/sizes.ts';
+import { arePlacedJointly } from '../../workload/pods/spread.ts';
+import { untilPod } from '../../workload/pods/wait.ts';
+import { type Member, memberOf } from '../../workload/transfer/member.ts';
+import { withProgress } from '../../workload/transfer/progress.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { locationsIn, sourceBytesOf } from '../format.ts';
-import { admittedWithin } from '../pods/admit.ts';
-import { claimIn } from '../pods/claims.ts';
-import { bySize } from '../pods/sizes.ts';
-import { arePlacedJointly } from '../pods/spread.ts';
-import { untilGone, untilPod } from '../pods/wait.ts';
 import { createMarkers } from '../proof/markers.ts';
-import { type Member, memberOf } from '../transfer/member.ts';
-import { withProgress } from '../transfer/progress.ts';
 import { adoptPassword } from './adopt-password.ts';
 import { loadAccess } from './driver.ts';
 import { dataIn, sendFiles } from './input.ts';
@@ -22,7 +22,7 @@ import { LOADER, loaderPod, loaderPodName, loaderState } from './loader.ts';
 import { ownVolumes } from './own-volumes.ts';
 import type { DatabaseRun, Run } from './run.ts';
 import { checkBoundVolumes } from './spare-volumes.ts';
-import { firstMember, loadedMembers, startingAt } from './storage.ts';
+import { loadedMembers, startingAt } from './storage.ts';
 import type { Target } from './target.ts';
 
 /**
@@ -97,11 +97,8 @@ export const admittedLoader = (
   patienceMs: number,
 ): Promise<KubeObject> => admittedWithin(context, target.set, staging ? bySize(pod) : [pod], patienceMs);
 
-async function deleteLoaderPod({ context, target }: DatabaseRun): Promise<void> {
-  const pods = { ...PODS, namespace: target.namespace };
-  await deleteOwn(context, pods, loaderPodName(target));
-  await untilGone(context, pods, loaderPodName(target));
-}
+const deleteLoaderPod = (run: DatabaseRun): Promise<void> =>
+  removeHelper(run, run.target.namespace, loaderPodName(run.target));
 
 /** Only starting an image shows whether it has a shell. If it has none, the pod is replaced by one that lends it one. */
 async function runLoaderPod(run: DatabaseRun, lendsShell: boolean): Promise<void> {

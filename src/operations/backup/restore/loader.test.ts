@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { StatefulSet } from '../../base/observed.ts';
 import { set } from '../../base/testing/objects.ts';
 import { PROFILES } from '../../members/index.ts';
-import { namesNeeded } from '../manifests.ts';
+import { namesNeeded } from '../../workload/references.ts';
 import { loaderPod } from './loader.ts';
 import { storageOf } from './storage.ts';
 

@@ -4,13 +4,12 @@ import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { NO_SHELL } from '../../databases/shell/script.ts';
 import { containerFor } from '../../members/index.ts';
 import { initLender, launcherOf } from '../../members/lent-shell/containers.ts';
-import { helperAnnotations, helperPod } from '../pods/helper-pod.ts';
-import { spreadLike } from '../pods/spread.ts';
-import { isWithin } from '../proof/survey.ts';
-import { volumesOf } from '../proof/volumes.ts';
-import { isDeployment, TEMPLATE_HASH } from '../workload.ts';
+import { helperAnnotations, helperPod } from '../../workload/pods/helper-pod.ts';
+import { spreadLike } from '../../workload/pods/spread.ts';
+import { isWithin } from '../../workload/survey.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { firstMember, isDeployment, TEMPLATE_HASH } from '../../workload/workload.ts';
 import { neededInitContainers } from './isolation.ts';
-import { firstMember } from './storage.ts';
 import type { DatabaseTarget, Target } from './target.ts';
 
 /** The name of the container in which the profile's `load` command runs, and of that container's scratch volume. */

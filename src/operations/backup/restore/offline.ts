@@ -4,10 +4,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import type { DataProfile } from '../../members/index.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { withTexts } from '../apart.ts';
 import { UNREACHABLE } from './fence/names.ts';
 import { withPod } from './isolation.ts';
-import { firstMember } from './storage.ts';
 
 /** A host name that never resolves, because RFC 6761 reserves the `.invalid` domain. */
 const NOWHERE = 'unreachable.invalid';

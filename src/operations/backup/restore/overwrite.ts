@@ -1,53 +1,27 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { scaleToZero, wipe } from '../../custody/effects.ts';
-import { isMarked } from '../created.ts';
-import { recordReplacing } from '../custodian.ts';
+import { isMarked } from '../../custody/created.ts';
+import { recordReplacing } from '../../custody/custodian.ts';
+import { wipe } from '../../custody/effects.ts';
+import { savedElsewhere } from '../../custody/permits.ts';
+import { checkCanStop } from '../../custody/swap/preflight.ts';
+import { stopReplicaSets } from '../../custody/swap/replica-sets.ts';
+import { deleteStopped, stopLimitMs, stopWorkload } from '../../custody/swap/stop.ts';
+import type { Mover } from '../../movers/mover.ts';
+import { VOLUMES } from '../../movers/mover-pod.ts';
+import { leaderRecords } from '../../workload/leader-records.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { podsIn, usersOf } from '../../workload/pods/claims.ts';
+import { watchingHelpers } from '../../workload/pods/stall-watch.ts';
+import { until } from '../../workload/pods/wait.ts';
+import { referenceTo } from '../../workload/workload.ts';
 import type { Backup } from '../format.ts';
-import type { FoundJournal } from '../journal.ts';
-import { leaderRecords } from '../leader-records.ts';
-import { podsIn, usersOf } from '../pods/claims.ts';
-import { watchingHelpers } from '../pods/stall-watch.ts';
-import { until } from '../pods/wait.ts';
-import { nameOf } from '../swap/objects.ts';
-import { checkCanStop } from '../swap/preflight.ts';
-import { stopReplicaSets } from '../swap/replica-sets.ts';
-import { saveMembers } from '../swap/save-members.ts';
-import { deleteStopped, scaledUp, stopLimitMs, unblockScaleDown } from '../swap/stop.ts';
-import type { Mover } from '../volumes/mover.ts';
-import { VOLUMES } from '../volumes/mover-pod.ts';
-import { podsOf, referenceTo } from '../workload.ts';
 import { currentOf, placeOf, replacedClaims, workloadsOf } from './in-place.ts';
 import { withMovers } from './load-volumes.ts';
-import { TRUSTED_MS } from './resume.ts';
 import type { Run } from './run.ts';
 import { saveFiles, saveRunningDatabase } from './safety-copy.ts';
-import type { RestoreState } from './state.ts';
 import type { Target } from './target.ts';
-
-/** A stop that takes longer than this may have been reverted by another client. */
-const SLOW_STOP_MS = 60_000;
-
-/**
- * Returns the rollback state that a new restore inherits from an interrupted one. `replaced` describes the original
- * workload, and `safetyCopy` is the backup of its data.
- *
- * Nothing is inherited if the workload was recreated and the interruption was long ago. Clients may since have written
- * data that the safety copy lacks.
- */
-export async function inheritedFrom(
-  context: Context,
-  target: Target,
-  { state, updatedAt }: FoundJournal<RestoreState>,
-): Promise<Pick<RestoreState, 'safetyCopy' | 'replaced'>> {
-  const current = await currentOf(context, target);
-  const isRecreated = current !== null && current.metadata.uid !== state.replaced?.uid;
-  if (!isRecreated || context.clock.now() - updatedAt <= TRUSTED_MS) return state;
-  if (state.safetyCopy !== undefined)
-    context.warn(`the data from before an earlier, unfinished restore is in ${state.safetyCopy}`);
-  return {};
-}
 
 /**
  * Backs up the running database, and records the workload's UID and replica count in the journal for a rollback. An
@@ -88,7 +62,8 @@ async function scaleBack(
   await journal.save({ safetyCopy: earlier });
   if (live.spec.replicas === 0)
     await context.client.patch(workloadsOf(target), nameOf(live), 'merge', { spec: { replicas } });
-  if (replicas > 0)
+  const wasStopped = live.spec.replicas === 0 || live.metadata.generation !== stopped.metadata.generation;
+  if (wasStopped && replicas > 0)
     context.warn(
       `${referenceTo(live)} was stopped, and may not be back yet. See: perdure why ${referenceTo(live)} -n ${target.namespace}`,
     );
@@ -112,12 +87,6 @@ export async function stopAndCopy(run: Run): Promise<void> {
   const replicas = replaced?.replicas ?? (current ?? set).spec.replicas ?? 1;
   if (current !== null) await stopReplicaSets(context, current);
   const stoppedAt = context.clock.monotonic();
-  const followStop = current && (await saveMembers(context, current));
-  const scaled =
-    current &&
-    (await scaleToZero(context, workloadsOf(target), current).catch(
-      failedTo(context, `${referenceTo(set)} could not be stopped`),
-    ));
   const startAgain =
     (why: string) =>
     async (error: unknown): Promise<never> => {
@@ -127,21 +96,15 @@ export async function stopAndCopy(run: Run): Promise<void> {
         `no claim was changed${earlier ? ' since the interrupted run' : ''}, because ${why}`,
       )(error);
     };
+  const scaled =
+    current &&
+    (await stopWorkload(context, namespace, current as unknown as KubeObject).catch(startAgain('the stop failed')));
   try {
-    let isScaledUp = false;
-    const isStopped = async (): Promise<boolean> => {
-      const isSlow = context.clock.monotonic() - stoppedAt > SLOW_STOP_MS;
-      isScaledUp = isSlow && Boolean((await currentOf(context, target))?.spec.replicas);
-      if (isScaledUp) return true;
+    const areUnused = async (): Promise<boolean> => {
       const pods = await podsIn(context, namespace);
-      await followStop?.();
-      if (current !== null) await unblockScaleDown(context, podsOf(current, pods));
-      return (
-        podsOf(current ?? set, pods).length === 0 && claims.every((claim) => usersOf(nameOf(claim), pods).length === 0)
-      );
+      return claims.every((claim) => usersOf(nameOf(claim), pods).length === 0);
     };
-    await until(context, `${referenceTo(set)} has stopped`, isStopped, stopLimitMs(current ?? set));
-    if (isScaledUp) throw scaledUp(set);
+    await until(context, 'no pod uses the claims', areUnused, stopLimitMs(set));
     // A workload that exists may have taken writes, even if the restore that is being undone never started one.
     if (undoes === 'unused' && scaled === null) return;
     const stopped = current ?? set;
@@ -206,7 +169,9 @@ export async function clearPlace(run: Run): Promise<void> {
     for (const claim of claims) {
       const mover = claim === claims[0] ? first! : await moverFor(claim);
       await checkStillStopped(run);
-      await wipe(mover, `${VOLUMES}/old`).catch(failedTo(context, `claim ${claim} could not be emptied`));
+      await wipe(mover, `${VOLUMES}/old`, savedElsewhere(context, run.journal.state)).catch(
+        failedTo(context, `claim ${claim} could not be emptied`),
+      );
       await mover.stop(true);
     }
   });

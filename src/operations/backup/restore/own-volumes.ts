@@ -2,15 +2,15 @@
 // to its user, so a restore does the same with the new ones.
 import { OperationError } from '../../base/context.ts';
 import { containerFor } from '../../members/index.ts';
-import { volumesOf } from '../proof/volumes.ts';
-import { type Member, rowsOf } from '../transfer/member.ts';
-import type { Movers } from '../volumes/mover.ts';
-import { VOLUMES } from '../volumes/mover-pod.ts';
+import type { Movers } from '../../movers/mover.ts';
+import { VOLUMES } from '../../movers/mover-pod.ts';
+import { type Member, rowsOf } from '../../workload/transfer/member.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { withMovers } from './load-volumes.ts';
 import { isLockedOutOfDisks } from './reshape.ts';
 import { plannedMovers } from './room.ts';
 import type { DatabaseRun, Run } from './run.ts';
-import { firstMember } from './storage.ts';
 
 /** Prints the user, and the first of the given paths that it can neither write to nor create. */
 const FIND_UNWRITABLE = `shift

@@ -4,10 +4,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
+import { isWorkload } from '../../workload/workload.ts';
 import { isReleaseRecord } from '../application/objects.ts';
 import { isMetadataStore, splitSets } from '../joint.ts';
 import { openBackup, type StoredBackup } from '../stored.ts';
-import { isWorkload } from '../workload.ts';
 import type { Request } from './plan.ts';
 
 const keyOf = ({ kind, metadata }: KubeObject): string => `${kind}/${metadata.name}`;

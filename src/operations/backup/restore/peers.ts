@@ -4,10 +4,11 @@ import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { namesNeeded } from '../../workload/references.ts';
+import { isWorkload } from '../../workload/workload.ts';
 import { setApart } from '../apart.ts';
-import { namesNeeded, nullIfMissing } from '../manifests.ts';
 import { type Setting, settingsOf } from '../settings.ts';
-import { isWorkload } from '../workload.ts';
 import { HOST_ADDRESS, namespacePattern, SERVICE_DOMAIN } from './offline.ts';
 
 interface Move {

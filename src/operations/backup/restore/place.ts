@@ -6,20 +6,21 @@ import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
+import { isMissing, nullIfMissing } from '../../base/reads.ts';
+import { announce, marked } from '../../custody/created.ts';
 import { deleteObject } from '../../custody/effects.ts';
+import { underLock } from '../../custody/permits.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
-import { isClaimOf } from '../claims.ts';
-import { announce, marked } from '../created.ts';
-import { isLeaderRecord, leaderRecords, type Placed } from '../leader-records.ts';
-import { isMissing, namesNeeded, nullIfMissing } from '../manifests.ts';
-import { until } from '../pods/wait.ts';
-import { kindOf, sourceOf, templateNames, volumesOf } from '../proof/volumes.ts';
-import { resourceOf } from '../workload.ts';
+import { isClaimOf } from '../../workload/claims.ts';
+import { isLeaderRecord, leaderRecords, type Placed } from '../../workload/leader-records.ts';
+import { until } from '../../workload/pods/wait.ts';
+import { namesNeeded } from '../../workload/references.ts';
+import { kindOf, sourceOf, templateNames, volumesOf } from '../../workload/volumes.ts';
+import { firstMember, resourceOf } from '../../workload/workload.ts';
 import { checkNoClientsTaken, checkNoneReplaced, FIELD_MANAGER, keepPrevious } from './existing.ts';
 import { withoutLaterKeys } from './later-keys.ts';
 import { loaderPodName } from './loader.ts';
 import type { Run } from './run.ts';
-import { firstMember } from './storage.ts';
 import { type Target, TEST_LABEL } from './target.ts';
 
 /** The label on a namespace that a restore test creates. Its value is the name of the tested StatefulSet. */
@@ -172,7 +173,7 @@ export async function prepare(run: Run, scope: 'all' | 'missing' = 'all'): Promi
     client.get({ ...SERVICE_ACCOUNTS, namespace }, 'default').then(() => true),
   );
   for (const { target: where, object } of scope === 'all' ? await leaderRecords(context, target) : []) {
-    await deleteObject(context, where, object);
+    await deleteObject(context, where, object, underLock(context));
     warn(`deleted ${where.resource}/${object.metadata.name}, which former members left behind`);
   }
   await announce(run, placed(target));

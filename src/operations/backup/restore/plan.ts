@@ -1,31 +1,27 @@
 import { nameSuffix } from '../../../base/random.ts';
 import { parseTime, rfc3339Micro } from '../../../base/time.ts';
-import { PODS } from '../../../client/resources.ts';
-import type { KubeObject, ResourceId } from '../../../schema/object.ts';
+import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import { shellQuote } from '../../base/text.ts';
+import { isMarked } from '../../custody/created.ts';
+import { abandonedJournal, type JournalKey } from '../../custody/journal.ts';
+import { hasBegunReplacing } from '../../custody/record.ts';
 import { type Acceptance, accepts } from '../../custody/risks.ts';
+import { newSetId } from '../../custody/swap/swap.ts';
 import type { LogPlace } from '../../databases/log/span.ts';
-import { isMarked } from '../created.ts';
+import { type MoverOptions, PENDING_MS } from '../../movers/mover.ts';
+import { firstMember } from '../../workload/workload.ts';
 import { withManifestsAt } from '../history/manifests.ts';
-import { abandonedJournal, type FoundJournal, type JournalKey, journalName } from '../journal.ts';
 import { piecesOfLog } from '../log-pieces.ts';
-import { nullIfMissing } from '../manifests.ts';
-import { claimIn } from '../pods/claims.ts';
 import { isFromFuture } from '../retention.ts';
 import { logAfter, whyMayLackWrites } from '../stored-log.ts';
-import { newSetId } from '../swap/swap.ts';
-import { type MoverOptions, PENDING_MS } from '../volumes/mover.ts';
-import { resourceOf } from '../workload.ts';
-import { abandonedSwap } from './abandoned-swap.ts';
+import type { Abandoned } from './abandoned.ts';
+import { abandonedLoad, abandonedSwap, inheritedFrom } from './abandoned.ts';
+import { commandOf } from './command.ts';
 import { warnOfDeniedDns } from './dns.ts';
 import { type BackupChoice, doubtsAbout, type FoundBackup, findBackup } from './find.ts';
 import { canSwap, checkInPlace, withReplacedFields } from './in-place.ts';
 import { accessFor } from './load-volumes.ts';
-import { loaderPodName } from './loader.ts';
-import { inheritedFrom } from './overwrite.ts';
 import { checkPlace, checkSecrets } from './place.ts';
-import { decideOnLeftovers } from './resume.ts';
 import { checkRoom, checkRoomToOverwrite } from './room.ts';
 import type { Query, Run } from './run.ts';
 import { checkDependents, checkOtherServers, checkReplicaData, warnOfSideEffects } from './side-effects.ts';
@@ -33,7 +29,6 @@ import { checkSpareVolumes } from './spare-volumes.ts';
 import { planStaging, podAdapter } from './staging.ts';
 import type { RestoreState } from './state.ts';
 import { loadingSteps, type Step, startingSteps } from './steps.ts';
-import { firstMember } from './storage.ts';
 import { checkSetAside, type Target, type TargetOptions, targetOf } from './target.ts';
 
 export interface RestoreOptions extends BackupChoice, TargetOptions, MoverOptions, Acceptance {
@@ -85,11 +80,7 @@ export interface Request extends FoundBackup {
 export interface Plan {
   readonly run: Omit<Run, 'journal'>;
   readonly state: RestoreState;
-  /** The journal of an earlier, unfinished restore, and the decision to resume, roll back or ignore that restore. */
-  readonly abandoned?: {
-    readonly journal: FoundJournal<RestoreState>;
-    readonly decision: 'resume' | 'roll-back' | 'ignore';
-  };
+  readonly abandoned?: Abandoned;
   /** Undoes an abandoned swap of volumes. After that, the restore has to be planned again. */
   readonly undoSwap?: (() => Promise<void>) | undefined;
   readonly loading: readonly Step[];
@@ -126,31 +117,6 @@ export async function requestOf(context: Context, options: RestoreOptions): Prom
   return { options, ...found, namespace, test, startedAt };
 }
 
-async function decide(context: Context, target: Target, journal: FoundJournal<RestoreState>, id: string) {
-  const { namespace, set, storage, test } = target;
-  const { state } = journal;
-  const get = (resource: ResourceId, name = ''): Promise<KubeObject | null> =>
-    context.client.get<KubeObject>({ ...resource, namespace }, name).catch(nullIfMissing);
-  const found = await get(resourceOf(set), set.metadata.name);
-  const volumes = await Promise.all([
-    ...(target.commands ? storage.newClaims : []).map(({ metadata }) => claimIn(context, namespace, metadata.name)),
-    ...target.volumes.map(({ claim }) => claimIn(context, namespace, claim)),
-    ...(target.commands && storage.loadsInMember ? [get(PODS, loaderPodName(target))] : []),
-  ]);
-  const leftovers = {
-    state,
-    silentMs: context.clock.now() - journal.updatedAt,
-    set: found === null ? 'none' : isMarked(found, state.token) ? 'own' : 'other',
-    hasVolumes: volumes.every((each) => isMarked(each, state.token) && !each?.metadata.deletionTimestamp),
-  } as const;
-  const decision = decideOnLeftovers(leftovers, id, test);
-  if (decision !== 'unfinished') return { journal, decision };
-  if (target.inPlace) return { journal, decision: 'ignore' as const };
-  throw new OperationError(
-    `${namespace}/${set.metadata.name} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the ${set.kind}, its claims and ConfigMap ${journalName(journalKey(target))}.`,
-  );
-}
-
 type Start = Pick<Plan, 'state' | 'abandoned' | 'undoSwap'> & Pick<Run, 'staging'> & { readonly swaps: boolean };
 
 /**
@@ -165,40 +131,35 @@ async function startOf(
 ): Promise<Start> {
   const journal = await abandonedJournal<RestoreState>(context, journalKey(target));
   const earlier = journal?.state;
-  const isNewer = parseTime(backup.status.holdsUntil) > parseTime(earlier?.startedAt);
-  if (
-    target.inPlace &&
-    (earlier?.reached || earlier?.replaced) &&
-    isNewer &&
-    !isNamed &&
-    at === undefined &&
-    earlier.id !== fresh.id
-  )
+  const isNewest = !isNamed && at === undefined;
+  const isOfOther = earlier !== undefined && earlier.id !== fresh.id && hasBegunReplacing(earlier);
+  const wasTakenDuring = isOfOther && parseTime(backup.status.holdsUntil) > parseTime(earlier.startedAt);
+  if (target.inPlace && isNewest && wasTakenDuring)
     throw new OperationError(
       `nothing was changed: the newest backup, ${fresh.path}, was taken during an unfinished restore of ${earlier.path}. Name the backup that you want`,
     );
   const swap = await abandonedSwap(context, target, journal, fresh);
-  if (swap?.undo) return { state: fresh, swaps: !options.overwrite, undoSwap: swap.undo };
-  const abandoned =
-    journal && (swap ? { journal, decision: 'resume' as const } : await decide(context, target, journal, fresh.id));
-  if (abandoned?.decision === 'resume') return { state: abandoned.journal.state, abandoned, swaps: swap !== undefined };
-
-  const isLeftOver = (object: KubeObject): boolean =>
-    abandoned?.decision === 'roll-back'
-      ? isMarked(object, abandoned.journal.state.token) ||
-        (abandoned.journal.state.test && object.metadata.name === firstMember(target.set))
-      : abandoned !== null &&
-        target.inPlace &&
-        'containers' in (object.spec ?? {}) &&
-        isMarked(object, abandoned.journal.state.token);
+  if (swap?.end) return { state: fresh, swaps: !options.overwrite, undoSwap: swap.end };
+  const abandoned: Abandoned | null =
+    journal && (swap ? { journal, recovery: 'finish' } : await abandonedLoad(context, target, journal, fresh.id));
+  if (abandoned?.recovery === 'finish')
+    return { state: { ...abandoned.journal.state, command: fresh.command }, abandoned, swaps: swap !== undefined };
+  const isLeftOver = (object: KubeObject): boolean => {
+    if (abandoned === null) return false;
+    const { token, test } = abandoned.journal.state;
+    const isOfTest = test && object.metadata.name === firstMember(target.set);
+    if (abandoned.recovery === 'discard') return isMarked(object, token) || isOfTest;
+    const isHelper = 'containers' in (object.spec ?? {}) && isMarked(object, token);
+    return target.inPlace && isHelper;
+  };
   const { safetyCopy, replaced } =
-    target.inPlace && journal !== null ? await inheritedFrom(context, target, journal) : {};
+    target.inPlace && journal !== null ? await inheritedFrom(context, target, journal, fresh.path) : {};
   // An in-place restore normally swaps in new volumes, to preserve the old data. If an earlier run has begun to
   // overwrite that data, there is nothing left to preserve, so this run overwrites too.
   const overwrites =
     options.overwrite ||
     (replaced ?? safetyCopy) !== undefined ||
-    (abandoned?.decision === 'roll-back' && abandoned.journal.state.created.length > 0);
+    (abandoned?.recovery === 'discard' && abandoned.journal.state.created.length > 0);
   const swaps = target.inPlace && !overwrites && (await canSwap(context, target, backup));
   await (target.inPlace
     ? checkInPlace(context, target, backup, swaps, isLeftOver)
@@ -290,7 +251,9 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     at ?? '',
     ...(options.member === undefined ? [] : [options.member]),
   ].join(' ');
-  const fresh = {
+  const fresh: RestoreState = {
+    phase: 'preparing',
+    command: commandOf(request),
     token: nameSuffix(context.random, 12),
     id,
     path: address,
@@ -303,7 +266,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
   if (target.inPlace && request.undoes === undefined)
     target.set = await withReplacedFields(context, target, state.swap?.kept);
   // Some databases load their backup only once they run.
-  const hasServed = state.reached === 'started' && (!target.commands?.assembly || state.isImported);
+  const hasServed = state.phase === 'committed' && (!target.commands?.assembly || state.isImported);
   if (hasServed)
     context.warn(
       `nothing is loaded now: the restore that began at ${state.startedAt} has put this data into service, and clients may have changed it since. To load the backup again, let this restore finish, and then restore in place`,
@@ -342,7 +305,7 @@ export async function planOf(context: Context, request: Request): Promise<Plan> 
     run,
     state,
     ...earlier,
-    loading: earlier.abandoned?.decision === 'resume' ? [] : loadingSteps(run),
+    loading: earlier.abandoned?.recovery === 'finish' ? [] : loadingSteps(run),
     starting: startingSteps(run),
   };
 }

@@ -2,7 +2,7 @@
 import { PODS } from '../../../client/resources.ts';
 import { type Context, pause } from '../../base/context.ts';
 import { shell } from '../../databases/shell/script.ts';
-import { MOVER_LABEL } from '../pods/claims.ts';
+import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 import { withMovers } from './load-volumes.ts';
 import script from './probe.sh?raw' with { type: 'text' };
 import type { Run } from './run.ts';

@@ -1,16 +1,16 @@
 import { rfc3339 } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { LINEAGE_ANNOTATION, lastingUid } from '../../base/set-identity.ts';
+import { placeOf as ledgerOf, recordReplaced, returnLosses, volumesInService } from '../../custody/custodian.ts';
 import { afterSafetyCopy, withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
 import { withHistoryOf } from '../../custody/losses.ts';
 import { flagFor } from '../../custody/risks.ts';
-import { claimUidsOf } from '../claims.ts';
-import { placeOf as ledgerOf, recordReplaced, returnLosses, volumesInService } from '../custodian.ts';
+import { claimsIn } from '../../custody/swap/rebind.ts';
+import { setsIn, updateSet, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import { claimUidsOf } from '../../workload/claims.ts';
+import { resourceOf } from '../../workload/workload.ts';
 import { originIn } from '../history/lineage.ts';
-import { claimsIn } from '../swap/rebind.ts';
-import { setsIn, updateSet, type VolumeSet, volumeNames } from '../swap/volume-set.ts';
-import { resourceOf } from '../workload.ts';
 import { placeOf } from './in-place.ts';
 import type { Run } from './run.ts';
 
@@ -39,7 +39,7 @@ export async function protectReplaced({ context, target, journal, swaps }: Run):
 }
 
 export async function recordSafetyCopy({ context }: Run, kept: VolumeSet, safetyCopy: string): Promise<void> {
-  await updateSet(context, { ...kept, safetyCopy })
+  await updateSet(context, kept, { safetyCopy })
     .then(() => updateLedger(context, ledgerOf(kept), (ledger) => afterSafetyCopy(ledger, volumeNames(kept))))
     .catch(({ message }: Error) =>
       context.warn(`the safety copy could not be recorded (${message}), so a release may need ${flagFor('only-copy')}`),

@@ -1,8 +1,8 @@
 import { failedTo, OperationError } from '../../base/context.ts';
 import { listed } from '../../base/text.ts';
+import { rowsOf } from '../../workload/transfer/member.ts';
 import { unreplayableFrom } from '../history/windows.ts';
 import { compareContents, countedIn } from '../proof/contents.ts';
-import { rowsOf } from '../transfer/member.ts';
 import { CheckFailed, LOG_CONTENTS, measuredIn, ofLog } from './checks.ts';
 import { applyLog, loaderOf, locationsOf } from './load.ts';
 import type { DatabaseRun } from './run.ts';

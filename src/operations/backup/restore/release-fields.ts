@@ -4,10 +4,10 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import type { Context } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
+import { isMissing } from '../../base/reads.ts';
+import { isMarked } from '../../custody/created.ts';
 import { DATA_PROFILES } from '../../databases/profile.ts';
-import { isMarked } from '../created.ts';
 import { managersOf } from '../field-managers.ts';
-import { isMissing } from '../manifests.ts';
 import { FIELD_MANAGER } from './existing.ts';
 import type { Target } from './target.ts';
 

@@ -1,10 +1,10 @@
 import { isRecord } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { LabelMatcher } from '../../../schema/selectors.ts';
+import { disowned, INSTANCE_LABEL, isOwnerMark } from '../../workload/owners.ts';
+import { selectorOf } from '../../workload/pods/labels.ts';
+import { isWorkload } from '../../workload/workload.ts';
 import { withTexts } from '../apart.ts';
-import { disowned, INSTANCE_LABEL, isOwnerMark } from '../owners.ts';
-import { selectorOf } from '../pods/labels.ts';
-import { isWorkload } from '../workload.ts';
 
 /**
  * The kinds that are renamed when a workload is restored under another name. Objects of all other kinds are shared with

@@ -5,8 +5,8 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
-import { volumesOf } from '../proof/volumes.ts';
-import { isWorkload } from '../workload.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { isWorkload } from '../../workload/workload.ts';
 
 /** Changes each claim and claim template. `volume` is the name of the claim's volume in the pod spec. */
 function withClaims(objects: readonly KubeObject[], change: (claim: KubeObject, volume: string) => KubeObject) {

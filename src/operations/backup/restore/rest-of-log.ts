@@ -2,8 +2,9 @@
 
 import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import type { Context } from '../../base/context.ts';
+import type { Context, PlannedStep } from '../../base/context.ts';
 import { lastingUid } from '../../base/set-identity.ts';
+import { isDeployment, resourceOf, type WorkloadKind } from '../../workload/workload.ts';
 import { readKeys } from '../age/keys.ts';
 import { saveLog } from '../backup-log.ts';
 import { backupsOfSet } from '../catalog.ts';
@@ -13,10 +14,8 @@ import type { Backup } from '../format.ts';
 import { isLater } from '../history/windows.ts';
 import { piecesOfLog } from '../log-pieces.ts';
 import type { StoredBackup } from '../stored.ts';
-import { isDeployment, resourceOf, type WorkloadKind } from '../workload.ts';
 import { findBackup } from './find.ts';
 import type { Request } from './plan.ts';
-import type { PlannedStep } from './steps.ts';
 
 export const SAVE_LOG: PlannedStep = { name: 'save-log', description: 'save the rest of the log from the source' };
 

@@ -1,4 +1,5 @@
 import { rfc3339 } from '../../../base/time.ts';
+import type { PlannedStep } from '../../base/context.ts';
 import {
   type Completion,
   type Context,
@@ -11,7 +12,7 @@ import {
 import { suggestJob } from '../../base/running-job.ts';
 import { shellQuote } from '../../base/text.ts';
 import { accepting } from '../../custody/risks.ts';
-import type { Omission } from '../format.ts';
+import type { Omission } from '../../workload/survey.ts';
 import { sourceBytesOf } from '../format.ts';
 import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
@@ -30,7 +31,6 @@ import { SAVE_LOG, sourceOfRest, withRestOfLog } from './rest-of-log.ts';
 import { applicationResult, omissionsOf, type RestoreResult } from './result.ts';
 import { checkCanSave } from './safety-copy.ts';
 import { resumeBackups } from './schedules.ts';
-import type { PlannedStep } from './steps.ts';
 
 export interface RestorePlan {
   readonly path: string;
@@ -74,21 +74,21 @@ export async function planRestore(options: RestoreOptions, given: OperationConte
   const savesLog = (await sourceOfRest(context, request)) !== undefined;
   const plans = await plansOf(context, { ...request, savesLog });
   for (const { run, state, abandoned, undoSwap } of plans) {
-    const isFresh = abandoned?.decision !== 'resume' && undoSwap === undefined && state.replaced === undefined;
+    const isFresh = abandoned?.recovery !== 'finish' && undoSwap === undefined && state.replaced === undefined;
     if (run.target.inPlace && isFresh) await checkCanSave(run);
     if (run.staging) await warnOfRootVolumes(run);
   }
   const advice = suggestJob(context, sourceBytesOf(stored.backup));
   for (const each of advice) context.warn(each);
   const steps = plans.map(({ abandoned, undoSwap, loading, starting }) => [
-    ...(abandoned?.decision === 'roll-back' || undoSwap ? [UNDO] : []),
+    ...(abandoned?.recovery === 'discard' || undoSwap ? [UNDO] : []),
     ...loading,
     ...starting,
   ]);
   return {
     path: stored.address,
     namespace,
-    resumes: plans.some(({ abandoned }) => abandoned?.decision === 'resume'),
+    resumes: plans.some(({ abandoned }) => abandoned?.recovery === 'finish'),
     steps: [...(savesLog ? [SAVE_LOG] : []), ...inOrder(steps, stagesFor(plans)), ...(test ? [CLEAN_UP] : [])].map(
       ({ name, description }) => ({
         name,

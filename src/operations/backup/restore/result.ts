@@ -1,9 +1,10 @@
 import { humanDuration, parseTime } from '../../../base/time.ts';
 import { type TransferPath, transfersOf } from '../../base/context.ts';
 import { isOfLiveFiles } from '../../base/verified.ts';
-import { type Backup, type Consistency, type Omission, scopeOf } from '../format.ts';
+import type { Omission } from '../../workload/survey.ts';
+import { referenceTo } from '../../workload/workload.ts';
+import { type Backup, type Consistency, scopeOf } from '../format.ts';
 import { type Evidence, evidenceOf, verifies, weakestEvidence } from '../proof/evidence.ts';
-import { referenceTo } from '../workload.ts';
 import { type Check, LOG_CONTENTS } from './checks.ts';
 import type { CopySelection } from './copy-label.ts';
 import type { Request } from './plan.ts';

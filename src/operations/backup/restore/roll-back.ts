@@ -3,11 +3,13 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, pause } from '../../base/context.ts';
 import { SILENCE_MS } from '../../base/facts/operations.ts';
 import { selects } from '../../base/facts/selects.ts';
+import { deleteIfMarked } from '../../custody/created.ts';
 import { deleteObject, deleteOwn } from '../../custody/effects.ts';
-import { deleteIfMarked } from '../created.ts';
-import { type Created, findJournal } from '../journal.ts';
-import { leaderRecords } from '../leader-records.ts';
-import { until, untilGone } from '../pods/wait.ts';
+import { findJournal } from '../../custody/journal.ts';
+import { ofRestored } from '../../custody/permits.ts';
+import type { Created } from '../../custody/record.ts';
+import { leaderRecords } from '../../workload/leader-records.ts';
+import { until, untilCleanedUp } from '../../workload/pods/wait.ts';
 import { ISOLATION } from './isolation.ts';
 import { TEST_OF_LABEL } from './place.ts';
 import type { RestoreState } from './state.ts';
@@ -70,12 +72,17 @@ export async function rollBack(context: Context, target: Target, { token, create
     const member = { target: { ...PODS, namespace }, name };
     // The member's data is being deleted, so a graceful shutdown is not worth the wait.
     const pod = await client.get<KubeObject>(member.target, name).catch(() => null);
-    if (pod !== null) await deleteObject(context, member.target, pod, { gracePeriodSeconds: 1 }).catch(failed(member));
+    if (pod !== null)
+      await deleteObject(context, member.target, pod, ofRestored({ created }), { gracePeriodSeconds: 1 }).catch(
+        failed(member),
+      );
     removed.push(member);
   }
-  for (const each of removed) await untilGone(context, each.target, each.name, GONE_MS).catch(failed(each));
+  for (const each of removed) await untilCleanedUp(context, each.target, each.name, GONE_MS).catch(failed(each));
   for (const { target: where, object } of hadMember ? await leaderRecords(context, target).catch(() => []) : [])
-    await deleteObject(context, where, object).catch(failed({ target: where, name: object.metadata.name ?? '' }));
+    await deleteObject(context, where, object, ofRestored({ created })).catch(
+      failed({ target: where, name: object.metadata.name ?? '' }),
+    );
   for (const each of created.toReversed().filter(({ target: where }) => !WORKLOAD.includes(where.resource))) {
     const confinesTest = each.target.resource === 'networkpolicies' && each.name.startsWith(ISOLATION);
     await (confinesTest ? untilPodsAreGone(context, target).then(() => remove(each)) : remove(each)).catch(

@@ -1,8 +1,8 @@
 // Checks, before anything is created, that the quotas have room for the pods and claims of a restore in place.
 import { OperationError } from '../../base/context.ts';
-import { exceedsQuota } from '../pods/admit.ts';
-import { demandOf, whyNoRecordsFit, whyNoRestartFits, whyOverQuota } from '../swap/quota.ts';
-import { Movers } from '../volumes/mover.ts';
+import { demandOf, whyNoRecordsFit, whyNoRestartFits, whyOverQuota } from '../../custody/quota.ts';
+import { Movers } from '../../movers/mover.ts';
+import { exceedsQuota } from '../../workload/pods/admit.ts';
 import { admittedLoader } from './load.ts';
 import { loaderPod } from './loader.ts';
 import type { Run } from './run.ts';

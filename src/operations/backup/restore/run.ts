@@ -1,10 +1,10 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import type { Recorded } from '../../custody/created.ts';
+import type { Journal } from '../../custody/journal.ts';
 import type { MemberFacts } from '../../members/index.ts';
-import type { Recorded } from '../created.ts';
-import type { Omission } from '../format.ts';
-import type { Journal } from '../journal.ts';
+import type { Omission } from '../../workload/survey.ts';
 import type { StoredBackup } from '../stored.ts';
 import type { Check } from './checks.ts';
 import type { Staging } from './staging.ts';

@@ -1,11 +1,11 @@
 import { expect, it, vi } from 'vitest';
 import { PROFILES, profileFor } from '../../members/index.ts';
-import { surveyOf } from '../proof/survey.ts';
+import { surveyOf } from '../../workload/survey.ts';
 import { canCopyFilesInstead } from './safety-copy.ts';
 
-vi.mock('../proof/survey.ts');
-vi.mock('../pods/claims.ts');
-vi.mock('../workload.ts', async (original) => ({
+vi.mock('../../workload/survey.ts');
+vi.mock('../../workload/pods/claims.ts');
+vi.mock('../../workload/workload.ts', async (original) => ({
   ...(await original()),
   runningPods: ({ spec }) =>
     ['db-0', 'db-1'].slice(0, spec.replicas).map((name) => ({ metadata: { name }, spec: spec.template.spec })),

@@ -3,34 +3,34 @@
 import { parseTime, rfc3339 } from '../../../base/time.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import type { Replaced } from '../../custody/record.ts';
+import { hasStaleReplica } from '../../custody/swap/stale-replicas.ts';
+import { objectsOf, parkedName, setsIn, type VolumeSet } from '../../custody/swap/volume-set.ts';
 import { backupMethodOf } from '../../databases/backup-methods.ts';
 import { savesMemory } from '../../databases/day-two.ts';
 import { fileCopyRuleFor } from '../../databases/file-copies.ts';
 import { hasOwnBackup } from '../../databases/profile.ts';
 import { containerFor } from '../../members/index.ts';
+import { clusterAccess } from '../../workload/cluster-access.ts';
+import { type Workload, workloadOf } from '../../workload/database.ts';
+import { OtherTopology } from '../../workload/leader.ts';
+import { nameOf, typed } from '../../workload/objects.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
+import { isWithin, surveyOf } from '../../workload/survey.ts';
+import { memberOf } from '../../workload/transfer/member.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { firstMember, referenceTo, runningPods } from '../../workload/workload.ts';
 import { freeName } from '../backup.ts';
-import { clusterAccess } from '../cluster-access.ts';
 import type { Backup } from '../format.ts';
-import { OtherTopology } from '../leader.ts';
-import { podsIn } from '../pods/claims.ts';
-import { isWithin, surveyOf } from '../proof/survey.ts';
-import { volumesOf } from '../proof/volumes.ts';
 import { hasPassed } from '../retention.ts';
 import type { SaveOrder } from '../save.ts';
 import { saveClaims } from '../save-claims.ts';
 import { saveDatabase } from '../save-database.ts';
 import { saveOwnBackup } from '../save-workload.ts';
-import { openDestination, openSource, type Workload, workloadOf } from '../source.ts';
-import { nameOf } from '../swap/objects.ts';
-import { firstMemberOf, hasStaleReplica } from '../swap/stale-replicas.ts';
-import { typed } from '../swap/stop.ts';
-import { objectsOf, parkedName, setsIn, type VolumeSet } from '../swap/volume-set.ts';
-import { memberOf } from '../transfer/member.ts';
-import { referenceTo, runningPods } from '../workload.ts';
+import { openDestination, openSource } from '../source.ts';
 import { currentOf } from './in-place.ts';
 import { recordSafetyCopy, warnOfUnsaved } from './record.ts';
 import type { Run } from './run.ts';
-import type { Replaced } from './state.ts';
 
 interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
   /** The path or URL of the database's backup. Present only if the claims alone cannot bring the data back. */
@@ -148,7 +148,7 @@ export async function saveRunningDatabase(
     if (!savesMemory(source.commands)) return { databaseCopy, filesSuffice: 'always' };
     if (!hasStaleReplica(set, await clusterAccess(context, set, source.profile).facts()))
       return { databaseCopy, filesSuffice: 'after-shutdown' };
-    const filesSuffice = leader === firstMemberOf(set) ? 'after-shutdown' : 'never';
+    const filesSuffice = leader === firstMember(set) ? 'after-shutdown' : 'never';
     return { databaseCopy, filesSuffice, pod, staleReplicas: { leader, backup: databaseCopy } };
   } catch (error) {
     context.signal.throwIfAborted();

@@ -1,9 +1,9 @@
 import { rfc3339Micro } from '../../../base/time.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule, RUN_NOW_ANNOTATION } from '../../base/backup-schedule.ts';
 import type { Context } from '../../base/context.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { referenceTo } from '../../workload/workload.ts';
 import { backsUp } from '../saved-schedules.ts';
-import { referenceTo } from '../workload.ts';
 import type { Target } from './target.ts';
 
 type Restored = Pick<Target, 'namespace' | 'set'>;

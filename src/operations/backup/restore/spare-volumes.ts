@@ -4,8 +4,8 @@ import { compareQuantity } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import { unlessForbidden } from '../manifests.ts';
-import { claimIn } from '../pods/claims.ts';
+import { unlessForbidden } from '../../base/reads.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
 import { type Target, TEST_LABEL } from './target.ts';
 
 const isReserved = ({ metadata }: KubeObject): boolean => metadata.labels?.[TEST_LABEL] === 'true';

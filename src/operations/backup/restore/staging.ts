@@ -3,21 +3,21 @@
 import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import { create, type Recorded } from '../created.ts';
+import { create, type Recorded } from '../../custody/created.ts';
+import { parkedClaim, successorOf } from '../../custody/swap/bindings.ts';
+import { claimsIn } from '../../custody/swap/rebind.ts';
+import { newSetId } from '../../custody/swap/swap.ts';
+import { parkedName } from '../../custody/swap/volume-set.ts';
+import { addressOf, nameOf } from '../../workload/objects.ts';
+import { labelOfUsers, withLabel } from '../../workload/pods/selinux.ts';
+import { templateNames, type Volume, volumesOf } from '../../workload/volumes.ts';
 import type { Backup } from '../format.ts';
-import { labelOfUsers, withLabel } from '../pods/selinux.ts';
-import { templateNames, type Volume, volumesOf } from '../proof/volumes.ts';
-import { besideWorkload, type Surroundings } from '../swap/beside.ts';
-import { parkedClaim, successorOf } from '../swap/bindings.ts';
-import { addressOf, nameOf } from '../swap/objects.ts';
-import { claimsIn } from '../swap/rebind.ts';
-import { surroundingsOf } from '../swap/surroundings.ts';
-import { newSetId } from '../swap/swap.ts';
-import { parkedName } from '../swap/volume-set.ts';
+import { besideWorkload, type Surroundings } from './beside.ts';
 import { currentOf, databaseVolumes } from './in-place.ts';
 import { changedObjects, prepare } from './place.ts';
 import type { Run } from './run.ts';
 import { memberClaims } from './storage.ts';
+import { surroundingsOf } from './surroundings.ts';
 import type { Target } from './target.ts';
 
 export interface Staging {

@@ -5,14 +5,14 @@ import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { pause } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { counted } from '../../base/text.ts';
-import { create } from '../created.ts';
+import { create } from '../../custody/created.ts';
+import { claimIn, podsIn } from '../../workload/pods/claims.ts';
+import { until, untilPod } from '../../workload/pods/wait.ts';
+import { isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isMetadataStore } from '../joint.ts';
-import { nullIfMissing } from '../manifests.ts';
-import { claimIn, podsIn } from '../pods/claims.ts';
-import { until, untilPod } from '../pods/wait.ts';
 import { annotatedHook, runHook } from '../volumes/hooks.ts';
-import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { CheckFailed } from './checks.ts';
 import { provideOtherClaims } from './load.ts';
 import type { Run } from './run.ts';
@@ -49,7 +49,7 @@ export async function createWorkload(run: Run): Promise<void> {
     if (isMetadataStore(run.stored.backup)) await createEmptyClaims(run);
     await create(run, sets, set as unknown as KubeObject);
   }
-  await journal.save({ reached: 'started' });
+  await journal.save({ phase: 'committed' });
 }
 
 function memberNames(set: StatefulSet, pods: readonly Pod[]): readonly string[] {

@@ -5,24 +5,25 @@ import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { counted } from '../../base/text.ts';
+import { create } from '../../custody/created.ts';
+import { endInheritedLosses } from '../../custody/custodian.ts';
 import { scaleToZero } from '../../custody/effects.ts';
+import { underLock } from '../../custody/permits.ts';
+import { startReplicaSets } from '../../custody/swap/replica-sets.ts';
 import type { Assembly } from '../../databases/backup-method.ts';
 import { JoinedOtherCluster } from '../../databases/cluster-backup.ts';
 import { containerFor } from '../../members/index.ts';
-import { setOf } from '../cluster-access.ts';
-import { create } from '../created.ts';
-import { endInheritedLosses } from '../custodian.ts';
+import { setOf } from '../../workload/cluster-access.ts';
+import { findLeader } from '../../workload/leader.ts';
+import { typed } from '../../workload/objects.ts';
+import { warnOfRejectedPasswords } from '../../workload/passwords.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
+import { checkNotCrashing, until, untilPod } from '../../workload/pods/wait.ts';
+import { type Member, memberOf } from '../../workload/transfer/member.ts';
+import { firstMember, isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
-import { findLeader } from '../leader.ts';
-import { nullIfMissing } from '../manifests.ts';
-import { warnOfRejectedPasswords } from '../passwords.ts';
-import { claimIn } from '../pods/claims.ts';
-import { checkNotCrashing, until, untilPod } from '../pods/wait.ts';
-import { startReplicaSets } from '../swap/replica-sets.ts';
-import { typed } from '../swap/stop.ts';
-import { type Member, memberOf } from '../transfer/member.ts';
-import { isDeployment, podsOfDeployment, resourceOf } from '../workload.ts';
 import { joinReplicaSet, joinStatefulSet, releaseLoader } from './adopt.ts';
 import { restoreAccess } from './driver.ts';
 import { locationsOf, membersOf, stopLoaders } from './load.ts';
@@ -31,7 +32,6 @@ import { applyPolicy } from './place.ts';
 import { recordRestored } from './record.ts';
 import { releaseFields } from './release-fields.ts';
 import type { DatabaseRun, Run } from './run.ts';
-import { firstMember } from './storage.ts';
 
 /** How long to wait for a restored member to start. Recovering a large database can take a long time. */
 const READY_MS = 60 * 60_000;
@@ -109,7 +109,12 @@ async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod
 async function stopCopy({ context, target, cluster = [target.set] }: DatabaseRun): Promise<void> {
   for (const set of cluster) {
     const sets = { ...resourceOf(set), namespace: target.namespace };
-    const outcome = await scaleToZero(context, sets, { metadata: { name: set.metadata.name ?? '' } }).then(
+    const outcome = await scaleToZero(
+      context,
+      sets,
+      { metadata: { name: set.metadata.name ?? '' } },
+      underLock(context),
+    ).then(
       () => 'so it was scaled to zero. Fix its addresses before you scale it up and resume the restore',
       ({ message }: Error) => `but could not be stopped (${message}). Scale it to zero now`,
     );
@@ -151,7 +156,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
       spec: { ...set.spec, replicas: membersOf(run).length },
     } as unknown as KubeObject);
   }
-  await journal.save({ reached: 'started' });
+  await journal.save({ phase: 'committed' });
   if (storage.loadsInMember && !isDeployment(set)) await joinStatefulSet(run);
   if (storage.loadsInMember) await releaseLoader(run);
   if (!commands.assembly && membersOf(run).length === 1) await matchPasswords(run, () => currentMember(run));

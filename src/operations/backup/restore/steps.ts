@@ -1,7 +1,8 @@
+import type { PlannedStep } from '../../base/context.ts';
 import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
+import { referenceTo } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
-import { referenceTo } from '../workload.ts';
 import { checkMembers } from './check-members.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
@@ -20,12 +21,6 @@ import { startMember, startOthers } from './start.ts';
 import { checkWorkload, createWorkload } from './start-workload.ts';
 import { swapIn } from './swap-in.ts';
 import type { DatabaseTarget, Target } from './target.ts';
-
-export interface PlannedStep {
-  /** A stable, machine-readable name. */
-  readonly name: string;
-  readonly description: string;
-}
 
 export interface Step extends PlannedStep {
   /** True if a failure of this step may mean that the backup is bad. */

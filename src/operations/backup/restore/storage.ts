@@ -3,11 +3,11 @@ import type { StatefulSet } from '../../base/observed.ts';
 import type { BackupMethod } from '../../databases/backup-method.ts';
 import { restoreMethodOf } from '../../databases/backup-methods.ts';
 import { containerFor, type DataProfile } from '../../members/index.ts';
+import { largest } from '../../workload/claims.ts';
+import { kindOf, volumesOf } from '../../workload/volumes.ts';
+import { firstMember, isDeployment } from '../../workload/workload.ts';
 import type { ClaimMetadata } from '../claim-metadata.ts';
-import { largest } from '../claims.ts';
 import { type Backup, sourceBytesOf } from '../format.ts';
-import { kindOf, volumesOf } from '../proof/volumes.ts';
-import { isDeployment } from '../workload.ts';
 import type { PlacedVolume } from './choose-volumes.ts';
 
 /** The volumes of a restore. */
@@ -44,7 +44,6 @@ export interface Storage {
 
 const GIB = 2 ** 30;
 const startOf = ({ spec }: StatefulSet): number => spec.ordinals?.start ?? 0;
-export const firstMember = (set: StatefulSet): string => `${set.metadata.name}-${startOf(set)}`;
 
 const claimOf = (metadata: object, spec: object | undefined): KubeObject =>
   ({ apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec }) as KubeObject;

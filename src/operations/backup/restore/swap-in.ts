@@ -1,56 +1,31 @@
 // Swaps in the volumes of an in-place restore, and rolls that swap back.
 
 import { rfc3339Micro } from '../../../base/time.ts';
-import { SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
-import { shellQuote } from '../../base/text.ts';
-import { deleteOwn } from '../../custody/effects.ts';
-import { deleteIfMarked } from '../created.ts';
-import { unlessForbidden } from '../manifests.ts';
-import { claimIn, podsIn } from '../pods/claims.ts';
-import { untilCleanedUp, untilGone } from '../pods/wait.ts';
-import { bindingOf } from '../swap/bindings.ts';
-import { nameOf } from '../swap/objects.ts';
-import { checkCanStop } from '../swap/preflight.ts';
-import { volumeOf } from '../swap/rebind.ts';
-import { returnReplicaSets, stopReplicaSets } from '../swap/replica-sets.ts';
-import { recordOutgoing, releaseSet, swapVolumes, undoSwap } from '../swap/swap.ts';
+import { bindingOf } from '../../custody/swap/bindings.ts';
+import { checkCanStop } from '../../custody/swap/preflight.ts';
+import { volumeOf } from '../../custody/swap/rebind.ts';
+import { returnReplicaSets, stopReplicaSets } from '../../custody/swap/replica-sets.ts';
+import { deleteTemporary, discardStaged } from '../../custody/swap/staged.ts';
+import { recordOutgoing, swapVolumes, undoSwap } from '../../custody/swap/swap.ts';
 import {
   commandFor,
   createSet,
   forgetSet,
   parkedName,
-  recordName,
   type Swap,
   setName,
   setsIn,
   unfinishedSwap,
   type VolumeSet,
-} from '../swap/volume-set.ts';
+} from '../../custody/swap/volume-set.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { currentOf } from './in-place.ts';
 import { changedObjects, prepare } from './place.ts';
 import type { Run } from './run.ts';
 import { saveVolatileData } from './safety-copy.ts';
-import type { RestoreState } from './state.ts';
-
-type Leftovers = Pick<RestoreState, 'token' | 'created' | 'swap'>;
-
-/** Deletes the restore's pods, and then its temporary objects of the resource types in `resources`. */
-async function deleteTemporary(
-  context: Context,
-  { token, created, swap }: Leftovers,
-  resources: readonly string[],
-  wait = untilGone,
-): Promise<void> {
-  for (const resource of ['pods', ...resources])
-    for (const each of created.filter(({ target }) => target.resource === resource))
-      if (
-        (resource === 'pods' || each.name.endsWith(`-${swap?.staged}`)) &&
-        (await deleteIfMarked(context, each, token))
-      )
-        await wait(context, each.target, each.name);
-}
 
 async function recordSwap(run: Run): Promise<Swap> {
   const { context, target, stored, journal } = run;
@@ -113,9 +88,6 @@ export async function swapIn(run: Run): Promise<void> {
   await forgetSet(context, swap.incoming);
 }
 
-export const memoryHint = (address: string): string =>
-  `the volumes alone may not bring back all the data. To load what the database had before it stopped: perdure restore ${shellQuote(address)} --in-place`;
-
 /** Puts a volume set back into service after a restore or swap that did not finish. */
 export async function swapBack(context: Context, set: VolumeSet): Promise<void> {
   context.report({ kind: 'step', step: 'put-back', description: `return to the volumes ${setName(set)}` });
@@ -130,30 +102,6 @@ export async function swapBack(context: Context, set: VolumeSet): Promise<void> 
     context.warn(
       `clients may have written to the volumes ${setName(kept)}, so they are kept. Mount their claims to recover those writes. To delete them: ${commandFor('release', kept)} --force`,
     );
-}
-
-/**
- * Deletes the volumes and objects that a restore prepared for a swap. Call this only when the workload has no
- * unfinished swap.
- */
-export async function discardStaged(
-  context: Context,
-  namespace: string,
-  workload: string,
-  state: Leftovers,
-): Promise<void> {
-  await deleteTemporary(context, state, ['persistentvolumeclaims', 'configmaps', 'secrets'], untilCleanedUp);
-  const sets = (await setsIn(context, namespace)).filter((each) => nameOf(each.workload) === workload);
-  for (const set of sets.filter(({ isUnused }) => isUnused)) await releaseSet(context, set, 'never-served');
-  const id = state.swap?.kept;
-  // Delete any orphaned Secret. `createSet` stores a volume set in a ConfigMap and, if needed, a Secret. The Secret is
-  // created first and deleted last, so an interruption can leave it behind.
-  if (id && !sets.some((each) => each.id === id))
-    await deleteOwn(
-      context,
-      { ...SECRETS, namespace },
-      recordName({ id, workload: { metadata: { name: workload } } as KubeObject }),
-    ).catch(unlessForbidden);
 }
 
 /**
@@ -176,7 +124,7 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
       );
     const kept = (await setsIn(context, namespace)).find(({ id }) => id === swap.kept);
     if (kept !== undefined) {
-      await journal.save({ swap: { ...swap, isUndoing: true } });
+      await journal.save({ phase: 'undoing' });
       await swapBack(context, kept);
     }
     context.warn(
@@ -189,9 +137,10 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
     if (kept?.memoryCopy !== undefined && !hasRunOn) return 'used';
     await journal.save({ safetyCopy: undefined });
   } catch (error) {
-    const next = journal.state.swap?.isUndoing
-      ? `To return to the previous volumes: ${wayBack}`
-      : `Run this command again, because its lock blocks other changes. See also: perdure volumes kept -n ${namespace}`;
+    const next =
+      journal.state.phase === 'undoing'
+        ? `To return to the previous volumes: ${wayBack}`
+        : `Run this command again, because its lock blocks other changes. See also: perdure volumes kept -n ${namespace}`;
     context.warn(
       `the restore could not be undone completely: ${(error as Error).message}. No data was deleted. ${next}`,
     );

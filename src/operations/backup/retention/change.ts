@@ -1,6 +1,7 @@
 // Checks whether a newer backup replaces an older backup: it must have the same source, and be able to restore
 // everything that the older backup could.
 
+import { hasHalved } from '../../base/fact.ts';
 import { databaseOf } from '../../databases/log/span.ts';
 import { type Backup, type Contents, type SavedVolume, sourceBytesOf } from '../format.ts';
 
@@ -24,7 +25,7 @@ const firstOf = <T>(all: readonly T[], changeIn: (each: T) => Change | undefined
   all.map(changeIn).find(Boolean);
 
 function shrinkage(what: string, unit: string, now: number, before: number): Change | undefined {
-  if (now >= before / 2) return undefined;
+  if (!hasHalved(now, before)) return undefined;
   return { reason: 'Shrank', message: `${what} shrank from ${before} to ${now} ${unit}` };
 }
 

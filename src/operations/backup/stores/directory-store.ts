@@ -3,8 +3,8 @@ import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:f
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
+import { digestOf } from '../../workload/transfer/digest.ts';
 import { type Serve, servedRemote, servedUpload } from '../direct/served.ts';
-import { digestOf } from './digest.ts';
 import { claimDraft, DRAFT_SUFFIX, releaseDraft, removeAbandonedDrafts } from './drafts.ts';
 import { type BackupStore, DESCRIPTION, type Draft, descriptionFirst, type Remote } from './store.ts';
 

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { secretsOf } from '../volumes/mover.ts';
+import { secretsOf } from '../../movers/mover.ts';
 import { checkSettings, moverAccessTo } from './restic-access.ts';
 
 const env = {

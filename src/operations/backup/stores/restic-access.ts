@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { promisify } from 'node:util';
 import type { Environment } from '../../../client/http-proxy-url.ts';
 import { OperationError } from '../../base/context.ts';
-import type { MoverAccess } from './store.ts';
+import type { MoverAccess } from '../../movers/mover.ts';
 
 type Variables = Readonly<Record<string, string>>;
 

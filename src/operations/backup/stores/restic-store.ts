@@ -2,11 +2,12 @@ import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Environment } from '../../../client/http-proxy-url.ts';
+import type { MoverAccess } from '../../movers/mover.ts';
 import { NAME } from '../description.ts';
 import { checkSettings, moverAccessTo } from './restic-access.ts';
 import { ResticFailed, restic } from './restic-command.ts';
 import { resticErrors, resticPattern } from './restic-output.ts';
-import { type BackupStore, DESCRIPTION, type Draft, type MoverAccess, type Repository } from './store.ts';
+import { type BackupStore, DESCRIPTION, type Draft, type Repository } from './store.ts';
 
 const TAG = 'perdure';
 /** Each run of restic spends half a second deriving its key, so a listing is reused for this long. */

@@ -1,5 +1,6 @@
+import type { MoverAccess } from '../../movers/mover.ts';
+import type { Measured } from '../../workload/transfer/receipt.ts';
 import type { CommandCalls, Parting, SentPart } from '../direct/protocol.ts';
-import type { Measured } from '../transfer/receipt.ts';
 
 /** The name of the file that describes a backup. A backup counts as complete once it has this file. */
 export const DESCRIPTION = 'backup.yaml';
@@ -92,14 +93,6 @@ export interface Repository {
   extract(snapshot: string, path: string, directory: string): Promise<void>;
   /** Frees the space that removed snapshots occupied. */
   prune(): Promise<void>;
-}
-
-export interface MoverAccess {
-  readonly variables: Readonly<Record<string, string>>;
-  /** File contents, keyed by the environment variable that must point to the file. */
-  readonly files: Readonly<Record<string, string>>;
-  /** Fetches new values for the variables that may expire. */
-  readonly renew?: () => Promise<Readonly<Record<string, string>>>;
 }
 
 /** A backup that is being written. It is not treated as a backup until `finish` has completed. */

@@ -3,8 +3,8 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
 import { isStoreFull } from '../stores/store.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
 import { archiveCommand, beginSnapshots, omissionsOf, saveArchive } from './commands.ts';
 
 it.each([

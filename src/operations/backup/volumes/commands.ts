@@ -2,14 +2,15 @@
 
 import { parsedObject } from '../../../base/json.ts';
 import { compact } from '../../databases/shell/script.ts';
-import type { Omission, ResticSnapshot } from '../format.ts';
+import { lostAndFound, unreadableText } from '../../movers/lost-and-found.ts';
+import type { Mover } from '../../movers/mover.ts';
+import { VOLUMES } from '../../movers/mover-pod.ts';
+import type { Omission } from '../../workload/survey.ts';
+import { CommandFailed } from '../../workload/transfer/transfer.ts';
+import type { ResticSnapshot } from '../format.ts';
 import { RETRIES_FULL_STORE, resticErrors, resticPattern } from '../stores/restic-output.ts';
 import { fromStore } from '../stores/store.ts';
-import { CommandFailed } from '../transfer/transfer.ts';
 import type { WriteFile } from '../write.ts';
-import { lostAndFound, unreadableText } from './lost-and-found.ts';
-import type { Mover } from './mover.ts';
-import { VOLUMES } from './mover-pod.ts';
 import resticScript from './restic.sh?raw' with { type: 'text' };
 import tarScript from './tar.sh?raw' with { type: 'text' };
 

@@ -2,7 +2,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
-import { MOVER_LABEL } from '../pods/claims.ts';
+import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 
 const RELIST_MS = 5000;
 

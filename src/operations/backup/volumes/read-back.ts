@@ -1,7 +1,7 @@
 import { failedTo } from '../../base/context.ts';
+import type { Mover } from '../../movers/mover.ts';
 import type { Repository } from '../stores/store.ts';
 import { countBlobsBeyond, readNewPacks, readWholeSnapshots, type Upload } from './commands.ts';
-import type { Mover } from './mover.ts';
 import type { Session } from './session.ts';
 
 /**

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { contextOf } from '../../base/context.ts';
-import { MOVER_LABEL } from '../pods/claims.ts';
+import { MOVER_LABEL } from '../../workload/pods/claims.ts';
 import { saveVolumes } from './save.ts';
 
 const spec = {

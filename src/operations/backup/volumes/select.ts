@@ -1,9 +1,10 @@
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import { isClaimOf } from '../claims.ts';
-import type { Omission, SavedVolume } from '../format.ts';
-import { usersOf } from '../pods/claims.ts';
-import { kindOf, type Volume, volumesOf } from '../proof/volumes.ts';
+import { claimsFor } from '../../workload/claims.ts';
+import { usersOf } from '../../workload/pods/claims.ts';
+import type { Omission } from '../../workload/survey.ts';
+import { kindOf, type Volume, volumesOf } from '../../workload/volumes.ts';
+import type { SavedVolume } from '../format.ts';
 
 /** Velero's annotation on a pod: the names of volumes that are not backed up. */
 const EXCLUDES = 'backup.velero.io/backup-volumes-excludes';
@@ -49,14 +50,6 @@ function whyNotCopied({ metadata, spec, status }: KubeObject): string | null {
   if (metadata.deletionTimestamp !== undefined) return `claim ${metadata.name} is being deleted`;
   return status?.phase === 'Bound' ? null : `claim ${metadata.name} is not bound to a volume`;
 }
-
-/** The claims of one volume of a workload's pods. */
-export const claimsFor = (set: StatefulSet, volume: Volume, claims: readonly KubeObject[]): readonly KubeObject[] =>
-  claims.filter(({ metadata: { name = '' } }) =>
-    kindOf(set, volume) === 'template'
-      ? isClaimOf(set, volume.name, name)
-      : name === volume.persistentVolumeClaim?.claimName,
-  );
 
 /**
  * Selects the claims of all members, including members that were scaled away, and the claims that the pod template

@@ -4,14 +4,15 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, uncancellable } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
-import { deleteIfMarked, type Recorded } from '../created.ts';
-import { abandonedJournal, Journal, type JournalState } from '../journal.ts';
-import { nullIfMissing } from '../manifests.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { deleteIfMarked, type Recorded } from '../../custody/created.ts';
+import { abandonedJournal, Journal } from '../../custody/journal.ts';
+import type { JournalState } from '../../custody/record.ts';
+import { type MoverOptions, Movers } from '../../movers/mover.ts';
+import { beginLease } from '../../workload/transfer/lease.ts';
+import { containerAt } from '../../workload/transfer/member.ts';
 import type { BackupStore } from '../stores/store.ts';
-import { beginLease } from '../transfer/lease.ts';
-import { containerAt } from '../transfer/member.ts';
 import { type Hook, type Hooks, runHook } from './hooks.ts';
-import { type MoverOptions, Movers } from './mover.ts';
 
 interface SessionState extends JournalState {
   /**

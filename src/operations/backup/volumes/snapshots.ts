@@ -4,11 +4,11 @@ import type { KubeObject, ResourceId } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { NodeSelector } from '../../base/observed.ts';
-import { largest } from '../claims.ts';
-import { create, type Recorded } from '../created.ts';
-import { isMissing, unlessForbidden } from '../manifests.ts';
-import { isRejection } from '../pods/admit.ts';
-import { until } from '../pods/wait.ts';
+import { isMissing, unlessForbidden } from '../../base/reads.ts';
+import { create, type Recorded } from '../../custody/created.ts';
+import { largest } from '../../workload/claims.ts';
+import { isRejection } from '../../workload/pods/admit.ts';
+import { until } from '../../workload/pods/wait.ts';
 
 const GROUP = 'snapshot.storage.k8s.io';
 const SNAPSHOTS: ResourceId = { group: GROUP, version: 'v1', resource: 'volumesnapshots' };

@@ -1,12 +1,12 @@
 // Copies and checks the SQLite databases on a mover's volumes, which are recognized by their header.
 import { counted, listed } from '../../base/text.ts';
 import { compact } from '../../databases/shell/script.ts';
+import type { Mover } from '../../movers/mover.ts';
+import { SCRATCH, VOLUMES } from '../../movers/mover-pod.ts';
+import { rowsOf } from '../../workload/transfer/member.ts';
 import type { Outcome } from '../proof/contents.ts';
-import { rowsOf } from '../transfer/member.ts';
 import checkScript from './check-sqlite.sh?raw' with { type: 'text' };
 import copyScript from './copy-sqlite.pl?raw' with { type: 'text' };
-import type { Mover } from './mover.ts';
-import { SCRATCH, VOLUMES } from './mover-pod.ts';
 
 /** The copies may take a quarter of the node's free space, and half of the mover's limit, beyond which it is evicted. */
 const COPY = `set -e; shift

@@ -1,6 +1,8 @@
 // The restores and changes that are at work in a namespace, or were interrupted there. Each has a journal, a ConfigMap.
+
 import { parsedObject } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
+import { phaseIn } from '../operation-record.ts';
 import type { World } from '../world.ts';
 
 /**
@@ -9,7 +11,7 @@ import type { World } from '../world.ts';
  */
 export const SILENCE_MS = 12_000;
 
-const JOURNAL = /^perdure-(change|restore)-(.+)$/;
+const JOURNAL = /^perdure-(change|restore|rotation)-(.+)$/;
 /** A command line of words that `shellQuote` has quoted. Other users may write a journal, so nothing else is suggested. */
 const COMMAND = /^perdure(?: (?:[\w@%+=:,./-]|'[^'\p{Cc}]*'|\\')+)+$/u;
 
@@ -18,7 +20,7 @@ export interface Operation {
   readonly workload: string;
   /** The name of the ConfigMap. */
   readonly journal: string;
-  /** The command that finishes or undoes it. A restore records none. */
+  /** The command that finishes or undoes it. An earlier release's restore records none. */
   readonly command: string | undefined;
   /** The backup that a restore loads. */
   readonly backup: string | undefined;
@@ -27,7 +29,7 @@ export interface Operation {
   readonly isDisruptive: boolean;
 }
 
-const DISRUPTIONS = ['cutOver', 'disruption', 'reached', 'replaced', 'replacing', 'swap'];
+const DISRUPTIONS = ['cutOver', 'disruption', 'replaced', 'replacing', 'swap'];
 
 function operationIn({ kind, metadata, data }: KubeObject, now: number): Operation | undefined {
   const [journal = '', operation, workload = ''] = JOURNAL.exec(metadata.name ?? '') ?? [];
@@ -36,20 +38,24 @@ function operationIn({ kind, metadata, data }: KubeObject, now: number): Operati
   const state = parsedObject<Readonly<Record<string, unknown>>>(text) ?? {};
   const { command, path } = state;
   return {
-    kind: operation === 'change' ? 'change' : 'restore',
+    kind: operation === 'restore' ? 'restore' : 'change',
     workload,
     journal,
     command: typeof command === 'string' && COMMAND.test(command) ? command : undefined,
     backup: typeof path === 'string' && path !== '' ? path : undefined,
     isRunning: Boolean(holder) && now - Number(updatedAt) <= SILENCE_MS,
-    isDisruptive: DISRUPTIONS.some((field) => state[field] !== undefined),
+    isDisruptive: phaseIn(operation, state) !== 'preparing' || DISRUPTIONS.some((field) => state[field] !== undefined),
   };
 }
 
-export const operationsIn = (namespace: string | undefined, world: World): readonly Operation[] =>
-  (world.observed.beside ?? []).flatMap((object) =>
-    object.metadata.namespace === namespace && !world.observed.written ? (operationIn(object, world.now) ?? []) : [],
-  );
+/** An unfinished rotation is left out while a change, which may be that rotation, has the workload's lock. */
+export function operationsIn(namespace: string | undefined, { observed, now }: World): readonly Operation[] {
+  const objects = observed.written ? [] : (observed.beside ?? []);
+  const all = objects.flatMap((each) => (each.metadata.namespace === namespace ? (operationIn(each, now) ?? []) : []));
+  const isLocked = ({ workload }: Operation): boolean =>
+    all.some(({ journal }) => journal === `perdure-change-${workload}`);
+  return all.filter((each) => !each.journal.startsWith('perdure-rotation-') || !isLocked(each));
+}
 
 /** The operations on the StatefulSet that a claim's name points to. That StatefulSet need not exist now. */
 export const operationsOnClaim = ({ metadata }: Pick<KubeObject, 'metadata'>, world: World): readonly Operation[] =>

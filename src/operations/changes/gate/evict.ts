@@ -2,20 +2,19 @@
 
 import { PODS } from '../../../client/resources.ts';
 import { StatusError } from '../../../schema/status.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
-import { permissions } from '../../backup/permissions.ts';
 import { OperationError, pause } from '../../base/context.ts';
-import { DATA_POLICIES, OVERRIDE_ANNOTATION } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import type { Reason } from '../../base/reason.ts';
 import { failOnLoss, type MemberStop, needsSaving, prepareStop } from '../../custody/clean-stop.ts';
 import { evictPod } from '../../custody/effects.ts';
+import { underLock } from '../../custody/permits.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { containerFor } from '../../members/index.ts';
 import { refusalReason } from '../../policy/refusal.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { reportOf } from '../../policy/snapshot.ts';
+import { permissions } from '../../workload/permissions.ts';
 import { type Run, refuse, type Work } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { advance, requestSwitchover } from './actions.ts';
@@ -25,6 +24,7 @@ import { type Cure, judgeOfCure } from './full-volume.ts';
 import { hold, release, untilStopped } from './hold.ts';
 import { downtimeOf, type Judge, judgeRestart, whyNotBack, whyRolesMayRevert } from './judge.ts';
 import { keepLogFor } from './keep-log.ts';
+import { overridePolicy, withdrawOverride } from './override.ts';
 import { checkSideEffects, type Intent } from './side-effects.ts';
 import { soak, whyUnsteady } from './soak.ts';
 import { whyStuck } from './stuck.ts';
@@ -67,6 +67,8 @@ export interface Gate {
    * risks that the change has checked itself.
    */
   readonly answers?: readonly string[];
+  /** The restart undoes the previous one of this member. */
+  readonly isUndo?: boolean;
   /** The member is not expected to become healthy. */
   readonly staysBroken?: boolean;
   /** Set if the member comes back with more room. */
@@ -88,7 +90,7 @@ const usualJudge =
  * refused, `reason` is its reason code.
  */
 function evict({ context }: Run, pod: Pod, dryRun: boolean): Promise<{ reason: string; message: string } | null> {
-  return evictPod(context, pod, dryRun).then(
+  return evictPod(context, pod, dryRun ? 'dry-run' : underLock(context)).then(
     () => null,
     (error: unknown) => {
       if (!(error instanceof StatusError) || ![404, 409, 429, 500].includes(error.code)) throw error;
@@ -175,32 +177,15 @@ export async function planStops(
   };
 }
 
-const annotatePolicy = (
-  { context, options: { namespace } }: Run,
-  policy: string,
-  member: string | null,
-): Promise<unknown> =>
-  context.client.patch({ ...DATA_POLICIES, namespace }, policy, 'merge', {
-    metadata: { annotations: { [OVERRIDE_ANNOTATION]: member } },
-  });
-
-/** Removes an unused override, which would otherwise let the member's next pod bypass the gates. */
-export async function withdrawOverride(run: Run): Promise<void> {
-  const { overrides: name, member } = run.journal.state.disruption ?? {};
-  if (name === undefined) return;
-  const policy = await run.context.client
-    .get({ ...DATA_POLICIES, namespace: run.options.namespace }, name)
-    .catch(nullIfMissing);
-  if (policy?.metadata.annotations?.[OVERRIDE_ANNOTATION] === member) await annotatePolicy(run, name, null);
-}
-
-async function recordDisruption(run: Run, member: Member, { snapshot }: View): Promise<void> {
+async function recordDisruption(run: Run, member: Member, { snapshot }: View, { isUndo }: Gate): Promise<void> {
   const { disruption } = run.journal.state;
   const { uid = '' } = member.pod!.metadata;
   const wasHealthy = whyNotBack(member, snapshot) === null;
+  // An undo restarts the member again, and its first copy is still to be judged.
+  const copy = isUndo ? disruption?.copy : undefined;
   if (disruption?.uid !== uid)
     await run.journal.save({
-      disruption: { ...disruption, member: member.name, uid, wasHealthy, copy: undefined, savedTo: undefined },
+      disruption: { ...disruption, member: member.name, uid, wasHealthy, copy, savedTo: undefined },
     });
 }
 
@@ -236,7 +221,6 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
   let stop: MemberStop | undefined;
   let failsOver = false;
   const isRepair = gate.judge !== undefined;
-  const { journal } = run;
   let switchovers = 0;
   await waitUntil(run, `${name} may stop`, async () => {
     // The previous attempt may have left our finalizer on the pod, if a response was lost. Remove it first.
@@ -263,7 +247,7 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
       return `${name} has stepped down`;
     }
     const pod = member.pod!;
-    await recordDisruption(run, member, view);
+    await recordDisruption(run, member, view, gate);
     const report = reportOf(name, view.snapshot);
     const saves = report?.role === 'leader' && needsSaving(view.snapshot.profile, report);
     const expected = verdict.kind === 'prepare' || answers.length > 0 || saves ? await evict(run, pod, true) : null;
@@ -273,11 +257,8 @@ export async function evictMember(run: Run, name: string, gate: Gate, holds: boo
     // - We are about to override the DataPolicy's refusal, so the policy will skip the action.
     if (verdict.kind === 'prepare' && (expected === null || isAmong(answers, expected.reason)))
       return (await advance(run, view, verdict.action)) ?? `${name} is prepared`;
-    if (expected !== null && isAmong(answers, expected.reason)) {
-      const { name: overrides = '' } = view.policy.metadata;
-      await journal.save({ disruption: { ...journal.state.disruption!, overrides } });
-      await annotatePolicy(run, overrides, name);
-    } else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
+    if (expected !== null && isAmong(answers, expected.reason)) await overridePolicy(run, view, name);
+    else if (expected !== null && expected.reason !== 'PreparingToStop') return expected.message;
     if (report?.role === 'follower' && !isRepair) await keepLogFor(run, name, view.snapshot);
     stop = await prepareLeader(run, view, name, gate);
     // A member that is held gets other volumes, and its present ones are kept.

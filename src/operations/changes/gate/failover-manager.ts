@@ -1,9 +1,8 @@
 // What it means for the restart of a leader that no other member would take over by itself.
 import { STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { unlessForbidden } from '../../backup/manifests.ts';
-import { typed } from '../../backup/swap/stop.ts';
 import type { DataPolicy } from '../../base/data-policy.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import type { Reason } from '../../base/reason.ts';
 import { isNoFailover } from '../../databases/failover-reasons.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';
@@ -11,6 +10,7 @@ import { managerOf, managerProfileOf, whyManagerFails } from '../../members/fail
 import { PolicyReader, readPolicyOf } from '../../policy/reader.ts';
 import { allMembers } from '../../policy/sets.ts';
 import { reportOf } from '../../policy/snapshot.ts';
+import { typed } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
 import { databaseOf, type View } from './view.ts';
 

@@ -5,16 +5,16 @@ import { parseTime } from '../../../base/time.ts';
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Sources, valuesIn } from '../../accounts/sources.ts';
-import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import { referencesOf } from '../../base/facts/references.ts';
 import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { listed, shortened } from '../../base/text.ts';
 import { managedBy } from '../../databases/day-two.ts';
 import { changesDataSource } from '../../databases/restart/decide.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';
 import { shell } from '../../databases/shell/script.ts';
 import { containerFor, memberTransport } from '../../members/index.ts';
+import { nameOf } from '../../workload/objects.ts';
 import type { Run } from '../change.ts';
 import type { View } from './view.ts';
 

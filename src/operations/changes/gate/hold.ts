@@ -2,10 +2,10 @@
 // scale-down because it works for any ordinal, triggers no claim retention policy, and is not reverted by autoscalers
 // or GitOps controllers.
 import { PODS } from '../../../client/resources.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { HOLD_FINALIZER } from '../../base/set-identity.ts';
 import type { Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';

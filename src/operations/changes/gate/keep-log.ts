@@ -1,12 +1,13 @@
 // Keeps the log that a stopped follower will need. A busy leader would otherwise recycle it, and the follower could
 // never catch up, from its new volume or from its old one.
-import { keepLease, leaseScript } from '../../backup/transfer/lease.ts';
-import { memberOf } from '../../backup/transfer/member.ts';
+
 import { setNameOf } from '../../base/facts/owner.ts';
 import { shortened } from '../../base/text.ts';
 import { restartOf } from '../../databases/day-two.ts';
 import { driverOf } from '../../members/driver.ts';
 import { leadersOf, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
+import { keepLease, leaseScript } from '../../workload/transfer/lease.ts';
+import { memberOf } from '../../workload/transfer/member.ts';
 import type { Run } from '../change.ts';
 
 /** The member whose log `name` will read when it returns. Undefined if there is none, or `name` is not receiving it now. */

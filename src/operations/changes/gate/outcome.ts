@@ -1,6 +1,5 @@
-import { unlessForbidden } from '../../backup/manifests.ts';
-import { servicesIn } from '../../backup/swap/confirm.ts';
 import { uncancellable } from '../../base/context.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { readLedger, updateLedger } from '../../custody/ledger.ts';
 import { type Listeners, readListeners } from '../../custody/listeners.ts';
 import { withoutEnded } from '../../custody/losses.ts';
@@ -13,6 +12,7 @@ import {
   wholeStanding,
   whyIncomplete,
 } from '../../custody/outcome.ts';
+import { servicesIn } from '../../custody/swap/confirm.ts';
 import type { Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 import { look, membersIn, type View } from './view.ts';
@@ -43,6 +43,9 @@ function warnOfTrouble({ context }: Run, state: DatabaseState, prefix: string): 
   if (trouble) context.warn(`${prefix}, ${trouble}`);
 }
 
+export const isWorseOff = async (run: Run, view: View, before: Standing): Promise<boolean> =>
+  whyIncomplete(before, await stateIn(run, view)) !== undefined;
+
 const versionOf = ({ set: { metadata } }: View): string => `${metadata.uid}/${metadata.generation}`;
 
 /** After a failure, records what worked before the change, unless all of that works now. */
@@ -52,7 +55,7 @@ export async function keepShortfall(run: Run): Promise<void> {
   const context = uncancellable(run.context);
   try {
     const view = await look({ ...run, context });
-    if (whyIncomplete(standing, await stateIn({ ...run, context }, view)) === undefined) return;
+    if (!(await isWorseOff({ ...run, context }, view, standing))) return;
     const shortfall = { command, version: versionOf(view), standing };
     await updateLedger(context, run.options, (ledger) => ({ ...ledger, shortfall }));
   } catch (error) {

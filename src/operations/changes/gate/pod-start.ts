@@ -12,21 +12,23 @@ const MAX_CRASHES = 4;
 /** The member's new pod fits on no node, so it has not touched its volumes. */
 export class Unschedulable extends OperationError {}
 
-export async function untilPodIs(run: Run, name: string, state: 'running' | 'Ready'): Promise<void> {
+/** Null if the member's pod is in this state. @throws OperationError if it will not get there */
+export async function whyPodIsNot(run: Run, name: string, state: 'running' | 'Ready'): Promise<string | null> {
   const advice = `See: perdure why pod/${name} -n ${run.options.namespace}`;
-  await waitUntil(run, `${name} is ${state}`, async () => {
-    const pod = await podNamed(run, name);
-    if (pod === null) memberIn(await look(run, { query: false }), name);
-    if (pod === null || pod.metadata.deletionTimestamp) return `${name} has not been recreated yet`;
-    if (state === 'Ready' ? isReady(pod) : pod.status.phase === 'Running') return null;
-    if (containersOf(pod).some(({ status }) => !status?.ready && (status?.restartCount ?? 0) >= MAX_CRASHES))
-      throw new OperationError(`${name} keeps crashing. ${advice}`);
-    const { status, message } = conditionOf(pod, 'PodScheduled') ?? {};
-    const failure = startFailureOf(pod);
-    if (status !== 'False') return failure ? `${name} is in ${failure}. ${advice}` : `${name} is starting`;
-    const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
-    if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
-      return `${name} has no node yet: ${message}`;
-    throw new Unschedulable(`${name} cannot be scheduled: ${message}`);
-  });
+  const pod = await podNamed(run, name);
+  if (pod === null) memberIn(await look(run, { query: false }), name);
+  if (pod === null || pod.metadata.deletionTimestamp) return `${name} has not been recreated yet`;
+  if (state === 'Ready' ? isReady(pod) : pod.status.phase === 'Running') return null;
+  if (containersOf(pod).some(({ status }) => !status?.ready && (status?.restartCount ?? 0) >= MAX_CRASHES))
+    throw new OperationError(`${name} keeps crashing. ${advice}`);
+  const { status, message } = conditionOf(pod, 'PodScheduled') ?? {};
+  const failure = startFailureOf(pod);
+  if (status !== 'False') return failure ? `${name} is in ${failure}. ${advice}` : `${name} is starting`;
+  const patienceMs = Math.min(UNSCHEDULABLE_MS, (run.options.timeoutMs ?? Number.POSITIVE_INFINITY) / 2);
+  if (run.context.clock.now() - parseTime(pod.metadata.creationTimestamp) < patienceMs)
+    return `${name} has no node yet: ${message}`;
+  throw new Unschedulable(`${name} cannot be scheduled: ${message}`);
 }
+
+export const untilPodIs = (run: Run, name: string, state: 'running' | 'Ready'): Promise<void> =>
+  waitUntil(run, `${name} is ${state}`, () => whyPodIsNot(run, name, state));

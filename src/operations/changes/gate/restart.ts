@@ -1,21 +1,25 @@
 // Takes one member down, and waits until it is healthy again.
 
 import { STATEFUL_SETS } from '../../../client/resources.ts';
-import { advance } from '../../backup/custodian.ts';
-import { unlessForbidden } from '../../backup/manifests.ts';
-import { setsIn, updateSet } from '../../backup/swap/volume-set.ts';
-import { OperationError } from '../../base/context.ts';
+import { failedTo } from '../../base/context.ts';
+import type { DataCopy } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { unlessForbidden } from '../../base/reads.ts';
+import { advance } from '../../custody/custodian.ts';
 import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
-import type { DataCopy, Disruption, Run, Step } from '../change.ts';
+import { setsIn, updateSet } from '../../custody/swap/volume-set.ts';
+import type { Disruption, Run, Step } from '../change.ts';
+import { RestartUndone } from '../set/revert.ts';
 import { waitUntil } from '../wait.ts';
 import { complete } from './actions.ts';
-import { copyOfStopped, discardIfProved, discardIfUnused, putBackIfLost, whereKept } from './data-copy.ts';
-import { evictMember, type Gate, withdrawOverride } from './evict.ts';
+import { confirmStart, copyOfStopped, discardIfProved, discardIfUnused, whereKept } from './data-copy.ts';
+import { evictMember, type Gate } from './evict.ts';
 import { RoleWatch } from './failover.ts';
 import { podNamed, release } from './hold.ts';
 import { whyNotBack } from './judge.ts';
 import { releaseLog } from './keep-log.ts';
+import { confirmOutcome } from './outcome.ts';
+import { withdrawOverride } from './override.ts';
 import { untilPodIs } from './pod-start.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
 import { crashesOf, soak, whyUnsteady } from './soak.ts';
@@ -40,7 +44,7 @@ export async function untilHealthy(run: Run, name: string, roles = new RoleWatch
     return why?.message ?? null;
   });
   for (const kept of (await setsIn(run.context, run.options.namespace).catch(unlessForbidden)) ?? [])
-    if (kept.member === name && !kept.isOutdated) await updateSet(run.context, { ...kept, isOutdated: true });
+    if (kept.member === name && !kept.isOutdated) await updateSet(run.context, kept, { isOutdated: true });
   roles.conclude();
 }
 
@@ -114,24 +118,37 @@ export async function awaitReturn(run: Run, disruption: Disruption): Promise<voi
 /** If `work` fails, says where the copy of the member's data is. */
 const namingCopy = <T>(run: Run, member: string, copy: DataCopy | undefined, work: () => Promise<T>): Promise<T> =>
   work().catch((error: unknown) => {
-    if (copy !== undefined) run.context.warn(whereKept(member, copy));
+    if (copy !== undefined && !(error instanceof RestartUndone)) run.context.warn(whereKept(member, copy));
     throw error;
   });
 
 /** Waits until a restarted member is healthy. @throws OperationError if it has started with other data than `copy` */
 async function untilBack(run: Run, member: string, roles: RoleWatch, copy: DataCopy | undefined): Promise<void> {
-  const isPutBack = await namingCopy(run, member, copy, async () => {
+  await namingCopy(run, member, copy, async () => {
+    if (copy !== undefined) await confirmOrUndo(run, member, copy, true);
     await untilPodIs(run, member, 'running');
     if (run.journal.state.disruption!.action !== undefined) await complete(run, 'afterStart');
-    const isLost = copy !== undefined && (await putBackIfLost(run, member, copy));
     await untilHealthy(run, member, roles);
-    return isLost;
   });
+  if (copy !== undefined) await discardIfProved(run, member, copy);
+}
+
+/** An undo counts only once the member is healthy, and its followers have had time to connect. */
+const confirmOrUndo = (run: Run, member: string, copy: DataCopy, isWatched: boolean): Promise<void> =>
+  confirmStart(run, member, copy, isWatched).catch(async (error: unknown) => {
+    if (error instanceof RestartUndone)
+      await confirmOutcome(run, run.journal.state.standing!).catch(
+        failedTo(run.context, `${error.message}\nBut the database is not back`),
+      );
+    throw error;
+  });
+
+/** Judges the start of a leader that an interrupted change has stopped. */
+export async function concludeRestart(run: Run): Promise<void> {
+  const { disruption } = run.journal.state;
+  const copy = disruption && (await copyOfStopped(run, disruption));
   if (copy === undefined) return;
-  if (!isPutBack) return discardIfProved(run, member, copy);
-  throw new OperationError(
-    `${member} started with other data than it had. Its former data is in service again, with the new settings. Any writes that it took in between are only in its directory ${copy.path}/replaced. Check the data, delete ${copy.path}, and run the command again`,
-  );
+  await namingCopy(run, disruption!.member, copy, () => confirmOrUndo(run, disruption!.member, copy, false));
 }
 
 /**

@@ -1,12 +1,12 @@
 // Finds the effects of restarting a member, other than the requested change.
 
 import { readSources } from '../../accounts/sources.ts';
-import { unlessForbidden } from '../../backup/manifests.ts';
-import { whyNoRestartFits } from '../../backup/swap/quota.ts';
 import { claimNames, isReady, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { shortened } from '../../base/text.ts';
+import { whyNoRestartFits } from '../../custody/quota.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { restartOf } from '../../databases/day-two.ts';
 import type { SideEffects } from '../../databases/restart/driver.ts';

@@ -1,10 +1,10 @@
 // Reads a database as its DataPolicy would, even if the database has no policy.
 
-import { unlessForbidden } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
 import { type DataPolicy, policySpec } from '../../base/data-policy.ts';
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { merged } from '../../custody/losses.ts';
 import { type DatabaseState, withRecovered } from '../../custody/outcome.ts';
 import { accepts } from '../../custody/risks.ts';

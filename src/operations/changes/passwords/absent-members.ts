@@ -2,13 +2,13 @@
 import { ENGINES } from '../../accounts/engines.ts';
 import type { Report } from '../../accounts/reports.ts';
 import { isSameKey, readSources, settingOf, valuesIn } from '../../accounts/sources.ts';
-import { isClaimOf } from '../../backup/claims.ts';
-import { templateNames } from '../../backup/proof/volumes.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
-import { claimsIn } from '../../backup/swap/rebind.ts';
 import type { SetFacts } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
+import { claimsIn } from '../../custody/swap/rebind.ts';
+import { isClaimOf } from '../../workload/claims.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { templateNames } from '../../workload/volumes.ts';
 import type { Run } from '../change.ts';
 import type { Rotation } from './record.ts';
 

@@ -1,6 +1,6 @@
 // Many charts give their application its own copy of the database's password, which a rotation does not change.
 import { readSources } from '../../accounts/sources.ts';
-import { unlessForbidden } from '../../backup/manifests.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { NO_WORK, type Run, type Work } from '../change.ts';
 import type { Neighbor } from './clients.ts';

@@ -1,9 +1,10 @@
 import { SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { SecretKey } from '../../accounts/sources.ts';
-import { isServiceOf, unlessForbidden } from '../../backup/manifests.ts';
 import { referencesOf } from '../../base/facts/references.ts';
 import type { SetFacts } from '../../base/facts/set-facts.ts';
+import { unlessForbidden } from '../../base/reads.ts';
+import { isServiceOf } from '../../workload/references.ts';
 import type { Run } from '../change.ts';
 
 const LOCAL = ['', 'localhost', '127.0.0.1', '[::1]'];

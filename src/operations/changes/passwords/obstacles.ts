@@ -14,11 +14,11 @@ import {
   settingOf,
   valuesIn,
 } from '../../accounts/sources.ts';
-import { isOwnerMark } from '../../backup/owners.ts';
 import { withoutComments } from '../../base/facts/settings.ts';
 import type { Pod } from '../../base/observed.ts';
 import { listed } from '../../base/text.ts';
 import type { AccountDriver } from '../../databases/account-driver.ts';
+import { isOwnerMark } from '../../workload/owners.ts';
 import { withRestartAdvice } from './by-restart.ts';
 import type { Rotation } from './record.ts';
 import { rewrittenUrls } from './urls.ts';

@@ -2,7 +2,7 @@ import type { KubeObject } from '../../../schema/object.ts';
 import { ENGINES } from '../../accounts/engines.ts';
 import { acceptsNew } from '../../accounts/reports.ts';
 import { isSameKey, keyText, readSources } from '../../accounts/sources.ts';
-import { findJournal } from '../../backup/journal.ts';
+import { findJournal } from '../../custody/journal.ts';
 import { isPartlyReadOnly, whyNotWritable } from '../../members/health.ts';
 import { credentialsIn } from '../../members/index.ts';
 import { type Run, refuse } from '../change.ts';

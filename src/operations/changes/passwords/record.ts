@@ -1,11 +1,13 @@
 // A password rotation records the old and the new password in a separate Secret, which exists from before the first
 // change until the rotation has been verified. Unlike the change's journal, that Secret is kept after a failed run.
 
-import { SECRETS } from '../../../client/resources.ts';
+import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Account } from '../../accounts/find.ts';
 import { decoded, type SecretKey } from '../../accounts/sources.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
+import { commandLine } from '../../base/commands.ts';
+import { JOURNAL_LABEL } from '../../base/operation-record.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { deleteOwn } from '../../custody/effects.ts';
 import { type Run, refuse } from '../change.ts';
 
@@ -59,16 +61,38 @@ const dataOf = ({ old, new: next, hosts: _, ...state }: Rotation) => ({
 
 export async function createRecord(run: Run, rotation: Rotation): Promise<void> {
   const metadata = { name: recordName(rotation.secret) };
-  await run.context.client.create(secretsOf(run), {
+  const secret = await run.context.client.create<KubeObject>(secretsOf(run), {
     apiVersion: 'v1',
     kind: 'Secret',
     metadata,
     data: dataOf(rotation),
   });
+  await createNotice(run, rotation, secret);
 }
 
-export const deleteRecord = (run: Run, { secret }: Rotation): Promise<unknown> =>
-  deleteOwn(run.context, secretsOf(run), recordName(secret));
+const noticeName = ({ sets }: Rotation): string => `perdure-rotation-${sets[0]}`;
+
+/** Shows the rotation to `why`, `check` and `ui`, whose user may not read Secrets. It has a journal's form, but is no lock. */
+async function createNotice(run: Run, rotation: Rotation, { metadata: { name, uid } }: KubeObject): Promise<void> {
+  const { context, options, journal } = run;
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Secret', name, uid }];
+  const metadata = { name: noticeName(rotation), labels: { [JOURNAL_LABEL]: 'rotation' }, ownerReferences };
+  const state = JSON.stringify({ command: finishing(run, rotation), startedAt: journal.state.startedAt });
+  await context.client
+    .create(
+      { ...CONFIG_MAPS, namespace: options.namespace },
+      { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { state } },
+    )
+    .catch(({ message }: Error) => context.warn(`if this rotation fails, perdure why will not name it: ${message}`));
+}
+
+export async function deleteRecord(run: Run, rotation: Rotation): Promise<void> {
+  await deleteOwn(run.context, { ...CONFIG_MAPS, namespace: run.options.namespace }, noticeName(rotation));
+  await deleteOwn(run.context, secretsOf(run), recordName(rotation.secret));
+}
 
 export const updateRecord = (run: Run, rotation: Rotation): Promise<unknown> =>
   run.context.client.patch(secretsOf(run), recordName(rotation.secret), 'merge', { data: dataOf(rotation) });
+
+export const finishing = ({ options }: Run, { sets, user }: Rotation): string =>
+  commandLine(`rotate sts/${sets[0]}`, options, { user });

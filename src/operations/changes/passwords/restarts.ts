@@ -2,11 +2,11 @@
 import { PODS } from '../../../client/resources.ts';
 import { ENGINES } from '../../accounts/engines.ts';
 import { readSources } from '../../accounts/sources.ts';
-import { permissions } from '../../backup/permissions.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
 import { containerFor } from '../../members/index.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
+import { permissions } from '../../workload/permissions.ts';
 import { type ChangeState, inSequence, NO_WORK, type Run, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { podNamed } from '../gate/hold.ts';

@@ -6,6 +6,7 @@ import { StatusError } from '../../../schema/status.ts';
 import { containersOf, isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
 import { deleteObject } from '../../custody/effects.ts';
+import { underLock } from '../../custody/permits.ts';
 import type { Run } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import type { Rotation } from './record.ts';
@@ -31,7 +32,7 @@ export async function revive(run: Run, rotation: Rotation): Promise<void> {
     const { namespace = '' } = metadata;
     const hasFiles = spec.volumes?.some(({ emptyDir, ephemeral }) => emptyDir ?? ephemeral);
     if (hasFiles || status.containerStatuses?.some(({ state }) => state?.running)) continue;
-    await deleteObject(run.context, { ...PODS, namespace }, { metadata }).catch(
+    await deleteObject(run.context, { ...PODS, namespace }, { metadata }, underLock(run.context)).catch(
       (error: unknown) => error instanceof StatusError || Promise.reject(error),
     );
   }

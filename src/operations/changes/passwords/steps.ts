@@ -143,6 +143,6 @@ export async function revokeOld(run: Run, rotation: Rotation): Promise<void> {
 export async function verify(run: Run, rotation: Rotation): Promise<void> {
   await untilAll(run, rotation, ACCEPTS.new, ({ accepts }) => accepts === 'new');
   await expectInSecret(run, rotation, rotation.new);
-  await run.journal.save({ isRotated: true });
+  await run.journal.save({ phase: 'committed' });
   await deleteRecord(run, rotation);
 }

@@ -2,8 +2,6 @@
 import { posix } from 'node:path';
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { kindOf, templateNames, volumesOf } from '../../backup/proof/volumes.ts';
-import { typed } from '../../backup/swap/stop.ts';
 import { PARTITION_ANNOTATION, POLICY_ANNOTATION } from '../../base/data-policy.ts';
 import { type Mount, mountHolding } from '../../base/facts/lasting.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
@@ -11,6 +9,8 @@ import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import { ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
 import { templateChanges } from '../../monitor/template-diff.ts';
 import { recordedPartition } from '../../policy/partition.ts';
+import { typed } from '../../workload/objects.ts';
+import { kindOf, templateNames, volumesOf } from '../../workload/volumes.ts';
 
 const IMMUTABLE = ['volumeClaimTemplates', 'selector', 'serviceName', 'podManagementPolicy'];
 const RESTARTED_AT = 'kubectl.kubernetes.io/restartedAt';

@@ -2,10 +2,10 @@
 import { controllerOf } from '../../../client/meta.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { LabelSelector, Labels } from '../../../schema/selectors.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import { deniedConnection, deniedDns, type Endpoint } from '../../base/facts/network-policies.ts';
 import { selects } from '../../base/facts/selects.ts';
 import { listed } from '../../base/text.ts';
+import { nameOf } from '../../workload/objects.ts';
 
 /** A member's pod as it is, and as it will be once it has been relabelled or restarted. */
 export interface Transition {

@@ -1,10 +1,10 @@
 // Looks in a running member for files that are not on a claim, and that its restart would drop.
 import { Writable } from 'node:stream';
 import { NODES } from '../../../client/resources.ts';
-import { unlessForbidden } from '../../backup/manifests.ts';
 import { withPodSpec } from '../../base/facts/lasting.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { unlessForbidden } from '../../base/reads.ts';
 import { shortened } from '../../base/text.ts';
 import { configuredIn } from '../../databases/directories.ts';
 import { containerFor } from '../../members/select.ts';

@@ -1,14 +1,14 @@
 // Refuses a manifest that would cut the members off from their clients, or from each other.
 import { CONFIG_MAPS, NETWORK_POLICIES, PODS, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import type { Endpoint } from '../../base/facts/network-policies.ts';
 import { isDone } from '../../base/facts/pod-facts.ts';
 import { referencesOf } from '../../base/facts/references.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { Pod } from '../../base/observed.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
+import { nameOf } from '../../workload/objects.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Work } from '../change.ts';
 import type { View } from '../gate/view.ts';
 import { hasOtherService } from './compare.ts';

@@ -1,8 +1,8 @@
 import { CONTROLLER_REVISIONS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
 import { revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import type { Run } from '../change.ts';
 import type { View } from '../gate/view.ts';
 

@@ -6,14 +6,15 @@ import { controllerOf } from '../../../client/meta.ts';
 import { CONTROLLER_REVISIONS, PERSISTENT_VOLUME_CLAIMS, PODS, STATEFUL_SETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { isStatus } from '../../../schema/status.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
-import { type Permission, permissions } from '../../backup/permissions.ts';
-import { detached, nameOf, restoreManagers } from '../../backup/swap/objects.ts';
-import { disownClaims } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import { selects } from '../../base/facts/selects.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { lastingUid, ORIGINAL_UID_ANNOTATION } from '../../base/set-identity.ts';
 import { deleteUnchanged, tryDeleting } from '../../custody/effects.ts';
+import { underLock } from '../../custody/permits.ts';
+import { disownClaims } from '../../custody/swap/stop.ts';
+import { detached, nameOf, restoreManagers } from '../../workload/objects.ts';
+import { type Permission, permissions } from '../../workload/permissions.ts';
 import { type Run, refuse } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import { look } from '../gate/view.ts';
@@ -166,7 +167,7 @@ export async function replaceSet(run: Run, change: (manifest: KubeObject) => Kub
       )
     )
       throw contested(name);
-    await deleteUnchanged(context, setsOf(run), latest, 'Orphan');
+    await deleteUnchanged(context, setsOf(run), latest, underLock(context), 'Orphan');
     return null;
   });
   await untilDeleted(run);

@@ -1,7 +1,7 @@
 import { deepEqual } from '../../../base/json.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import { listed } from '../../base/text.ts';
+import { nameOf } from '../../workload/objects.ts';
 import { NO_WORK, type Run, type Work } from '../change.ts';
 import { whyBusy } from '../gate/judge.ts';
 import type { View } from '../gate/view.ts';

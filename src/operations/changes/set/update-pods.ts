@@ -3,15 +3,14 @@
 import { deepEqual } from '../../../base/json.ts';
 import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
-import { detached, restoreManagers } from '../../backup/swap/objects.ts';
-import { typed } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import { REVISION_LABEL, revisionLabel } from '../../base/facts/pod-facts.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { whySplit } from '../../members/health.ts';
+import { detached, restoreManagers, typed } from '../../workload/objects.ts';
 import { inSequence, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { SecondLeader } from '../gate/failover.ts';

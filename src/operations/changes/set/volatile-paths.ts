@@ -1,8 +1,8 @@
 // Finds the container paths that are not on a claim, and whose files a restart would drop although they may matter.
 import { posix } from 'node:path';
-import { kindOf, volumesOf } from '../../backup/proof/volumes.ts';
 import { changesWithPod, isWithin, type Mount, mountHolding } from '../../base/facts/lasting.ts';
 import type { Container, StatefulSet } from '../../base/observed.ts';
+import { kindOf, volumesOf } from '../../workload/volumes.ts';
 import { containerPairs, isTransient } from './compare.ts';
 
 /**

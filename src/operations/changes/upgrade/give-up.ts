@@ -2,13 +2,14 @@
 // pod, so the StatefulSet gets its own update strategy back. That must neither roll the new image out without gates, nor
 // let an upgraded member restart on the former image.
 import type { KubeObject } from '../../../schema/object.ts';
-import { typed } from '../../backup/swap/stop.ts';
+import { commandLine } from '../../base/commands.ts';
 import { OperationError } from '../../base/context.ts';
 import { isTerminating, revisionLabel } from '../../base/facts/pod-facts.ts';
 import { outdatedOf } from '../../policy/fence.ts';
 import { partitionOf, recordedPartition } from '../../policy/partition.ts';
 import { dataImage, isObserved } from '../../policy/snapshot.ts';
-import { commandLine, type Run, refuse } from '../change.ts';
+import { typed } from '../../workload/objects.ts';
+import { type Run, refuse } from '../change.ts';
 import { checkSideEffects } from '../gate/side-effects.ts';
 import { hasPolicy, look, type View } from '../gate/view.ts';
 import { waitUntil } from '../wait.ts';

@@ -1,13 +1,10 @@
 // Upgrades one member at a time, under the `OnDelete` update strategy. give-up.ts decides what a failure leaves.
 
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
-import { permissions } from '../../backup/permissions.ts';
-import { detached, restoreManagers } from '../../backup/swap/objects.ts';
-import { typed } from '../../backup/swap/stop.ts';
 import { OperationError } from '../../base/context.ts';
 import type { ActionStatus } from '../../base/data-policy.ts';
 import { UPGRADE_ANNOTATION } from '../../base/facts/unfinished-upgrade.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { upgradeOf } from '../../databases/day-two.ts';
 import { compare, isFormatOf, type ReleaseRules, seriesOf } from '../../databases/upgrade-paths.ts';
@@ -17,6 +14,8 @@ import { outdatedOf } from '../../policy/fence.ts';
 import { formatBarrier } from '../../policy/format-barrier.ts';
 import { dataImage, type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
 import { lossByTemplate } from '../../policy/template-loss.ts';
+import { detached, restoreManagers, typed } from '../../workload/objects.ts';
+import { permissions } from '../../workload/permissions.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Step, type Work } from '../change.ts';
 import { planStops } from '../gate/evict.ts';
 import { downtimeOf, restartOrder } from '../gate/judge.ts';

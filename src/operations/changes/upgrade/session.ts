@@ -1,10 +1,10 @@
-import { podsIn } from '../../backup/pods/claims.ts';
 import type { Context } from '../../base/context.ts';
 import type { StatefulSet } from '../../base/observed.ts';
 import type { Session } from '../../databases/driver.ts';
 import { credentialsIn, type DataProfile, memberTransport, runningOf } from '../../members/index.ts';
 import { openSession } from '../../members/session.ts';
 import type { PolicySnapshot } from '../../policy/snapshot.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
 
 export type Sets = readonly [StatefulSet, ...StatefulSet[]];
 

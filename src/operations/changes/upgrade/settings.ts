@@ -1,7 +1,8 @@
 import { CONFIG_MAPS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { namesNeeded, nullIfMissing } from '../../backup/manifests.ts';
 import type { StatefulSet } from '../../base/observed.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { namesNeeded } from '../../workload/references.ts';
 import type { Run } from '../change.ts';
 
 /** Returns the lines of a StatefulSet's ConfigMaps, and then those of its variables and commands. */

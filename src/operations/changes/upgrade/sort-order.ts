@@ -2,21 +2,20 @@
 // indexes that were built in the former order would then miss rows, and accept duplicates.
 
 import { PODS } from '../../../client/resources.ts';
-import { create } from '../../backup/created.ts';
-import { permissions } from '../../backup/permissions.ts';
-import { admittedWithin } from '../../backup/pods/admit.ts';
-import { helperPod, memberResources } from '../../backup/pods/helper-pod.ts';
-import { bySize } from '../../backup/pods/sizes.ts';
-import { runs, untilGone, untilPod } from '../../backup/pods/wait.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
-import { helperAt, memberOf } from '../../backup/transfer/member.ts';
-import { PENDING_MS } from '../../backup/volumes/mover.ts';
 import { failedTo, OperationError } from '../../base/context.ts';
-import { deleteOwn } from '../../custody/effects.ts';
+import { create, removeHelper } from '../../custody/created.ts';
 import { flagFor } from '../../custody/risks.ts';
 import type { SortOrder } from '../../databases/upgrade-driver.ts';
 import { containerFor } from '../../members/index.ts';
+import { PENDING_MS } from '../../movers/mover.ts';
 import { leadersOf } from '../../policy/snapshot.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { permissions } from '../../workload/permissions.ts';
+import { admittedWithin } from '../../workload/pods/admit.ts';
+import { helperPod, memberResources } from '../../workload/pods/helper-pod.ts';
+import { bySize } from '../../workload/pods/sizes.ts';
+import { runs, untilPod } from '../../workload/pods/wait.ts';
+import { helperAt, memberOf } from '../../workload/transfer/member.ts';
 import type { Run, Work } from '../change.ts';
 import { look, type View } from '../gate/view.ts';
 import type { UpgradeOptions } from './options.ts';
@@ -51,8 +50,7 @@ async function inNewImage(run: Run, { snapshot }: View, options: UpgradeOptions,
   });
   const place = { namespace, pod: name, container: 'new' };
   const text = await helperAt(context, place, async (words) => ({ command: words, secrets: {} })).text(command);
-  await deleteOwn(context, pods, name);
-  await untilGone(context, pods, name);
+  await removeHelper(run, pods.namespace, name);
   return text;
 }
 

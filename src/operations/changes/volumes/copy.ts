@@ -3,13 +3,13 @@
 
 import { PassThrough } from 'node:stream';
 import { isWorthAHelper } from '../../backup/direct/choose.ts';
-import { withProgress } from '../../backup/transfer/progress.ts';
-import { lostAndFound, unreadableText } from '../../backup/volumes/lost-and-found.ts';
-import type { Mover } from '../../backup/volumes/mover.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { flagFor } from '../../custody/risks.ts';
 import { assign, compact } from '../../databases/shell/script.ts';
+import { lostAndFound, unreadableText } from '../../movers/lost-and-found.ts';
+import type { Mover } from '../../movers/mover.ts';
 import { bytesText } from '../../why/messages.ts';
+import { withProgress } from '../../workload/transfer/progress.ts';
 import CLEAR_XATTRS from './clear-xattrs.pl?raw' with { type: 'text' };
 import SCRIPT from './copy.sh?raw' with { type: 'text' };
 import { sendDirectly } from './link.ts';

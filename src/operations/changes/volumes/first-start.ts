@@ -2,9 +2,9 @@
 // accept writes that its old volumes lack. This file records which pod had not become Ready, so that a later command
 // can tell whether such writes are possible.
 import { parseTime } from '../../../base/time.ts';
-import { updateSet, type VolumeSet } from '../../backup/swap/volume-set.ts';
 import { conditionOf } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
+import { updateSet, type VolumeSet } from '../../custody/swap/volume-set.ts';
 import type { Run } from '../change.ts';
 import { podNamed } from '../gate/hold.ts';
 
@@ -20,7 +20,7 @@ function wasNeverReady(pod: Pod): boolean {
 /** If the member's pod has never been Ready, stores the pod's UID in `kept`, the record of the old volumes. */
 export async function recordUnreadyPod(run: Run, kept: VolumeSet): Promise<void> {
   const pod = await podNamed(run, kept.member!);
-  if (pod !== null && wasNeverReady(pod)) await updateSet(run.context, { ...kept, unreadyPod: pod.metadata.uid });
+  if (pod !== null && wasNeverReady(pod)) await updateSet(run.context, kept, { unreadyPod: pod.metadata.uid });
 }
 
 /** Whether the member is known not to have been Ready since the `kept` volumes were replaced. */

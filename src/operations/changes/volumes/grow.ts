@@ -2,13 +2,13 @@
 import { compareQuantity, quantityValue } from '../../../base/quantity.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { latestEvent } from '../../backup/latest-event.ts';
-import { permissions } from '../../backup/permissions.ts';
-import { podsIn, usersOf } from '../../backup/pods/claims.ts';
-import { volumesOf } from '../../backup/proof/volumes.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import { OperationError } from '../../base/context.ts';
 import { detail, listed } from '../../base/text.ts';
+import { latestEvent } from '../../workload/latest-event.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { permissions } from '../../workload/permissions.ts';
+import { podsIn, usersOf } from '../../workload/pods/claims.ts';
+import { volumesOf } from '../../workload/volumes.ts';
 import { NO_WORK, type Run, refuse, type Work } from '../change.ts';
 import { restartOrder } from '../gate/judge.ts';
 import { restart } from '../gate/restart.ts';

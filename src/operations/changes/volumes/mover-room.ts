@@ -1,9 +1,9 @@
 // A copy to another node takes two movers, and a quota may have room for only one beside the members.
 import type { KubeObject } from '../../../schema/object.ts';
-import { scheduledJobPods } from '../../backup/pods/admit.ts';
-import { quotasIn, whyPodsExceed } from '../../backup/swap/quota.ts';
-import type { Movers } from '../../backup/volumes/mover.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { quotasIn, whyPodsExceed } from '../../custody/quota.ts';
+import type { Movers } from '../../movers/mover.ts';
+import { scheduledJobPods } from '../../workload/pods/admit.ts';
 import { type Run, refuse } from '../change.ts';
 import { type Relocation, staysPut } from './relocate.ts';
 

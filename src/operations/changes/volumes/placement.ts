@@ -1,10 +1,10 @@
 // Where a member's new volumes go. A pod follows its volumes, so that is also where the member will run.
 
 import type { KubeObject } from '../../../schema/object.ts';
-import { affinitiesOf, nodesWithin } from '../../backup/pods/nodes.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { NodeSelector, Pod, StatefulSet } from '../../base/observed.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { affinitiesOf, nodesWithin } from '../../workload/pods/nodes.ts';
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 

@@ -1,8 +1,8 @@
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { parkedClaim } from '../../backup/swap/bindings.ts';
-import { whyNoNewVolumes } from '../../backup/swap/preflight.ts';
-import { type Demand, demandOf, whyOverQuota } from '../../backup/swap/quota.ts';
+import { type Demand, demandOf, whyOverQuota } from '../../custody/quota.ts';
+import { parkedClaim } from '../../custody/swap/bindings.ts';
+import { whyNoNewVolumes } from '../../custody/swap/preflight.ts';
 import { type Run, refuse } from '../change.ts';
 
 /** @throws OperationError if these additional claims and storage do not fit the namespace's ResourceQuotas */

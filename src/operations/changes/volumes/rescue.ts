@@ -2,14 +2,14 @@
 // cure for a full one, and a stop without a save would lose acknowledged writes.
 import { posix } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { memberOf } from '../../backup/transfer/member.ts';
-import type { Mover } from '../../backup/volumes/mover.ts';
 import { mountHolding } from '../../base/facts/lasting.ts';
 import type { Pod } from '../../base/observed.ts';
 import { restartOf } from '../../databases/day-two.ts';
 import { driverOf } from '../../members/driver.ts';
 import { containerFor } from '../../members/index.ts';
+import type { Mover } from '../../movers/mover.ts';
 import { type PolicySnapshot, reportOf } from '../../policy/snapshot.ts';
+import { memberOf } from '../../workload/transfer/member.ts';
 import type { Run } from '../change.ts';
 import { databaseOf, type View } from '../gate/view.ts';
 

@@ -1,8 +1,8 @@
 import type { KubeObject } from '../../../schema/object.ts';
-import { observe } from '../../backup/custodian.ts';
-import { commandFor, setName, type VolumeSet } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
+import { observe } from '../../custody/custodian.ts';
 import { readLedger } from '../../custody/ledger.ts';
+import { commandFor, setName, type VolumeSet } from '../../custody/swap/volume-set.ts';
 import { health } from '../../policy/reasons.ts';
 import type { Run } from '../change.ts';
 import type { Gate } from '../gate/evict.ts';

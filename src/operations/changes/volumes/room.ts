@@ -1,10 +1,10 @@
 import { quantityValue } from '../../../base/quantity.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nameOf } from '../../backup/swap/objects.ts';
 import type { Pod } from '../../base/observed.ts';
 import { shell } from '../../databases/shell/script.ts';
 import { memberTransport } from '../../members/index.ts';
 import { bytesText } from '../../why/messages.ts';
+import { nameOf } from '../../workload/objects.ts';
 import { type Run, refuse } from '../change.ts';
 
 /**

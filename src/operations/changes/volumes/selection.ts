@@ -1,7 +1,8 @@
 // Chooses the claims that a change works on.
-import { kindOf, templateNames, volumesOf } from '../../backup/proof/volumes.ts';
+
 import type { SetFacts } from '../../base/facts/set-facts.ts';
 import { listed } from '../../base/text.ts';
+import { kindOf, templateNames, volumesOf } from '../../workload/volumes.ts';
 import { NO_WORK, refuse, type Work } from '../change.ts';
 
 export interface Selection {

@@ -4,21 +4,21 @@
 import { rfc3339Micro } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
-import { claimIn, podsIn } from '../../backup/pods/claims.ts';
-import { whyStopUnconfirmed } from '../../backup/pods/dead-nodes.ts';
-import { bindingOf, exchangesOf, inheritingRetain, parkedBindings, successorOf } from '../../backup/swap/bindings.ts';
-import { detached, nameOf } from '../../backup/swap/objects.ts';
-import { checkSwappable } from '../../backup/swap/preflight.ts';
-import { restorePolicies, volumeOf } from '../../backup/swap/rebind.ts';
-import { runSwap, type Scope } from '../../backup/swap/run-swap.ts';
-import { holdersOf } from '../../backup/swap/stop.ts';
-import { newSetId } from '../../backup/swap/swap.ts';
-import { type Binding, forgetSet, setName, type VolumeSet, volumeNames } from '../../backup/swap/volume-set.ts';
 import { OperationError } from '../../base/context.ts';
 import type { Member } from '../../base/facts/set-facts.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { beforeCopying, type Observation, withReturning, withStates } from '../../custody/decide.ts';
 import { updateLedger } from '../../custody/ledger.ts';
+import { bindingOf, exchangesOf, inheritingRetain, parkedBindings, successorOf } from '../../custody/swap/bindings.ts';
+import { checkSwappable } from '../../custody/swap/preflight.ts';
+import { restorePolicies, volumeOf } from '../../custody/swap/rebind.ts';
+import { runSwap, type Scope } from '../../custody/swap/run-swap.ts';
+import { holdersOf } from '../../custody/swap/stop.ts';
+import { newSetId } from '../../custody/swap/swap.ts';
+import { type Binding, forgetSet, setName, type VolumeSet, volumeNames } from '../../custody/swap/volume-set.ts';
+import { detached, nameOf } from '../../workload/objects.ts';
+import { claimIn, podsIn } from '../../workload/pods/claims.ts';
+import { whyStopUnconfirmed } from '../../workload/pods/dead-nodes.ts';
 import { type Run, refuse } from '../change.ts';
 import { ANY_REFUSAL, evictMember, type Gate } from '../gate/evict.ts';
 import { heldPod, podNamed, untilStopped } from '../gate/hold.ts';
@@ -105,7 +105,7 @@ export async function swapMember(
       ? beforeCopying(entering, exchangesOf({ outgoing, incoming }), found)
       : withStates(entering, volumeNames(outgoing), 'unique');
   });
-  await journal.save({ swap: { outgoing, incoming } });
+  await journal.save({ phase: 'prepared', swap: { outgoing, incoming } });
   if (!(await settleSwap(run))) throw new OperationError(`${member} was restarted on its old volumes`);
   return outgoing;
 }
@@ -134,11 +134,11 @@ const REPAIR: Gate = { judge: () => ({ kind: 'allowed' }), answers: ANY_REFUSAL 
 
 /** If another client has removed the finalizer, the member may since have run on its old volumes, or on empty ones. */
 function memberScope(run: Run): Scope {
-  const { outgoing, isReversed } = run.journal.state.swap!;
+  const { outgoing } = run.journal.state.swap!;
   const { member = '' } = outgoing;
   let isAbsent = false;
   return {
-    isCopy: !isReversed,
+    isCopy: run.journal.state.phase !== 'undoing',
     pods: async () => (isAbsent || (await heldPod(run)) !== null ? 'stopped' : 'wanted'),
     async stop() {
       isAbsent = (await podNamed(run, member)) === null;
@@ -154,26 +154,27 @@ function memberScope(run: Run): Scope {
  */
 export async function settleSwap(run: Run): Promise<boolean> {
   const { context, options, journal } = run;
-  const { swap, keptVolumes = [] } = journal.state;
+  const { phase, swap, keptVolumes = [] } = journal.state;
   if (swap === undefined) return false;
-  const { incoming, isReversed } = swap;
+  const { incoming } = swap;
   const { step, outgoing, strays } = await runSwap(context, swap, memberScope(run));
   if (step === 'rebind') {
     await forgetSet(context, incoming);
     const kept = [outgoing, ...strays].filter((each) => volumeNames(each).length > 0).map(setName);
     await journal.save({
+      phase: 'preparing',
       swap: undefined,
       keptVolumes: [...keptVolumes.filter((each) => each !== setName(incoming)), ...kept],
     });
-    return !isReversed;
+    return phase !== 'undoing';
   }
   await updateLedger(context, options, (ledger) => withReturning(ledger, volumeNames(outgoing)));
   if (step === 'reverse') {
-    await journal.save({ swap: { outgoing: incoming, incoming: outgoing, isReversed: true } });
+    await journal.save({ phase: 'undoing', swap: { outgoing: incoming, incoming: outgoing } });
     return settleSwap(run);
   }
   await restorePolicies(context, options.namespace, [...outgoing.bindings, ...parkedBindings(incoming)]);
   await forgetSet(context, outgoing);
-  await journal.save({ swap: undefined });
+  await journal.save({ phase: 'preparing', swap: undefined });
   return false;
 }

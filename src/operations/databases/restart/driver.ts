@@ -34,10 +34,17 @@ export interface RestartDriver {
 
 /** The commands that keep a copy of a server's data on its volume, out of the reach of its next start. */
 export interface DataCopies {
-  /** Makes the copy under this name. Prints its path and then the output of `source`, or nothing if there is no data. */
+  /** Makes the copy under this name. Prints its path and then the first line of `source`, or nothing if there is no data. */
   keep(name: string): readonly string[];
-  /** Prints one line that names the files from which a server with the running settings loads its data. */
-  readonly source: readonly string[];
+  /**
+   * Prints a line that names the files from which a server with the running settings loads its data. A second line is
+   * `kept` or `other`, if those files show whether it has loaded the data of the copy at `path`.
+   */
+  source(path: string): readonly string[];
+  /** Sets the server's data aside below `path`, and returns the copy to `source`, for a restart with the former settings. */
+  returnFiles(path: string, source: string): readonly string[];
+  /** Runs in a follower, and keeps it from copying a restarted leader for this long. 0 ends that. */
+  holdFollower(seconds: number | 'always'): readonly string[];
   /** Sets the server's data aside below `path`, puts the copy in its place, and ends the server's container. */
   putBack(path: string): readonly string[];
 }

@@ -2,10 +2,10 @@
 import type { Client } from '../../../client/client.ts';
 import { SUBJECT_ACCESS_REVIEWS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
 import { BACKUP_SCHEDULES } from '../../base/backup-schedule.ts';
 import { OperationError } from '../../base/context.ts';
 import { DATA_POLICIES } from '../../base/data-policy.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { WEBHOOK } from '../configuration.ts';
 import { type Scope, serves } from '../scope.ts';

@@ -2,8 +2,8 @@ import { type JsonRecord, parsedObject } from '../../../base/json.ts';
 import type { Client } from '../../../client/client.ts';
 import { CLUSTER_ROLES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
-import { nullIfMissing, unlessForbidden } from '../../backup/manifests.ts';
 import { OperationError } from '../../base/context.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
 import { VALIDATING, WEBHOOK, webhooksOf } from '../configuration.ts';
 
 /**

@@ -2,8 +2,8 @@ import type { Client } from '../../../client/client.ts';
 import { kindOf, targetOf } from '../../../client/target-of.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { formatLabels } from '../../../schema/selectors.ts';
-import { nullIfMissing } from '../../backup/manifests.ts';
 import { type Context, failedTo } from '../../base/context.ts';
+import { nullIfMissing } from '../../base/reads.ts';
 
 const FIELD_MANAGER = 'perdure-install';
 const LABELS = { 'app.kubernetes.io/managed-by': 'perdure', 'app.kubernetes.io/part-of': 'perdure-operator' };

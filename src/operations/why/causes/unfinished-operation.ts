@@ -3,7 +3,7 @@ import { kubectl, perdure } from '../../base/commands.ts';
 import { usersOf } from '../../base/facts/claim-gates.ts';
 import { type Operation, operationsIn, operationsOnClaim } from '../../base/facts/operations.ts';
 import { setOf } from '../../base/facts/owner.ts';
-import { type Fix, fix } from '../../base/finding.ts';
+import { type Fix, fix, risk } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
 
@@ -12,9 +12,13 @@ const RULE = {
   source: 'docs/changes.md',
 };
 
+const REPLACES_DATA = risk(
+  'it finishes replacing the data. If the database serves the data that you want, see perdure volumes kept first',
+);
+
 const fixesFor = ({ kind, journal, command }: Operation, namespace: string): readonly Fix[] =>
   command !== undefined
-    ? [fix('run it again', command)]
+    ? [{ ...fix('run it again', command), ...(kind === 'restore' && { data: REPLACES_DATA }) }]
     : [
         kind === 'restore'
           ? fix(

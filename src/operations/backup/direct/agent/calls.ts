@@ -1,7 +1,7 @@
+import { Digest, digestOf } from '../../../workload/transfer/digest.ts';
+import { mismatch } from '../../../workload/transfer/receipt.ts';
 import { decryptWith } from '../../age/decrypt.ts';
 import { encrypt } from '../../age/encrypt.ts';
-import { Digest, digestOf } from '../../stores/digest.ts';
-import { mismatch } from '../../transfer/receipt.ts';
 import type { Channel } from '../channel.ts';
 import type { AgentCalls, CommandCalls, Fetching, Sending, Sent, SentPart } from '../protocol.ts';
 import { checksItself, decode, encode, hasZstd } from './codec.ts';

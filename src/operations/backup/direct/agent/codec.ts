@@ -5,8 +5,8 @@ import { pipeline } from 'node:stream/promises';
 import * as zlib from 'node:zlib';
 import { through } from '../../../../base/zlib-streams.ts';
 import { hasZstdChecksum } from '../../../../base/zstd-frames.ts';
+import type { Compression } from '../../../workload/transfer/filters.ts';
 import { compressed, decompressed } from '../../compression.ts';
-import type { Compression } from '../../format.ts';
 import { BLOCK_BYTES } from './pipe-thread.ts';
 
 const [ZSTD_LEVEL, ZSTD_CHECKSUM] = [100, 201];

@@ -2,7 +2,7 @@
 import { readSync, writeSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
-import { Digest } from '../../stores/digest.ts';
+import { Digest } from '../../../workload/transfer/digest.ts';
 
 export const BLOCK_BYTES = 1024 * 1024;
 

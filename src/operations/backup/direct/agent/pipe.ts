@@ -3,8 +3,8 @@ import { on } from 'node:events';
 import { constants, type FileHandle, open } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
+import type { Measured } from '../../../workload/transfer/receipt.ts';
 import { piecesOf } from '../../stores/pieces.ts';
-import type { Measured } from '../../transfer/receipt.ts';
 import { type Direction, PIPE_CLOSED } from '../protocol.ts';
 import { BLOCK_BYTES, type PipeRequest } from './pipe-thread.ts';
 

@@ -4,9 +4,9 @@ import type { KubeObject } from '../../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../../schema/selectors.ts';
 import type { Context } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
+import { unlessForbidden } from '../../../base/reads.ts';
 import { listed, namesOf } from '../../../base/text.ts';
-import { unlessForbidden } from '../../manifests.ts';
-import { isWorkload } from '../../workload.ts';
+import { isWorkload } from '../../../workload/workload.ts';
 import { API_PORTS, DNS_PORTS, egressPolicy } from '../isolation.ts';
 import { labelsOf, type Source } from './source.ts';
 

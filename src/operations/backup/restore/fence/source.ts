@@ -3,8 +3,8 @@ import { PODS, SERVICES } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
 import { type Labels, labelSelectorMatcher } from '../../../../schema/selectors.ts';
 import type { Context } from '../../../base/context.ts';
-import { unlessForbidden } from '../../manifests.ts';
-import { isWorkload } from '../../workload.ts';
+import { unlessForbidden } from '../../../base/reads.ts';
+import { isWorkload } from '../../../workload/workload.ts';
 
 export interface Source {
   readonly namespace: string;

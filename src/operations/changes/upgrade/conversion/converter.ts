@@ -2,20 +2,19 @@
 
 import { PODS } from '../../../../client/resources.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
-import { create, type Recorded } from '../../../backup/created.ts';
-import { admitted, admittedWithin } from '../../../backup/pods/admit.ts';
-import { helperPod, type Resources } from '../../../backup/pods/helper-pod.ts';
-import { bySize } from '../../../backup/pods/sizes.ts';
-import { untilGone, untilPod } from '../../../backup/pods/wait.ts';
 import { asMember } from '../../../backup/restore/loader.ts';
-import { nameOf } from '../../../backup/swap/objects.ts';
-import { helperAt } from '../../../backup/transfer/member.ts';
 import { type Context, OperationError } from '../../../base/context.ts';
 import type { StatefulSet } from '../../../base/observed.ts';
-import { deleteOwn } from '../../../custody/effects.ts';
+import { create, type Recorded, removeHelper } from '../../../custody/created.ts';
 import type { Converter, Recipe } from '../../../databases/converter.ts';
 import { compare } from '../../../databases/upgrade-paths.ts';
 import { containerFor, type DataProfile } from '../../../members/index.ts';
+import { nameOf } from '../../../workload/objects.ts';
+import { admitted, admittedWithin } from '../../../workload/pods/admit.ts';
+import { helperPod, type Resources } from '../../../workload/pods/helper-pod.ts';
+import { bySize } from '../../../workload/pods/sizes.ts';
+import { untilPod } from '../../../workload/pods/wait.ts';
+import { helperAt } from '../../../workload/transfer/member.ts';
 import { selectorOf } from '../../volumes/placement.ts';
 import { IDLE } from '../sort-order.ts';
 
@@ -157,8 +156,7 @@ export async function startConverter(
   const version = /\d\S*/.exec(await container.text(recipe.printVersion))?.[0] ?? '0';
   if (compare(version, to) !== 0) throw new OperationError(`${image} has ${product} ${version}, not ${to}`);
   const stop = async (): Promise<void> => {
-    await deleteOwn(context, pods, name);
-    await untilGone(context, pods, name);
+    await removeHelper(run, pods.namespace, name);
   };
   const convert: RunningConverter['convert'] = async () => {
     context.report({ kind: 'waiting', reason: `running ${tool}` });

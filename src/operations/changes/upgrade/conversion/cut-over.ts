@@ -4,15 +4,27 @@
 import { deepEqual } from '../../../../base/json.ts';
 import { rfc3339Micro } from '../../../../base/time.ts';
 import type { KubeObject } from '../../../../schema/object.ts';
-import { deleteIfMarked, isMarked } from '../../../backup/created.ts';
-import { HelperLost } from '../../../backup/pods/lost.ts';
-import { firstMember } from '../../../backup/restore/storage.ts';
-import { bindingOf, exchangesOf } from '../../../backup/swap/bindings.ts';
-import { detached, liveVersionOf, nameOf, putObject, restoreManagers } from '../../../backup/swap/objects.ts';
-import { retain } from '../../../backup/swap/rebind.ts';
-import { isCommitted } from '../../../backup/swap/run-swap.ts';
-import { stopWorkload, typed } from '../../../backup/swap/stop.ts';
-import { imagesOf, newSetId, recordOutgoing, releaseSet, swapVolumes, undoSwap } from '../../../backup/swap/swap.ts';
+import { OperationError } from '../../../base/context.ts';
+import type { StatefulSet } from '../../../base/observed.ts';
+import { reason } from '../../../base/reason.ts';
+import { deleteIfMarked, isMarked } from '../../../custody/created.ts';
+import { beforeCopying, converted, withStates } from '../../../custody/decide.ts';
+import { updateLedger } from '../../../custody/ledger.ts';
+import { neverServed } from '../../../custody/permits.ts';
+import type { Remains } from '../../../custody/recover.ts';
+import { recover } from '../../../custody/recover.ts';
+import { bindingOf, exchangesOf } from '../../../custody/swap/bindings.ts';
+import { retain } from '../../../custody/swap/rebind.ts';
+import { isCommitted } from '../../../custody/swap/run-swap.ts';
+import { stopWorkload } from '../../../custody/swap/stop.ts';
+import {
+  hasImagesOf,
+  newSetId,
+  recordOutgoing,
+  releaseSet,
+  swapVolumes,
+  undoSwap,
+} from '../../../custody/swap/swap.ts';
 import {
   commandFor,
   createSet,
@@ -23,15 +35,13 @@ import {
   setsIn,
   type VolumeSet,
   volumeNames,
-} from '../../../backup/swap/volume-set.ts';
-import { Movers } from '../../../backup/volumes/mover.ts';
-import { VOLUMES } from '../../../backup/volumes/mover-pod.ts';
-import { OperationError } from '../../../base/context.ts';
-import type { StatefulSet } from '../../../base/observed.ts';
-import { reason } from '../../../base/reason.ts';
-import { beforeCopying, converted, withStates } from '../../../custody/decide.ts';
-import { updateLedger } from '../../../custody/ledger.ts';
+} from '../../../custody/swap/volume-set.ts';
+import { Movers } from '../../../movers/mover.ts';
+import { VOLUMES } from '../../../movers/mover-pod.ts';
 import { leadersOf } from '../../../policy/snapshot.ts';
+import { detached, liveVersionOf, nameOf, putObject, restoreManagers, typed } from '../../../workload/objects.ts';
+import { HelperLost } from '../../../workload/pods/lost.ts';
+import { firstMember } from '../../../workload/workload.ts';
 import type { CutOverState, Run } from '../../change.ts';
 import { podNamed } from '../../gate/hold.ts';
 import type { View } from '../../gate/view.ts';
@@ -139,7 +149,10 @@ export async function cutOver(
       throw startedAgain(run);
     const { checksums, moverImage } = options;
     const byClaim = Object.fromEntries(claims.map((claim, index) => [nameOf(claim), digests[index]!]));
-    await journal.save({ cutOver: { id, identity, copied: { digests: byClaim, checksums, moverImage } } });
+    await journal.save({
+      phase: 'prepared',
+      cutOver: { id, identity, copied: { digests: byClaim, checksums, moverImage } },
+    });
     context.report({ kind: 'waiting', reason: 'swapping the volumes' });
     await swapVolumes(context, { incoming, outgoing });
     if (!(await settleCutOver(run))) throw startedAgain(run);
@@ -147,20 +160,19 @@ export async function cutOver(
 }
 
 /**
- * Finishes a swap that has passed its commit point, at which the new volumes got the members' claims. Returns false if
- * the old version has taken writes since it was copied, and the new version has not been started.
+ * Completes the swap of the converted volumes if it has begun, and reads their state. They are outdated if the old
+ * version has taken writes since it was copied.
  */
-async function goForward(run: Run, swap: Swap, state: CutOverState): Promise<boolean> {
+async function convertedData(run: Run, swap: Swap, state: CutOverState): Promise<Remains['replacement']> {
   const { context, journal } = run;
   const { incoming, outgoing } = swap;
-  const { namespace, workload } = incoming;
-  const live = await liveVersionOf(context, namespace, workload);
-  // Another client may have applied the new version. It may have taken writes, so it is never undone.
-  const isStarted =
-    live !== null &&
-    live.metadata.uid !== outgoing.workloadUid &&
-    !deepEqual(imagesOf(live), imagesOf(outgoing.workload));
-  if (!isStarted && state.copied === undefined) return false;
+  if (!incoming.isUnused) return 'used';
+  if (!(await isCommitted(context, incoming))) return 'invalid';
+  const live = await liveVersionOf(context, incoming.namespace, incoming.workload);
+  // Another client may have applied the new version.
+  const isRecreated = live !== null && live.metadata.uid !== outgoing.workloadUid;
+  const isStarted = isRecreated && !hasImagesOf(outgoing, live);
+  if (!isStarted && journal.state.phase !== 'prepared') return 'invalid';
   const kept = await swapVolumes(context, swap, { isWanted: isStarted || live === null });
   // The database is down. If no mover can check the old volumes, going back to them is safe, and waiting is not.
   const comparison = await compareWithCopy(run, kept, state).catch((error: Error): Comparison => {
@@ -170,7 +182,7 @@ async function goForward(run: Run, swap: Swap, state: CutOverState): Promise<boo
     return 'may-differ';
   });
   if (comparison === 'may-differ') {
-    if (!isStarted) return false;
+    if (!isStarted) return 'invalid';
     context.warn(
       `${setName(kept)} may have writes that the new version lacks, because the old version may have run after it was copied`,
     );
@@ -180,23 +192,26 @@ async function goForward(run: Run, swap: Swap, state: CutOverState): Promise<boo
       ? beforeCopying(converted(ledger, state.identity), exchangesOf({ incoming, outgoing: kept }), undefined)
       : withStates(ledger, volumeNames(kept), 'unique'),
   );
-  await journal.save({ cutOver: { id: incoming.id, isCommitted: true }, keptVolumes: [setName(kept)] });
-  return true;
+  return isStarted ? 'serving' : 'valid';
 }
 
-async function undo(
-  { context, options, journal }: Run,
-  incoming: VolumeSet,
-  outgoing: VolumeSet | undefined,
-): Promise<void> {
-  // Clear the record of the copy first, so that a later run does not go forward from a half-finished undo.
-  await journal.save({ cutOver: { id: incoming.id } });
-  let kept: VolumeSet | undefined;
-  if (outgoing !== undefined) kept = await undoSwap(context, outgoing, incoming.reason);
-  else if (incoming.isUnused) await releaseSet(context, incoming, 'never-served');
-  else kept = incoming;
+async function startNewVersion({ context, journal }: Run, swap: Swap): Promise<void> {
+  const { namespace, workload } = swap.incoming;
+  await journal.save({ phase: 'committed', keptVolumes: [setName(swap.outgoing)] });
+  const live = await liveVersionOf(context, namespace, workload);
+  // Keep a StatefulSet that another client has applied for the new version. One for the old version cannot start.
+  const isForOldVersion = live !== null && hasImagesOf(swap.outgoing, live);
+  if (isForOldVersion) await swapVolumes(context, swap);
+  if (live === null || isForOldVersion) await putObject(context, namespace, workload);
+  // A killed run may have created the StatefulSet, but not yet given its fields back to their managers.
+  else if (deepEqual(live.spec, workload.spec)) await restoreManagers(context, namespace, workload);
+  await forgetSet(context, swap.incoming);
+}
+
+/** `kept` has the converted volumes, if they were not deleted. */
+function warnOfUndo({ context, options }: Run, kept: VolumeSet | undefined): void {
   const undone = `the upgrade is undone: sts/${options.name} has its former image and volumes`;
-  if (kept === undefined) return context.warn(undone);
+  if (kept === undefined) return void context.warn(undone);
   context.warn(
     reason(
       'StrayWritesKept',
@@ -207,35 +222,34 @@ async function undo(
   );
 }
 
+async function endSwap(run: Run, incoming: VolumeSet, outgoing: VolumeSet | undefined): Promise<void> {
+  const { context, journal } = run;
+  const { phase, cutOver: state, created, token } = journal.state;
+  // These pods only read the old volumes, so the database need not wait until their nodes have stopped them.
+  for (const pod of created.filter(({ target }) => target.resource === 'pods'))
+    await deleteIfMarked(context, pod, token);
+  let replacement: Remains['replacement'] = incoming.isUnused ? 'invalid' : 'used';
+  if (outgoing !== undefined)
+    replacement = phase === 'committed' ? 'valid' : await convertedData(run, { incoming, outgoing }, state!);
+  const recovery = recover({ phase }, { isWanted: true, replacement, isDisplaced: outgoing !== undefined });
+  if (recovery === 'finish') return startNewVersion(run, { incoming, outgoing: outgoing! });
+  // The copy no longer counts, so that a later run does not go forward from a half-finished undo.
+  await journal.save({ phase: 'preparing', cutOver: { id: incoming.id } });
+  if (recovery === 'undo') return warnOfUndo(run, await undoSwap(context, outgoing!, incoming.reason));
+  if (recovery === 'discard') await releaseSet(context, incoming, neverServed(incoming));
+  warnOfUndo(run, recovery === 'leave' ? incoming : undefined);
+}
+
 /** Finishes or undoes the cut-over that the journal records, and returns whether the new version has been started. */
 export async function settleCutOver(run: Run): Promise<boolean> {
   const { context, options, journal } = run;
-  const { cutOver: state, created, token } = journal.state;
+  const { cutOver: state } = journal.state;
   if (state === undefined) return false;
-  const { namespace } = options;
-  const sets = await setsIn(context, namespace);
+  const sets = await setsIn(context, options.namespace);
   const incoming = sets.find(({ id }) => id === state.id);
   const outgoing = sets.find(({ replacedBy }) => replacedBy === state.id);
-  let isForward = state.isCommitted === true;
-  if (incoming !== undefined && !isForward) {
-    // These pods only read the old volumes, so the database need not wait until their nodes have stopped them.
-    for (const pod of created.filter(({ target }) => target.resource === 'pods'))
-      await deleteIfMarked(context, pod, token);
-    if (outgoing !== undefined && incoming.isUnused && (await isCommitted(context, incoming)))
-      isForward = await goForward(run, { incoming, outgoing }, state);
-    if (!isForward) await undo(run, incoming, outgoing);
-  }
-  if (incoming !== undefined && isForward) {
-    const live = await liveVersionOf(context, namespace, incoming.workload);
-    // Keep a StatefulSet that another client has applied for the new version. One for the old version cannot start.
-    const isForOldVersion =
-      live !== null && outgoing !== undefined && deepEqual(imagesOf(live), imagesOf(outgoing.workload));
-    if (isForOldVersion) await swapVolumes(context, { incoming, outgoing });
-    if (live === null || isForOldVersion) await putObject(context, namespace, incoming.workload);
-    // A killed run may have created the StatefulSet, but not yet given its fields back to their managers.
-    else if (deepEqual(live.spec, incoming.workload.spec)) await restoreManagers(context, namespace, incoming.workload);
-    await forgetSet(context, incoming);
-  }
-  await journal.save({ cutOver: undefined });
-  return isForward;
+  if (incoming !== undefined) await endSwap(run, incoming, outgoing);
+  const isStarted = journal.state.phase === 'committed';
+  await journal.save({ phase: 'preparing', cutOver: undefined });
+  return isStarted;
 }

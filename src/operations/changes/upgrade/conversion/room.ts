@@ -1,9 +1,9 @@
 // A major upgrade takes one or two movers and a converter. A quota may have room for only one beside the members.
 import type { KubeObject } from '../../../../schema/object.ts';
-import { exceedsQuota } from '../../../backup/pods/admit.ts';
-import { quotasIn, whyPodsExceed } from '../../../backup/swap/quota.ts';
-import type { Movers } from '../../../backup/volumes/mover.ts';
 import type { SetFacts } from '../../../base/facts/set-facts.ts';
+import { quotasIn, whyPodsExceed } from '../../../custody/quota.ts';
+import type { Movers } from '../../../movers/mover.ts';
+import { exceedsQuota } from '../../../workload/pods/admit.ts';
 import { type Run, refuse } from '../../change.ts';
 import { offlineRisk, whyReaderWaits } from '../../volumes/mover-room.ts';
 import { staysPut } from '../../volumes/relocate.ts';

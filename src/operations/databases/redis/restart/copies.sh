@@ -16,7 +16,37 @@ keep() {
     mkdir "$copy/appendonlydir" && ln -L "$source".* "$copy/appendonlydir/" &&
       cp "$source.manifest" "$copy/manifest" && mv "$copy/manifest" "$copy/appendonlydir/appendonly.aof.manifest"
   fi || { rm -rf "$copy"; exit 1; }
+  date +%s >"$copy/kept-at"
   printf '%s\n' "$copy" "$source"
+}
+
+# Prints the time that a snapshot records in its header, as a little-endian number after the name "ctime".
+saved_at() {
+  hex=$(od -An -v -tx1 -N256 "$1" 2>/dev/null | tr -d ' \n' | sed -nE 's/.*056374696d65c2(..)(..)(..)(..).*/\4\3\2\1/p')
+  [ -n "$hex" ] && echo $((0x$hex))
+}
+
+# Prints "kept" if the server has loaded the files of the copy or their successors, "other" if it has not, and nothing
+# if its files no longer tell.
+compare() {
+  info=$(ask INFO) || exit 1
+  loaded=$(field rdb_last_load_keys_loaded "$info")$(field rdb_last_load_keys_expired "$info")
+  # Keys that were evicted at the start are lost, whatever was loaded.
+  [ "$(field evicted_keys "$info")" = 0 ] || return 0
+  if [ "$appends" = yes ]; then
+    for now in "$source" "$source".*; do
+      for former in "$1"/*.* "$1"/appendonlydir/*; do
+        # shellcheck disable=SC3013
+        if [ "$now" -ef "$former" ]; then echo kept; return; fi
+      done
+    done
+    [ -d "$1" ] || return 0
+    [ "$loaded$(field aof_rewrites "$info")" != 000 ] || echo other
+  elif [ "$loaded" = 00 ] || [ ! -e "$source" ]; then echo other
+  elif [ "$(field rdb_saves "$info")" = 0 ] && now=$(saved_at "$source") &&
+    former=$(saved_at "$1/dump.rdb" || grep . "$1/kept-at" 2>/dev/null); then
+    if [ "$now" -lt "$former" ]; then echo other; else echo kept; fi
+  fi
 }
 
 # Turns the copy's append-only files into a snapshot, which a server can load whatever its settings.
@@ -49,28 +79,58 @@ stage() {
   fi
 }
 
+# Pauses writes, and saves what the server has now in a new directory of the copy, $aside.
+set_aside() {
+  aside=$copy/replaced
+  while [ -e "$aside" ]; do aside=$aside+; done
+  mkdir "$aside" || fail 'its present data cannot be set aside'
+  cli CLIENT PAUSE 60000 WRITE >/dev/null 2>&1
+  # This may still be the snapshot of the former server's shutdown.
+  ln "$directory/$dump" "$aside/found.rdb" 2>/dev/null
+  is_saved || { sleep 3; is_saved; } || give_up "its present data cannot be saved: $said"
+  mv "$directory/$dump" "$aside/" || give_up 'its present data cannot be set aside'
+}
+
+# Returns the copy to the files $2, from which the former settings load. The server then writes no more files.
+return_files() {
+  copy=$1
+  # A server that cannot reach the copy has not overwritten its files either.
+  [ -d "$copy" ] || exit 0
+  set_aside
+  cli REPLICAOF NO ONE >/dev/null 2>&1
+  [ "$(cli CONFIG SET save '')$(cli CONFIG SET appendonly no)" = OKOK ] || give_up 'it cannot be kept from saving'
+  if [ -d "$copy/appendonlydir" ]; then
+    [ "$2" = "$source" ] || [ ! -e "$2.manifest" ] || exit 0
+    [ ! -e "${2%/*}" ] || mv "${2%/*}" "$aside/" || exit 1
+    mkdir "${2%/*}" && ln "$copy/appendonlydir/${2##*/}".* "${2%/*}/"
+  else
+    [ ! -e "$2" ] || mv "$2" "$aside/found-${2##*/}" || exit 1
+    if [ -e "$copy/appendonly.aof" ]; then ln "$copy/appendonly.aof" "$2"; else ln "$copy/dump.rdb" "$2"; fi
+  fi
+}
+
 # Puts the copy where the running server has loaded its data from, and ends the server, so that its container restarts.
 # What the server has now is saved in the copy's directory "replaced".
 put_back() {
   copy=$1 staged=$directory/perdure-staged aof=$directory/${folder:-$log}
-  [ ! -e "$copy/replaced" ] || fail 'it has been put back before'
+  [ -d "$copy" ] || fail "it cannot reach $copy"
+  [ "$(cli ROLE | sed -n 1p)" = master ] || fail 'its settings make it a replica'
   [ -e "$copy/dump.rdb" ] || convert || exit 1
   stage || { rm -rf "$staged"; fail "$directory is not on the volume of the copy, or has no room"; }
-  cli CLIENT PAUSE 60000 WRITE >/dev/null 2>&1
-  is_saved || { sleep 3; is_saved; } || give_up "its present data cannot be saved: $said"
-  { mkdir "$copy/replaced" && mv "$directory/$dump" "$copy/replaced/"; } || give_up 'its present data cannot be set aside'
+  set_aside
   mv "$staged/dump" "$directory/$dump"
-  if [ "$appends" = yes ]; then mv "$aof" "$copy/replaced/" && mv "$staged/aof" "$aof"; fi
+  if [ "$appends" = yes ]; then mv "$aof" "$aside/" && mv "$staged/aof" "$aof"; fi
   rmdir "$staged"
   said=$(cli SHUTDOWN NOSAVE 2>&1)
   [ "$(cli PING 2>/dev/null)" = PONG ] || exit 0
-  if [ "$appends" = yes ]; then rm -rf "$aof" && mv "$copy/replaced/${aof##*/}" "$aof"; fi
-  mv "$copy/replaced/$dump" "$directory/$dump"
+  if [ "$appends" = yes ]; then rm -rf "$aof" && mv "$aside/${aof##*/}" "$aof"; fi
+  mv "$aside/$dump" "$directory/$dump"
   give_up "SHUTDOWN failed: $said"
 }
 
 case $1 in
   keep-copy) keep "$2" ;;
-  data-source) printf '%s\n' "$source" ;;
+  data-source) printf '%s\n' "$source"; compare "$2" ;;
+  return-files) return_files "$2" "$3" ;;
   put-back) put_back "$2" ;;
 esac

@@ -2,6 +2,7 @@ import type { DataCopies } from '../../restart/driver.ts';
 import { shell } from '../../shell/script.ts';
 import { LOGIN } from '../login.ts';
 import COPIES from './copies.sh?raw' with { type: 'text' };
+import HOLD_REPLICA from './hold-replica.sh?raw';
 import REDIS_SETTINGS from './redis-settings.sh?raw' with { type: 'text' };
 
 const NEEDS = `unknown() { :; }
@@ -12,6 +13,8 @@ const run = (...args: readonly string[]): readonly string[] =>
 
 export const copies: DataCopies = {
   keep: (name) => run('keep-copy', name),
-  source: run('data-source'),
+  source: (path) => run('data-source', path),
+  returnFiles: (path, source) => run('return-files', path, source),
+  holdFollower: (seconds) => shell([...LOGIN, NEEDS, REDIS_SETTINGS, HOLD_REPLICA], 'hold-follower', `${seconds}`),
   putBack: (path) => run('put-back', path),
 };

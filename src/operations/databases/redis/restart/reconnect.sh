@@ -4,6 +4,9 @@ link=$(ask INFO replication) && user=$(setting masteruser) && password=$(setting
 [ -n "$directory" ] || { unknown login 'the CONFIG command is renamed or denied'; exit 0; }
 host=$(field master_host "$link")
 [ -n "$host" ] || exit 0
+# hold-replica.sh may have marked both.
+user=${user#perdure-held:*:}
+[ "$password" != perdure-held ] || password=''
 said=$(
   unset REDISCLI_AUTH
   login=${password:+$user} port=$(field master_port "$link")

@@ -1,0 +1,114 @@
+// Deletes kept volumes. The proof of those that a restore replaced includes reading their safety copy back.
+
+import type { Context, OperationContext } from '../base/context.ts';
+import { contextOf, OperationError } from '../base/context.ts';
+import { observe, placeOf } from '../custody/custodian.ts';
+import { mayDestroy, upholdsProofs, withoutSupport, withRewindNoted } from '../custody/decide.ts';
+import type { VolumesOptions } from '../custody/kept-volumes.ts';
+import { locked, unmount } from '../custody/kept-volumes.ts';
+import { readLedger, updateLedger } from '../custody/ledger.ts';
+import type { Permit } from '../custody/permits.ts';
+import { lossAccepted, superseded } from '../custody/permits.ts';
+import type { RestoreRecord } from '../custody/record.ts';
+import { hasBegunReplacing } from '../custody/record.ts';
+import { accepting, accepts, flagFor } from '../custody/risks.ts';
+import { withProofOf } from '../custody/swap/format-1.ts';
+import { releaseSet } from '../custody/swap/swap.ts';
+import type { VolumeSet } from '../custody/swap/volume-set.ts';
+import { commandFor, unfinishedSwap, volumeNames } from '../custody/swap/volume-set.ts';
+import { relatedSets } from '../workload/database.ts';
+import { liveVersionOf, nameOf, typed } from '../workload/objects.ts';
+import { referenceTo } from '../workload/workload.ts';
+import { whyCopyIsUnproved } from './find-safety-copy.ts';
+import type { BackupStore } from './stores/store.ts';
+
+export interface ReleaseVolumesOptions extends VolumesOptions {
+  /** Releases the kept volumes even if nothing proves that the database has superseded them. */
+  readonly force?: boolean | undefined;
+  /** The store that has the safety copy of volumes that a restore replaced. Default: the one that the restore used. */
+  readonly store?: string | BackupStore | undefined;
+}
+
+/** @throws OperationError unless the database in service has superseded a volume set */
+async function checkSuperseded(
+  context: Context,
+  set: VolumeSet,
+  options: ReleaseVolumesOptions,
+  abandoned: RestoreRecord | undefined,
+): Promise<Permit<'erase'>> {
+  const workload = referenceTo(typed(set.workload));
+  const override = `pass ${flagFor('only-copy')}`;
+  const ledger = await readLedger(context, placeOf(set));
+  const now = await observe(context, set, ledger);
+  const verdict = mayDestroy(volumeNames(set), withProofOf(set, ledger, now), now);
+  if (verdict.kind === 'unproved') await updateLedger(context, placeOf(set), (latest) => withRewindNoted(latest, now));
+  if (verdict.kind === 'unique')
+    throw new OperationError(
+      `${options.name} may have data that ${workload} lacks. Either its replacement was never proved to have all of it, or the database has since lost data or changed its identity. To delete it anyway, ${override}`,
+    );
+  if (verdict.kind === 'unsaved')
+    throw new OperationError(
+      `${options.name} may have data that ${workload} lacks, because older data took its place and no safety copy was made. To delete it anyway, ${override}`,
+    );
+  const current = await liveVersionOf(context, set.namespace, set.workload);
+  const doubt =
+    abandoned !== undefined && hasBegunReplacing(abandoned)
+      ? 'is in the middle of a restore'
+      : verdict.kind === 'unproved'
+        ? verdict.why
+        : (current?.status?.readyReplicas ?? 0) < (current?.spec.replicas || 1) && 'is not Ready';
+  if (doubt)
+    throw new OperationError(
+      `${workload} ${doubt}, so ${options.name} may have its only usable data. To delete that anyway, ${override}`,
+    );
+  return superseded(verdict);
+}
+
+/** The reason that allows deleting a volume set. @throws OperationError if there is none */
+async function permitFor(
+  context: Context,
+  set: VolumeSet,
+  options: ReleaseVolumesOptions,
+  abandoned: RestoreRecord | undefined,
+): Promise<Permit<'erase'>> {
+  if (accepts(options, 'only-copy')) return lossAccepted(context);
+  const permit = await checkSuperseded(context, set, options, abandoned);
+  const { safetyCopy: address, namespace } = set;
+  if (address === undefined) return permit;
+  context.report({ kind: 'step', step: 'checksum', description: `read back ${address}` });
+  const flaw = await whyCopyIsUnproved(context, { address, namespace }, options.store);
+  if (flaw)
+    throw new OperationError(
+      `${options.name} may have the only copy of the writes that a restore replaced, because its safety copy ${address} does not prove otherwise: ${flaw}. If the copy is in another store, name that with --store. To delete the volumes anyway, pass ${flagFor('only-copy')}`,
+    );
+  // Reading a large copy takes long enough for the database to lose its data meanwhile.
+  return checkSuperseded(context, set, options, abandoned);
+}
+
+/** Withdraws the proofs that rest on this set, also those of the database's replicas in other StatefulSets. */
+async function withdrawSupport(context: Context, set: VolumeSet): Promise<void> {
+  const place = placeOf(set);
+  if (!upholdsProofs(await readLedger(context, place), volumeNames(set))) return;
+  const related = await relatedSets(context, place.namespace, place.name);
+  for (const name of [place.name, ...related.map(nameOf)])
+    await updateLedger(context, { ...place, name }, withoutSupport);
+}
+
+/** Deletes kept claims, and with them the volumes whose reclaim policy is `Delete`. @throws OperationError */
+export function releaseVolumes(
+  options: ReleaseVolumesOptions,
+  given: OperationContext,
+): Promise<{ readonly deleted: readonly string[]; readonly warnings: readonly string[] }> {
+  return locked(accepting(contextOf(given), options), 'release', options, async ({ context, set, sets, abandoned }) => {
+    if (set === undefined) return { deleted: [], warnings: context.warnings };
+    const unfinished = unfinishedSwap(sets, nameOf(set.workload));
+    if (unfinished !== undefined)
+      throw new OperationError(
+        `a swap of the volumes of ${referenceTo(typed(set.workload))} is unfinished. Run that command again, or undo it: ${commandFor('use', unfinished.outgoing)}`,
+      );
+    const permit = await permitFor(context, set, options, abandoned);
+    await unmount(context, set);
+    await withdrawSupport(context, set);
+    return { deleted: await releaseSet(context, set, permit), warnings: context.warnings };
+  });
+}

@@ -1,0 +1,165 @@
+// Reads what an earlier, unfinished restore or swap has left, for the decision in custody/recover.ts.
+
+import type { StatefulSet } from '../../../api/generated/types/apps.ts';
+import { parseTime } from '../../../base/time.ts';
+import { EVENTS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import { OperationError } from '../../base/context.ts';
+import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
+import { namesOf, shellQuote } from '../../base/text.ts';
+import { isMarked } from '../../custody/created.ts';
+import type { FoundJournal } from '../../custody/journal.ts';
+import type { Recovery, Remains } from '../../custody/recover.ts';
+import { recover } from '../../custody/recover.ts';
+import { withSwapLock } from '../../custody/swap/lock.ts';
+import type { Swap } from '../../custody/swap/volume-set.ts';
+import { setName, setsIn, unfinishedSwap } from '../../custody/swap/volume-set.ts';
+import { nameOf } from '../../workload/objects.ts';
+import { claimIn } from '../../workload/pods/claims.ts';
+import { currentOf } from './in-place.ts';
+import { loaderPodName } from './loader.ts';
+import type { RestoreState } from './state.ts';
+import { swapBack } from './swap-in.ts';
+import type { Target } from './target.ts';
+
+/** How long a cluster keeps its events by default. */
+const EVENT_TTL_MS = 3_600_000;
+
+type Earlier = FoundJournal<RestoreState>;
+
+export interface Abandoned {
+  readonly journal: Earlier;
+  readonly recovery: Recovery;
+}
+
+/** Whether the namespace's events show that no workload of this name has started a pod since `oldest` was created. */
+async function isSeenUnused(
+  context: Context,
+  { namespace, set }: Target,
+  journal: Earlier,
+  oldest: KubeObject,
+): Promise<boolean> {
+  if (context.clock.now() - journal.updatedAt > EVENT_TTL_MS) return false;
+  const fieldSelector = `involvedObject.kind=${set.kind},involvedObject.name=${nameOf(set)}`;
+  const events = await context.client.list({ ...EVENTS, namespace }, { fieldSelector }).catch(unlessForbidden);
+  const isLaterStart = ({ reason, metadata }: KubeObject): boolean =>
+    ['SuccessfulCreate', 'ScalingReplicaSet'].includes(`${reason}`) &&
+    parseTime(metadata.creationTimestamp) > parseTime(oldest.metadata.creationTimestamp);
+  return events !== null && !events.items.some(isLaterStart);
+}
+
+/** The state of data that was loaded into claims with the members' own names. */
+async function loadedData(context: Context, target: Target, journal: Earlier): Promise<Remains['replacement']> {
+  const { namespace, storage, commands } = target;
+  const { token, test, phase } = journal.state;
+  const current = await currentOf(context, target);
+  if (current !== null && !isMarked(current, token)) return 'used';
+  if (test) return 'invalid';
+  if (current !== null) return 'serving';
+  const claims = [...namesOf(commands ? storage.newClaims : []), ...target.volumes.map(({ claim }) => claim)];
+  const holders = await Promise.all(claims.map((name) => claimIn(context, namespace, name)));
+  if (commands && storage.loadsInMember)
+    holders.push(await context.client.get({ ...PODS, namespace }, loaderPodName(target)).catch(nullIfMissing));
+  const own = holders.filter((each) => isMarked(each, token) && !each?.metadata.deletionTimestamp);
+  if (phase === 'committed' || !(await isSeenUnused(context, target, journal, own[0] ?? journal.object))) return 'used';
+  return own.length === holders.length ? 'valid' : 'invalid';
+}
+
+/** For a restore that swapped no volumes. @throws OperationError if it has to be finished or deleted first */
+export async function abandonedLoad(
+  context: Context,
+  target: Target,
+  journal: Earlier,
+  id: string,
+): Promise<Abandoned> {
+  const { namespace, set, test, inPlace } = target;
+  const { state } = journal;
+  const replacement = await loadedData(context, target, journal);
+  // No client uses a test's data, however far that test has come.
+  const phase = state.test ? 'preparing' : state.phase;
+  const recovery = recover({ phase }, { isWanted: state.id === id && !test, replacement, isDisplaced: false });
+  const isInTheWay = replacement === 'serving' && recovery === 'leave';
+  if (isInTheWay && !inPlace)
+    throw new OperationError(
+      `${namespace}/${nameOf(set)} is an unfinished restore of ${state.path}. Finish it with: perdure restore ${shellQuote(state.path)} -n ${namespace} (and its --at, if any), or delete the ${set.kind}, its claims and ConfigMap ${nameOf(journal.object)}.`,
+    );
+  return { journal, recovery };
+}
+
+/** The state of the volumes that a restore has begun to swap in. `hasWholeLog` is false if more log was stored since. */
+function swappedData(
+  { phase }: RestoreState,
+  unfinished: Swap | undefined,
+  current: StatefulSet | null,
+  hasWholeLog: boolean,
+): Remains['replacement'] {
+  if (unfinished === undefined && current !== null) return 'serving';
+  if (phase === 'committed' || unfinished?.incoming.isUnused === false) return 'used';
+  // If the former workload still runs, what the swap has recorded about it may be out of date.
+  const isStopped = current === null || current.spec.replicas === 0;
+  const isOwnSwap = unfinished === undefined || unfinished.incoming.isUnused;
+  return isStopped && isOwnSwap && hasWholeLog ? 'valid' : 'invalid';
+}
+
+/**
+ * Finds a swap that an earlier command left unfinished, and changes nothing. The result has `end` unless this restore
+ * finishes that swap. @throws OperationError
+ */
+export async function abandonedSwap(
+  context: Context,
+  target: Target,
+  journal: Earlier | null,
+  wanted: RestoreState,
+): Promise<{ readonly end?: () => Promise<void> } | undefined> {
+  const { namespace, set, inPlace } = target;
+  const state = journal?.state ?? wanted;
+  const listing = setsIn(context, namespace);
+  const sets = (await (state.swap ? listing : listing.catch(unlessForbidden))) ?? [];
+  const unfinished = unfinishedSwap(sets, nameOf(set));
+  if (state.swap === undefined && unfinished === undefined) return undefined;
+  if (!inPlace)
+    throw new OperationError(
+      `${namespace}/${nameOf(set)} is in the middle of a restore in place. Pass --in-place, or see: perdure volumes kept -n ${namespace}`,
+    );
+  const kept = sets.find(({ id }) => id === state.swap?.kept);
+  // The user has chosen the incoming volumes of a swap that no restore began.
+  const isOfRestore = unfinished?.incoming.isUnused || unfinished?.outgoing === kept;
+  const back = (isOfRestore ? unfinished?.outgoing : unfinished?.incoming) ?? kept;
+  const recovery = recover(state, {
+    isWanted: kept !== undefined && state.id === wanted.id,
+    replacement: swappedData(state, unfinished, await currentOf(context, target), state.logPieces === wanted.logPieces),
+    isDisplaced: back !== undefined,
+  });
+  if (recovery === 'finish') return {};
+  const end = (): Promise<void> =>
+    withSwapLock(context, { namespace, workload: nameOf(set) }, journal, async (locked) => {
+      if (recovery === 'undo') await swapBack(locked, back!);
+      else if (kept !== undefined)
+        context.warn(`the volumes from before an earlier, unfinished restore are kept as ${setName(kept)}`);
+      warnOfSafetyCopy(context, state);
+    });
+  return { end };
+}
+
+function warnOfSafetyCopy({ warn }: Context, { safetyCopy }: RestoreState): void {
+  if (safetyCopy !== undefined) warn(`the data from before an earlier, unfinished restore is in ${safetyCopy}`);
+}
+
+/**
+ * Returns the way back that a restore takes over from an interrupted overwrite. A workload that serves again may have
+ * writes that the safety copy lacks, so a failure returns to that workload instead.
+ */
+export async function inheritedFrom(
+  context: Context,
+  target: Target,
+  { state }: Earlier,
+  address: string,
+): Promise<Pick<RestoreState, 'safetyCopy' | 'replaced'>> {
+  const current = await currentOf(context, target);
+  const servesAgain = current?.metadata.uid !== state.replaced?.uid && Boolean(current?.status.readyReplicas);
+  const isReturn = address === (state.safetyCopy ?? state.replaced?.databaseCopy);
+  if (isReturn || !servesAgain) return state;
+  warnOfSafetyCopy(context, state);
+  return {};
+}

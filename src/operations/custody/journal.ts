@@ -1,0 +1,272 @@
+import type { Timer } from '../../base/clock.ts';
+import { nameSuffix } from '../../base/random.ts';
+import type { Target } from '../../client/client.ts';
+import { CONFIG_MAPS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { isStatus, StatusError } from '../../schema/status.ts';
+import { type Context, OperationError, pause } from '../base/context.ts';
+import { SILENCE_MS } from '../base/facts/operations.ts';
+import { JOURNAL_LABEL, phaseIn, withPhaseStored } from '../base/operation-record.ts';
+import { nullIfMissing } from '../base/reads.ts';
+import { relatedSets } from '../workload/database.ts';
+import { deleteUnchanged } from './effects.ts';
+import { ownObject } from './permits.ts';
+import type { JournalState, OperationRecord } from './record.ts';
+
+/** Identifies a journal. There is one journal for each operation and workload. */
+export interface JournalKey {
+  readonly operation: 'restore' | 'backup' | 'change';
+  readonly namespace: string;
+  readonly workload: string;
+  /** True if the operation also excludes those on the other StatefulSets of the workload's database. */
+  readonly locksDatabase?: boolean | undefined;
+}
+
+const HEARTBEAT_MS = 3000;
+/** A renewal can itself be slow or paused, so it is repeated. This limit lets work continue on a slow API server. */
+const RENEWALS = 2;
+
+export const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
+
+export interface FoundJournal<State> {
+  readonly object: KubeObject;
+  readonly state: State;
+  readonly updatedAt: number;
+  /** Identifies the run that holds the journal. It is empty if the operation released the journal when it ended. */
+  readonly holder: string;
+}
+
+export async function findJournal<State>({ client }: Context, key: JournalKey): Promise<FoundJournal<State> | null> {
+  const { operation, namespace } = key;
+  const object = await client
+    .get<KubeObject>({ ...CONFIG_MAPS, namespace }, journalName(key))
+    .catch((error: unknown) => (isStatus(error, 'Forbidden') ? null : nullIfMissing(error)));
+  if (object === null) return null;
+  const { state, holder = '', updatedAt } = (object.data ?? {}) as Record<string, string | undefined>;
+  if (state === undefined)
+    throw new OperationError(
+      `ConfigMap ${namespace}/${journalName(key)} already exists and is not a ${operation} journal. Rename it`,
+    );
+  const stored = JSON.parse(state);
+  return { object, state: { ...stored, phase: phaseIn(operation, stored) }, holder, updatedAt: Number(updatedAt) };
+}
+
+/**
+ * Returns the journal that an earlier run left behind, or null if there is none. A journal that was not released is
+ * first watched for `SILENCE_MS`, to make sure that the earlier run is dead.
+ * @throws OperationError if the earlier run is still alive
+ */
+export async function abandonedJournal<State extends JournalState>(
+  context: Context,
+  key: JournalKey,
+): Promise<FoundJournal<State> | null> {
+  const { operation, namespace, workload } = key;
+  const first = await findJournal<State>(context, key);
+  if (first === null || first.holder === '') return first;
+  context.report({ kind: 'waiting', reason: `checking that an earlier ${operation} has ended` });
+  for (let waited = 0; waited < SILENCE_MS; waited += HEARTBEAT_MS) {
+    await pause(context, HEARTBEAT_MS);
+    const now = await findJournal<State>(context, key);
+    if (now === null || now.holder === '') return now;
+    if (now.object.metadata.resourceVersion !== first.object.metadata.resourceVersion)
+      throw new OperationError(
+        `another ${operation} of ${namespace}/${workload} is running, since ${now.state.startedAt}`,
+      );
+  }
+  return first;
+}
+
+/**
+ * Checks that no other restore or change (such as a resize) is at work on the same workload or database.
+ * @throws OperationError if one is running or unfinished
+ */
+export async function checkNoRival(context: Context, key: JournalKey): Promise<void> {
+  if (key.operation === 'backup') return;
+  const { namespace, workload, locksDatabase } = key;
+  const related = locksDatabase ? await relatedSets(context, namespace, workload) : [];
+  for (const name of [workload, ...related.map(({ metadata }) => metadata.name ?? '')])
+    for (const operation of ['change', 'restore'] as const) {
+      if (name === workload && operation === key.operation) continue;
+      const rival = await findJournal<OperationRecord>(context, {
+        operation,
+        namespace,
+        workload: name,
+      });
+      if (rival === null) continue;
+      const { command = 'perdure restore', startedAt } = rival.state;
+      throw new OperationError(
+        `"${command}" began on ${namespace}/${name} at ${startedAt}, and has not finished. Wait for it, or run it again`,
+      );
+    }
+}
+
+/** The methods of a client that change something. */
+const EFFECTS = ['create', 'createSub', 'update', 'patch', 'delete', 'exec'];
+
+/** The state of an operation, kept in a ConfigMap beside the workload. It is also the lock that keeps two runs apart. */
+export class Journal<State extends JournalState> {
+  state: State;
+  /** Aborted when another run has taken over the journal. This run must then make no further changes. */
+  readonly lost = new AbortController();
+  readonly #context: Context;
+  readonly #target: Target;
+  readonly #name: string;
+  readonly #key: JournalKey;
+  readonly #holder: string;
+  #isHeld = false;
+  /** The user may not write the journal. Only an operation that replaces nothing goes on without it. */
+  #isDenied = false;
+  #heartbeat: Timer | undefined;
+  /** When the last write that proved this run to be the holder was sent, on the wall clock. */
+  #renewedAt = 0;
+
+  constructor(context: Context, key: JournalKey, state: State) {
+    this.state = state;
+    this.#context = context;
+    this.#target = { ...CONFIG_MAPS, namespace: key.namespace };
+    this.#key = key;
+    this.#name = journalName(key);
+    this.#holder = nameSuffix(context.random, 12);
+  }
+
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
+  /**
+   * Returns a context that stops when this run loses the lock. A process can be paused for longer than `SILENCE_MS`, so
+   * its client proves that it still holds the lock before it changes anything, unless it has done so just now.
+   */
+  fence(context: Context): Context {
+    const client = new Proxy(context.client, {
+      get: (target, method) => {
+        const value: unknown = Reflect.get(target, method);
+        if (typeof value !== 'function') return value;
+        if (!EFFECTS.includes(method as string)) return value.bind(target);
+        return async (...args: readonly unknown[]): Promise<unknown> => {
+          const isStale = (): boolean => Math.abs(context.clock.now() - this.#renewedAt) > SILENCE_MS / 2;
+          for (let tries = 0; this.#isHeld && isStale() && tries < RENEWALS; tries++) await this.#renew();
+          this.lost.signal.throwIfAborted();
+          return value.apply(target, args);
+        };
+      },
+    });
+    const holdsLock = (): boolean => this.#isHeld || (this.#isDenied && !this.#key.locksDatabase);
+    return { ...context, client, holdsLock, signal: AbortSignal.any([context.signal, this.lost.signal]) };
+  }
+
+  #data(holder: string): Record<string, string> {
+    const state = JSON.stringify(withPhaseStored(this.#key.operation, this.state as Partial<OperationRecord>));
+    return { holder, updatedAt: String(this.#context.clock.now()), state };
+  }
+
+  /**
+   * Creates the journal's ConfigMap, or takes over the ConfigMap of an abandoned run. Does nothing if this run already
+   * holds the journal.
+   */
+  async acquire(abandoned?: FoundJournal<State>): Promise<void> {
+    if (this.#isHeld) return;
+    this.lost.signal.throwIfAborted();
+    const { client, warn } = this.#context;
+    const data = this.#data(this.#holder);
+    this.#renewedAt = this.#context.clock.now();
+    try {
+      if (abandoned !== undefined) await client.update(this.#target, { ...abandoned.object, data });
+      else
+        await client.create(this.#target, {
+          apiVersion: 'v1',
+          kind: 'ConfigMap',
+          metadata: { name: this.#name, labels: { [JOURNAL_LABEL]: this.#key.operation } },
+          data,
+        });
+    } catch (error) {
+      this.#isDenied = isStatus(error, 'Forbidden');
+      if (this.#isDenied)
+        return warn(
+          `if this ${this.#key.operation} is killed, the next one cannot resume it or clean up: ${(error as Error).message}`,
+        );
+      if (!isStatus(error, 'AlreadyExists') && !isStatus(error, 'Conflict')) throw error;
+      throw new OperationError(`another ${this.#key.operation} is running in ${this.#target.namespace}`);
+    }
+    this.#isHeld = true;
+    this.#beat();
+    // A restore and a change may race to start. Each creates its own journal before it looks for the other's, so they
+    // cannot both proceed.
+    if (abandoned === undefined)
+      await checkNoRival(this.#context, this.#key).catch(async (error: unknown) => {
+        await this.release(false);
+        throw error;
+      });
+  }
+
+  /** Like `acquire`, for an operation that must not run without its lock. @throws OperationError */
+  async lock(abandoned?: FoundJournal<State>): Promise<void> {
+    await this.acquire(abandoned);
+    if (!this.#isHeld)
+      throw new OperationError(`nothing was changed: you may not write ConfigMap ${this.#name}, which is the lock`);
+  }
+
+  #lose(): void {
+    this.#isHeld = false;
+    this.lost.abort(
+      new OperationError(`ConfigMap ${this.#name} was deleted, or another ${this.#key.operation} has taken over`),
+    );
+  }
+
+  #renew(): Promise<void> {
+    return this.#patch([{ op: 'replace', path: '/data/updatedAt', value: String(this.#context.clock.now()) }]);
+  }
+
+  #beat(): void {
+    this.#heartbeat = this.#context.clock.setTimer(HEARTBEAT_MS, () => {
+      // The next heartbeat tries again, and `fence` checks the lock before each effect.
+      this.#renew().catch(() => {});
+      if (this.#isHeld) this.#beat();
+    });
+  }
+
+  async #patch(operations: readonly object[]): Promise<void> {
+    if (!this.#isHeld) return;
+    const sentAt = this.#context.clock.now();
+    const patch = [{ op: 'test', path: '/data/holder', value: this.#holder }, ...operations];
+    await this.#context.client.patch(this.#target, this.#name, 'json', patch).catch((error: unknown) => {
+      if (this.#isHeld && error instanceof StatusError && [404, 422].includes(error.code)) {
+        this.#lose();
+        throw this.lost.signal.reason;
+      }
+      throw error;
+    });
+    this.#renewedAt = sentAt;
+  }
+
+  save(change: Partial<State>): Promise<void> {
+    this.state = { ...this.state, ...change };
+    if (this.lost.signal.aborted) return Promise.reject(this.lost.signal.reason);
+    return this.#patch([{ op: 'replace', path: '/data', value: this.#data(this.#holder) }]);
+  }
+
+  /** Deletes the journal, unless another run has taken it over. A late heartbeat can cause one conflict. */
+  async #delete(retries = 1): Promise<void> {
+    const found = await this.#context.client.get<KubeObject>(this.#target, this.#name).catch(nullIfMissing);
+    if (found === null || (found.data as { holder?: string } | undefined)?.holder !== this.#holder) return this.#lose();
+    await deleteUnchanged(this.#context, this.#target, found, ownObject(this.#target, this.#name)).catch(
+      (error: unknown) =>
+        retries > 0 && isStatus(error, 'Conflict') ? this.#delete(retries - 1) : Promise.reject(error),
+    );
+  }
+
+  /** Releases the lock. With `keep`, the journal stays, so that a later run can resume from it without waiting. */
+  async release(keep: boolean): Promise<void> {
+    this.#heartbeat?.cancel();
+    if (!this.#isHeld) return;
+    const ending = keep ? this.#patch([{ op: 'replace', path: '/data', value: this.#data('') }]) : this.#delete();
+    this.#isHeld = false;
+    await ending.catch(({ message }: Error) => {
+      // A journal that is kept expires by itself.
+      if (!keep)
+        this.#context.warn(
+          `the lock ${this.#name} could not be removed (${message}). Run this command again to remove it`,
+        );
+    });
+  }
+}

@@ -1,0 +1,155 @@
+// When an operation such as a restore replaces a workload's volumes, it keeps the old ones under other claims. This
+// file lists and locks those kept volumes.
+
+import { PODS } from '../../client/resources.ts';
+import { type Context, contextOf, type OperationContext, OperationError } from '../base/context.ts';
+import { unlessForbidden } from '../base/reads.ts';
+import { listed } from '../base/text.ts';
+import { uidsOf } from '../workload/claims.ts';
+import { nameOf, typed } from '../workload/objects.ts';
+import { MOVER_LABEL, podsIn } from '../workload/pods/claims.ts';
+import { referenceTo } from '../workload/workload.ts';
+import { deleteObject } from './effects.ts';
+import { abandonedJournal } from './journal.ts';
+import { underLock } from './permits.ts';
+import type { RestoreRecord } from './record.ts';
+import type { Acceptance } from './risks.ts';
+import { parkedBindings } from './swap/bindings.ts';
+import { type SwapLock, withSwapLock } from './swap/lock.ts';
+import { missingPermission } from './swap/preflight.ts';
+import { claimsIn, whyLost } from './swap/rebind.ts';
+import { holdersOf } from './swap/stop.ts';
+import { setName, setsIn, unfinishedSwap, type VolumeSet, volumesCommand, workloadNamedIn } from './swap/volume-set.ts';
+
+export interface KeptVolumes {
+  readonly name: string;
+  readonly namespace: string;
+  /** Such as `sts/db`. */
+  readonly workload: string;
+  readonly keptAt: string;
+  readonly reason: string;
+  /**
+   * `Swapping`: a swap is running, or was interrupted. `Incomplete`: a volume is gone. `Unknown`: the user has no
+   * permission to read volumes.
+   */
+  readonly state: 'Kept' | 'Swapping' | 'Incomplete' | 'Unknown';
+  readonly claims: readonly { readonly name: string; readonly volume: string; readonly size: string }[];
+}
+
+export interface VolumesOptions extends Acceptance {
+  readonly namespace: string;
+  /** The name that `listKeptVolumes` returns. */
+  readonly name: string;
+}
+
+export interface UseVolumesOptions extends VolumesOptions {
+  /** Goes back to the kept volumes even if that may lose recent writes. */
+  readonly discard?: boolean | undefined;
+}
+
+export const isSwapping = (set: VolumeSet, all: readonly VolumeSet[]): boolean =>
+  Object.values({
+    ...unfinishedSwap(
+      all.filter(({ namespace }) => namespace === set.namespace),
+      nameOf(set.workload),
+    ),
+  }).includes(set);
+
+/** Lists kept volumes, oldest first, in one namespace or in all. */
+export async function listKeptVolumes(
+  { namespace }: { readonly namespace?: string | undefined },
+  given: OperationContext,
+): Promise<readonly KeptVolumes[]> {
+  const context = contextOf(given);
+  const sets = await setsIn(context, namespace);
+  const described = sets.map(async (set): Promise<KeptVolumes> => {
+    const losses = await Promise.all(set.bindings.map((each) => whyLost(context, set, each))).catch(unlessForbidden);
+    const state = losses === null ? 'Unknown' : losses.some((each) => each !== null) ? 'Incomplete' : 'Kept';
+    return {
+      name: setName(set),
+      namespace: set.namespace,
+      workload: referenceTo(typed(set.workload)),
+      keptAt: set.createdAt,
+      reason: set.reason,
+      state: isSwapping(set, sets) ? 'Swapping' : state,
+      claims: parkedBindings(set).map(({ claim, volume }) => ({
+        name: nameOf(claim),
+        volume: volume!.name,
+        size: claim.spec.resources.requests.storage,
+      })),
+    };
+  });
+  return Promise.all(described);
+}
+
+/**
+ * Frees the kept claims by deleting the mover pods that still mount them. Such pods are left behind if a restore is
+ * killed while it takes its safety copy, the backup of the volumes that it replaced.
+ * @throws OperationError if any other pod mounts the claims
+ */
+export async function unmount(context: Context, set: VolumeSet): Promise<void> {
+  const { namespace } = set;
+  const claims = parkedBindings(set).map(({ claim }) => nameOf(claim));
+  for (const { metadata } of holdersOf(claims, await podsIn(context, namespace))) {
+    if (metadata.deletionTimestamp) continue;
+    if (metadata.labels?.[MOVER_LABEL] === undefined)
+      throw new OperationError(`pod ${metadata.name} uses a claim of ${setName(set)}. Delete it first`);
+    await deleteObject(context, { ...PODS, namespace }, { metadata }, underLock(context));
+  }
+}
+
+export interface Locked extends SwapLock {
+  readonly context: Context;
+  /** Undefined if an interrupted run of the same command has already deleted the record. */
+  readonly set: VolumeSet | undefined;
+  readonly sets: readonly VolumeSet[];
+  readonly abandoned: RestoreRecord | undefined;
+}
+
+export const lockFor = (verb: 'use' | 'release', { namespace, name }: VolumesOptions) => ({
+  namespace,
+  workload: workloadNamedIn(name),
+  command: volumesCommand(verb, name, namespace),
+});
+
+export async function locked<T>(
+  given: Context,
+  verb: 'use' | 'release',
+  options: VolumesOptions,
+  work: (locked: Locked) => Promise<T>,
+): Promise<T> {
+  const { namespace, name } = options;
+  const lock = lockFor(verb, options);
+  const journal = await abandonedJournal<RestoreRecord>(given, { ...lock, operation: 'restore' });
+  const find = async (context: Context) => {
+    const sets = await setsIn(context, namespace);
+    const set = sets.find((each) => setName(each) === name);
+    if (set !== undefined || journal?.state.command === lock.command) return { set, sets };
+    throw new OperationError(
+      `namespace ${namespace} keeps no volumes named ${name}${sets.length === 0 ? '' : `, but ${listed(sets.map(setName), 8)}`}`,
+    );
+  };
+  await find(given);
+  const missing = await missingPermission(given, namespace);
+  if (missing !== undefined) throw new OperationError(`${missing}. Nothing was changed`);
+  return withSwapLock(given, lock, journal, async (context, held) =>
+    work({ ...held, context, abandoned: journal?.state, ...(await find(context)) }),
+  );
+}
+
+/**
+ * Whether a claim that replaced one of a member's kept volumes has since been deleted. Comparing names is not enough,
+ * because the StatefulSet recreates a deleted claim. Only the real replacement lists the old claim's UID among its
+ * former UIDs.
+ */
+export async function isReplacementGone(
+  context: Context,
+  { namespace, member, bindings }: VolumeSet,
+): Promise<boolean> {
+  if (member === undefined) return false;
+  const claims = await claimsIn(context, namespace);
+  return bindings.some(({ claim: old }) => {
+    const live = claims.find((each) => nameOf(each) === nameOf(old));
+    return live === undefined || !uidsOf(live).some((uid) => uidsOf(old).includes(uid));
+  });
+}

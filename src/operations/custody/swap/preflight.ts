@@ -1,0 +1,127 @@
+// Checks that must pass before a workload is stopped for a volume swap.
+
+import {
+  CONFIG_MAPS,
+  PERSISTENT_VOLUME_CLAIMS,
+  PERSISTENT_VOLUMES,
+  STORAGE_CLASSES,
+} from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { nullIfMissing } from '../../base/reads.ts';
+import { addressOf, nameOf, typed } from '../../workload/objects.ts';
+import { deniedAmong, permissions } from '../../workload/permissions.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
+import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
+import { podsOf, referenceTo } from '../../workload/workload.ts';
+import { tryDeleting } from '../effects.ts';
+import { claimsIn, volumeOf } from './rebind.ts';
+import { claimsOfWorkload, holdersOf } from './stop.ts';
+
+const ALL = ['get', 'list', 'create', 'patch', 'delete'];
+
+export const missingPermission = (context: Context, namespace: string): Promise<string | undefined> =>
+  deniedAmong(context, [
+    ...permissions(PERSISTENT_VOLUMES, 'get', 'patch'),
+    ...permissions(STORAGE_CLASSES, 'get'),
+    ...permissions({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, ...ALL),
+    ...permissions({ ...CONFIG_MAPS, namespace }, ...ALL, 'update'),
+  ]);
+
+export const classOf = async ({ client }: Context, { spec }: KubeObject): Promise<KubeObject | null> =>
+  spec.storageClassName ? client.get<KubeObject>(STORAGE_CLASSES, spec.storageClassName).catch(nullIfMissing) : null;
+
+type ClassParameters = Readonly<Record<string, string>>;
+
+/**
+ * Whether a StorageClass could give a new volume the same directory as an old volume. The directory is normally named
+ * after the volume's unique name, but NFS, SMB, EFS and local-path provisioners can be configured otherwise.
+ */
+const namesPaths = (parameters: ClassParameters): boolean =>
+  parameters.reuseAccessPoint === 'true' ||
+  parameters.ensureUniqueDirectory === 'false' ||
+  Object.entries(parameters).some(
+    ([key, value]) => /^(pathPattern|subDir)$/i.test(key) && !/\bPVName\b|\bpv\.metadata\.name\b/.test(value),
+  );
+
+/** Returns the reason why these claims cannot get new volumes, or undefined if they can. */
+export async function whyNoNewVolumes(context: Context, namespace: string, claims: readonly KubeObject[]) {
+  const missing = await missingPermission(context, namespace);
+  if (missing !== undefined) return missing;
+  for (const claim of claims) {
+    const { provisioner, parameters } = (await classOf(context, claim)) ?? ({} as KubeObject);
+    if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner' || claim.spec.selector)
+      return `claim ${nameOf(claim)} has no provisioner`;
+    if (namesPaths((parameters ?? {}) as ClassParameters))
+      return `the class of claim ${nameOf(claim)} could give two volumes the same directory`;
+    const volume = await volumeOf(context, claim);
+    if (volume !== null && volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === undefined)
+      return `claim ${nameOf(claim)} has a static volume`;
+  }
+  return undefined;
+}
+
+/** @throws OperationError if stopping the workload would complete the deletion of one of these claims */
+export function checkNotTerminating(workload: KubeObject | null, claims: readonly KubeObject[]): void {
+  const doomed =
+    workload && claimsOfWorkload(typed(workload), claims).find(({ metadata }) => metadata.deletionTimestamp);
+  if (doomed)
+    throw new OperationError(
+      `claim ${nameOf(doomed)} is being deleted, and would go as soon as ${referenceTo(typed(workload))} stops. Nothing was changed. See: perdure why pvc/${nameOf(doomed)} -n ${doomed.metadata.namespace}`,
+    );
+}
+
+/** A stop waits for every member, so it would only take down those on the other nodes. @throws OperationError */
+export async function checkCanStop(context: Context, workload: KubeObject): Promise<void> {
+  // An interrupted run has already stopped it. A refusal would leave it so, whereas a failed run starts it again.
+  if (workload.spec.replicas === 0) return;
+  const pods = podsOf(typed(workload), await podsIn(context, workload.metadata.namespace ?? ''));
+  const why = await whyCannotStop(context, pods);
+  if (why !== undefined) throw new OperationError(`nothing was changed: ${why}`);
+}
+
+/**
+ * Checks that the claims in `names` and their workload can be deleted and recreated, as a swap requires. Pods for which
+ * `isLeftOver` is true do not count as users of a claim, because they will be deleted before the swap.
+ * @throws OperationError if the swap of these claims would lose data or get stuck
+ */
+export async function checkSwappable(
+  context: Context,
+  namespace: string,
+  workload: KubeObject | null,
+  names: readonly string[],
+  isLeftOver: (pod: KubeObject) => boolean = () => false,
+): Promise<void> {
+  const [claims, pods] = [await claimsIn(context, namespace), await podsIn(context, namespace)];
+  checkNotTerminating(
+    workload,
+    claims.filter((each) => !names.includes(nameOf(each))),
+  );
+  const own = workload === null ? [] : podsOf(typed(workload), pods);
+  const others = pods.filter(
+    (pod) => !own.includes(pod) && !pod.metadata.deletionTimestamp && !isLeftOver(pod as unknown as KubeObject),
+  );
+  const refuse = (reason: string): never => {
+    throw new OperationError(`${reason}. Nothing was changed`);
+  };
+  const mayDelete = (object: KubeObject): Promise<unknown> =>
+    tryDeleting(context, addressOf(object, namespace), nameOf(object)).catch(
+      failedTo(context, `nothing was changed, because ${object.kind} ${nameOf(object)} cannot be recreated`),
+    );
+  for (const claim of claims.filter((each) => names.includes(nameOf(each)))) {
+    const name = nameOf(claim);
+    const [other] = holdersOf([name], others);
+    if (other !== undefined) refuse(`pod ${other.metadata.name} also uses claim ${name}. Delete it first`);
+    const finalizer = claim.metadata.finalizers?.find((each) => each !== 'kubernetes.io/pvc-protection');
+    if (finalizer !== undefined) refuse(`claim ${name} has to be recreated, and has the finalizer ${finalizer}`);
+    const volume = await volumeOf(context, claim);
+    if (volume?.metadata.deletionTimestamp)
+      refuse(`PersistentVolume ${nameOf(volume)} is being deleted, and would go as soon as claim ${name} does`);
+    await mayDelete({ ...claim, apiVersion: 'v1', kind: 'PersistentVolumeClaim' });
+  }
+  if (workload === null) return;
+  const [finalizer] = workload.metadata.finalizers ?? [];
+  if (finalizer !== undefined)
+    refuse(`${referenceTo(typed(workload))} has to be recreated, and has the finalizer ${finalizer}`);
+  await mayDelete(workload);
+}

@@ -1,0 +1,141 @@
+// Stops and deletes a workload, but keeps all its claims.
+
+import { parseTime } from '../../../base/time.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { isStatus } from '../../../schema/status.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import { isReady, isTerminating } from '../../base/facts/pod-facts.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { claimsFor } from '../../workload/claims.ts';
+import { addressOf, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
+import { until } from '../../workload/pods/wait.ts';
+import { volumesOf } from '../../workload/volumes.ts';
+import { isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
+import { failOnLoss } from '../clean-stop.ts';
+import { deleteObject, deleteUnchanged, scaleToZero } from '../effects.ts';
+import { underLock } from '../permits.ts';
+import { isWorkloadOwner } from './bindings.ts';
+import { claimsIn } from './rebind.ts';
+import { saveMembers } from './save-members.ts';
+
+const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
+/** Time allowed for stopping, on top of the pods' grace periods. */
+const STOP_MS = 2 * 60_000;
+const OVERDUE_MS = 10_000;
+
+const graceMsOf = ({ spec }: StatefulSet): number => 1000 * (spec.template.spec.terminationGracePeriodSeconds ?? 30);
+
+/** How long a workload may take to stop, one member after the other. */
+export const stopLimitMs = (set: StatefulSet): number => STOP_MS + graceMsOf(set) * (set.status?.replicas || 1);
+
+export const claimsOfWorkload = (set: StatefulSet, claims: readonly KubeObject[]): readonly KubeObject[] =>
+  volumesOf(set, '').flatMap((volume) => claimsFor(set, volume, claims));
+
+/** The pods that keep these claims from being deleted. Includes Succeeded and Failed pods. */
+export const holdersOf = (claims: readonly string[], pods: readonly Pod[]): readonly Pod[] =>
+  pods.filter(({ spec }) =>
+    spec.volumes?.some(({ persistentVolumeClaim }) => claims.includes(persistentVolumeClaim?.claimName ?? '')),
+  );
+
+/**
+ * Keeps a workload's claims from being garbage-collected. A `Delete` retention policy makes the StatefulSet or its pods
+ * the owners of the claims, so this function sets the policy to `Retain` and removes those owner references.
+ */
+export async function disownClaims(context: Context, namespace: string, workload: KubeObject): Promise<void> {
+  const { client } = context;
+  if (Object.values(workload.spec.persistentVolumeClaimRetentionPolicy ?? {}).includes('Delete'))
+    await client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
+      spec: { persistentVolumeClaimRetentionPolicy: RETAIN },
+    });
+  await until(context, 'its controller has seen its retention policy', async () => {
+    const live = isDeployment(workload) ? null : await liveVersionOf(context, namespace, workload);
+    return live === null || live.status?.observedGeneration === live.metadata.generation;
+  });
+  for (const { metadata } of claimsOfWorkload(typed(workload), await claimsIn(context, namespace)))
+    if (metadata.ownerReferences?.some(isWorkloadOwner))
+      await client.patch({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, metadata.name ?? '', 'merge', {
+        metadata: { ownerReferences: metadata.ownerReferences.filter((owner) => !isWorkloadOwner(owner)) },
+      });
+}
+
+/**
+ * Deletes the pods that are not Ready, if there are several. With `OrderedReady`, the StatefulSet controller does not
+ * remove an unready pod while a pod with a lower ordinal is unready too, so the scale-down could wait forever.
+ */
+async function unblockScaleDown(context: Context, pods: readonly Pod[]): Promise<void> {
+  const broken = pods.filter((pod) => !isReady(pod));
+  if (broken.length < 2 || pods.some(isTerminating)) return;
+  for (const pod of broken)
+    await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context));
+}
+
+/**
+ * Saves a workload's members, scales it to zero, and waits for its pods to end. Returns the scaled workload.
+ * A leader that may have lost writes as it stopped is a warning, or with `needsData` an OperationError.
+ */
+export async function stopWorkload(
+  context: Context,
+  namespace: string,
+  workload: KubeObject,
+  { needsData = false } = {},
+): Promise<KubeObject> {
+  const set = typed(workload);
+  await disownClaims(context, namespace, workload);
+  const policy = !isDeployment(set) && { persistentVolumeClaimRetentionPolicy: RETAIN };
+  const losses: string[] = [];
+  const onLoss: (loss: string) => void = needsData ? (loss) => losses.push(loss) : context.warn;
+  const followStop = await saveMembers(context, set, onLoss);
+  const stopped = await scaleToZero(
+    context,
+    addressOf(workload, namespace),
+    workload,
+    underLock(context),
+    policy || {},
+  ).catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
+  let isScaledUp = false;
+  const hasStopped = async (): Promise<boolean> => {
+    isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
+    const pods = podsOf(set, await podsIn(context, namespace));
+    await followStop();
+    if (isScaledUp || pods.length === 0) return true;
+    await unblockScaleDown(context, pods);
+    const { metadata, spec } = pods.find(isTerminating) ?? pods.at(-1)!;
+    const advice = `see: perdure why pod/${metadata.name} -n ${namespace}`;
+    if (context.clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS)
+      context.warn(
+        `pod ${metadata.name} has outlived its grace period, and node ${spec.nodeName} may be down. Neither its old nor its new data can serve until it is gone; ${advice}`,
+      );
+    throw new Error(advice);
+  };
+  await until(context, `${referenceTo(set)} has stopped`, hasStopped, stopLimitMs(set));
+  for (const loss of losses) failOnLoss(context, loss);
+  if (isScaledUp) throw scaledUp(set);
+  return stopped;
+}
+
+const scaledUp = (set: StatefulSet): OperationError =>
+  new OperationError(
+    `${referenceTo(set)} was scaled up again. Suspend its autoscaler, operator or GitOps controller first`,
+  );
+
+/**
+ * Deletes a workload that was scaled to zero. `stopped` is the workload as it was then. Its generation counts every
+ * change of its spec, so it also reveals a client that has scaled it up and down again.
+ * @throws OperationError if it may have run since
+ */
+export async function deleteStopped(context: Context, namespace: string, stopped: KubeObject): Promise<void> {
+  const { uid, generation } = stopped.metadata;
+  for (let live = await liveVersionOf(context, namespace, stopped); live !== null; ) {
+    if (live.metadata.uid !== uid || live.metadata.generation !== generation) throw scaledUp(typed(stopped));
+    const isChanged = await deleteUnchanged(context, addressOf(stopped, namespace), live, underLock(context)).then(
+      () => false,
+      (error: unknown) => isStatus(error, 'Conflict') || Promise.reject(error),
+    );
+    live = isChanged ? await liveVersionOf(context, namespace, stopped) : null;
+  }
+  // Compare UIDs instead of waiting for a 404, because a GitOps controller may recreate the workload at once.
+  const isGone = async (): Promise<boolean> => (await liveVersionOf(context, namespace, stopped))?.metadata.uid !== uid;
+  await until(context, `${referenceTo(typed(stopped))} is gone`, isGone);
+}

@@ -1,0 +1,299 @@
+// Exchanges the volumes of a workload for another set. No volume is deleted or written to, and an interrupted swap can be run again in
+// either direction, because both sets are recorded before it begins.
+
+import { deepEqual } from '../../../base/json.ts';
+import { nameSuffix } from '../../../base/random.ts';
+import { rfc3339Micro } from '../../../base/time.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
+import type { KubeObject } from '../../../schema/object.ts';
+import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import {
+  addressOf,
+  detached,
+  liveVersionOf,
+  nameOf,
+  putObject,
+  restoreManagers,
+  typed,
+} from '../../workload/objects.ts';
+import { untilCleanedUp } from '../../workload/pods/wait.ts';
+import { placeOf, recordReplacing, returnLosses } from '../custodian.ts';
+import { withReturning, withStates } from '../decide.ts';
+import { deleteClaim } from '../effects.ts';
+import { updateLedger } from '../ledger.ts';
+import type { Permit } from '../permits.ts';
+import { neverServed } from '../permits.ts';
+import { parkedBindings, sortNewcomers } from './bindings.ts';
+import { withLossesOf } from './format-1.ts';
+import { withPresentFields } from './immutable-fields.ts';
+import { checkSwappable } from './preflight.ts';
+import { claimsIn, deleteRetained, restorePolicies } from './rebind.ts';
+import { saveChangedConfiguration } from './recreated.ts';
+import { checkWhole, displacedBy, isCommitted, runSwap, withoutLost } from './run-swap.ts';
+import {
+  commandFor,
+  createSet,
+  forgetSet,
+  objectsOf,
+  type Swap,
+  secretOf,
+  setName,
+  setsIn,
+  unfinishedSwap,
+  updateSet,
+  VOLUME_SET_LABEL,
+  type VolumeSet,
+  volumeNames,
+} from './volume-set.ts';
+import { workloadScope } from './workload-scope.ts';
+
+export const newSetId = ({ random }: Context, age: 'old' | 'new'): string => `${nameSuffix(random, 5)}-${age}`;
+
+async function liveCopiesOf(context: Context, namespace: string, objects: readonly KubeObject[]) {
+  const live = await Promise.all(objects.map((each) => liveVersionOf(context, namespace, each)));
+  return live.flatMap((each) => (each === null ? [] : detached(each)));
+}
+
+/**
+ * Records the volumes that `incoming` will replace, as the outgoing volume set. `objects` lists the API objects that
+ * the swap will overwrite. Their current versions are saved in the record too.
+ */
+export async function recordOutgoing(
+  context: Context,
+  incoming: VolumeSet,
+  { objects, ...details }: Pick<VolumeSet, 'id' | 'reason' | 'objects' | 'memoryCopy' | 'staleReplicas'>,
+  isLeftOver?: (pod: KubeObject) => boolean,
+): Promise<VolumeSet> {
+  const { namespace, templates, workload } = incoming;
+  const current = await liveVersionOf(context, namespace, workload);
+  const bindings = await displacedBy(context, incoming);
+  await checkSwappable(
+    context,
+    namespace,
+    current,
+    bindings.map(({ claim }) => nameOf(claim)),
+    isLeftOver,
+  );
+  await recordReplacing(context, incoming, volumeNames({ bindings }), { areReplicas: incoming.primary !== undefined });
+  const outgoing = {
+    namespace,
+    createdAt: rfc3339Micro(context.clock.now()),
+    ...details,
+    templates,
+    bindings,
+    workload: detached(current ?? workload),
+    workloadUid: current?.metadata.uid,
+    replacedBy: incoming.id,
+    objects: await liveCopiesOf(context, namespace, objects),
+  };
+  await createSet(context, outgoing);
+  return outgoing;
+}
+
+/**
+ * Records the outgoing workload and its `objects` again, if an earlier attempt ended before it deleted that workload.
+ * The user may have changed them since.
+ */
+async function recordAgain(
+  context: Context,
+  { outgoing, incoming }: Swap,
+  objects: readonly KubeObject[],
+): Promise<VolumeSet> {
+  const { namespace, workload: recorded } = outgoing;
+  const current = await liveVersionOf(context, namespace, recorded);
+  if (current === null || current.metadata.uid !== outgoing.workloadUid) return outgoing;
+  const claims = (await displacedBy(context, incoming)).map(({ claim }) => nameOf(claim));
+  await checkSwappable(context, namespace, current, claims);
+  // The earlier attempt may have changed these two fields in `stopWorkload`, so keep their recorded values.
+  const { replicas, persistentVolumeClaimRetentionPolicy } = recorded.spec;
+  const workload = detached({
+    ...current,
+    metadata: { ...current.metadata, managedFields: recorded.metadata.managedFields ?? [] },
+    spec: { ...current.spec, replicas: current.spec.replicas || replicas, persistentVolumeClaimRetentionPolicy },
+  });
+  const versions = [...(await objectsOf(context, outgoing)), ...(await liveCopiesOf(context, namespace, objects))];
+  const latest = new Map(versions.map((each) => [`${each.kind}/${nameOf(each)}`, each]));
+  if (current.spec.replicas !== 0)
+    await recordReplacing(context, outgoing, volumeNames(outgoing), { areReplicas: incoming.primary !== undefined });
+  const set = { ...outgoing, workload, objects: [...latest.values()] };
+  // `updateSet` does not store the content of Secrets. Write that first, as `createSet` does.
+  const secret = secretOf(set);
+  if (secret !== undefined) await putObject(context, namespace, secret);
+  return updateSet(context, set, { workload, objects: set.objects });
+}
+
+/**
+ * Stops and deletes the workload, and swaps its volumes. The caller must start the workload again, and delete the
+ * record of the incoming set. With `isWanted`, a workload that already has the incoming volumes keeps running.
+ */
+export async function swapVolumes(context: Context, swap: Swap, { isWanted = false } = {}): Promise<VolumeSet> {
+  const { incoming } = swap;
+  await checkWhole(context, incoming);
+  const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, isWanted));
+  if (step !== 'rebind') throw new OperationError(`a volume of ${setName(incoming)} was deleted during the swap`);
+  // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
+  await deleteClaims(context, incoming, incoming.isUnused ? neverServed(incoming) : undefined);
+  return outgoing;
+}
+
+/** Deletes the out-of-service claims of a volume set, and returns their names. Without a permit, their volumes stay. */
+async function deleteClaims(
+  context: Context,
+  { namespace, id }: VolumeSet,
+  permit: Permit<'erase'> | undefined,
+): Promise<readonly string[]> {
+  const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
+  const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
+  for (const claim of items) await (permit ? deleteClaim(context, claim, permit) : deleteRetained(context, claim));
+  for (const claim of items) await untilCleanedUp(context, claims, nameOf(claim));
+  return items.map(nameOf);
+}
+
+/** Deletes a volume set that is not in service, and returns the names of its claims. */
+export async function releaseSet(
+  context: Context,
+  set: VolumeSet,
+  permit: Permit<'erase'>,
+): Promise<readonly string[]> {
+  await restorePolicies(context, set.namespace, parkedBindings(set));
+  const claims = await deleteClaims(context, set, permit);
+  const names = volumeNames(set);
+  await updateLedger(context, placeOf(set), (ledger) => ({
+    ...withStates(ledger, names, undefined),
+    losses: ledger.losses.filter(({ volumes }) => volumes.some((name) => !names.includes(name))),
+  }));
+  await forgetSet(context, set);
+  for (const { name, reclaimPolicy } of set.bindings.flatMap(({ volume }) => volume ?? []))
+    if (reclaimPolicy === 'Retain')
+      context.warn(`PersistentVolume ${name} remains, because its reclaim policy is Retain`);
+  return claims;
+}
+
+const imagesOf = (workload: KubeObject) => typed(workload).spec.template.spec.containers.map(({ image }) => image);
+
+export const hasImagesOf = ({ workload }: Pick<VolumeSet, 'workload'>, live: KubeObject): boolean =>
+  deepEqual(imagesOf(live), imagesOf(workload));
+
+/**
+ * Whether this volume set is still in service. That includes the case in which a swap has scaled the workload down, but
+ * has not yet deleted the workload or its claims.
+ */
+async function isInPlace(
+  context: Context,
+  { namespace, workload, workloadUid, bindings }: VolumeSet,
+): Promise<boolean> {
+  const current = await liveVersionOf(context, namespace, workload);
+  if (current === null || current.metadata.uid !== workloadUid || current.metadata.deletionTimestamp) return false;
+  // Another image may have been applied for the other volumes, and may not be able to read these.
+  if (!hasImagesOf({ workload }, current)) return false;
+  const claims = (await claimsIn(context, namespace)).filter(({ metadata }) => !metadata.deletionTimestamp);
+  return bindings.every(({ volume }) => !volume || claims.some(({ spec }) => spec.volumeName === volume.name));
+}
+
+async function scaleBack(context: Context, { outgoing, incoming }: Swap): Promise<void> {
+  const { namespace, workload } = incoming;
+  const { persistentVolumeClaimRetentionPolicy } = workload.spec;
+  // Restore the recorded replica count only if the workload is still at 0, because a user may have scaled it up in the
+  // meantime.
+  const replicas = (await liveVersionOf(context, namespace, workload))?.spec.replicas || workload.spec.replicas;
+  await context.client.patch(addressOf(workload, namespace), nameOf(workload), 'merge', {
+    spec: { replicas, persistentVolumeClaimRetentionPolicy },
+  });
+  await restoreManagers(context, namespace, workload);
+  await restorePolicies(context, namespace, [...incoming.bindings, ...parkedBindings(outgoing)]);
+}
+
+/**
+ * Whether pods may have written to the outgoing volumes. That is possible once a volume has its in-service claim name,
+ * even if no workload exists now: another client may have recreated the workload, and deleted it again.
+ */
+async function mayHaveServed(context: Context, swap: Swap): Promise<boolean> {
+  const { namespace, workload } = swap.incoming;
+  if ((await liveVersionOf(context, namespace, workload)) !== null) return true;
+  return isCommitted(context, { bindings: sortNewcomers(swap, await displacedBy(context, swap.incoming)).outgoing });
+}
+
+interface Use {
+  /** Whether to start the workload. By default, it starts if it existed when the volumes left service. */
+  readonly starts?: boolean;
+  /** Whether the workload keeps the immutable fields of the one that it replaces. An undo must not. */
+  readonly keepsFields?: boolean;
+  /** Called once the swap has passed its checks, and is recorded. */
+  readonly beforeStop?: () => Promise<void>;
+}
+
+/**
+ * Puts the volume set `incoming` into service, together with its recorded workload and configuration. The caller must
+ * hold the workload's lock.
+ * @param reason is recorded with the outgoing volume set
+ * @returns the outgoing volume set, or undefined if that set was deleted because no workload had used it
+ */
+export async function useSet(
+  context: Context,
+  incoming: VolumeSet,
+  reason: string,
+  { starts = incoming.workloadUid !== undefined, keepsFields, beforeStop }: Use = {},
+): Promise<VolumeSet | undefined> {
+  const { namespace, workload } = incoming;
+  const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
+  const others = Object.values<VolumeSet>({ ...unfinished }).filter(({ id }) => id !== incoming.id);
+  if (others.length > 1)
+    throw new OperationError(`another swap is unfinished. Undo it first: ${commandFor('use', unfinished!.outgoing)}`);
+  await checkWhole(context, incoming);
+  const objects = await objectsOf(context, incoming);
+  for (const each of unfinished === undefined ? objects : [])
+    await putObject(context, namespace, each, { dryRun: true }).catch(
+      failedTo(context, `${nameOf(workload)} was not stopped, because ${each.kind} ${nameOf(each)} cannot be put back`),
+    );
+  let outgoing =
+    others[0] ?? (await recordOutgoing(context, incoming, { reason, objects, id: newSetId(context, 'old') }));
+  if (!incoming.isUnused)
+    await updateLedger(context, placeOf(incoming), (ledger) => {
+      // Volumes whose replacement never finished were the database until then, so they need no proof to return. An
+      // earlier attempt to return them may already have cleared their state.
+      const names = volumeNames(incoming).filter((name) => incoming.replacedBy === undefined || name in ledger.volumes);
+      return withLossesOf(incoming, withReturning(ledger, names));
+    });
+  if (!incoming.isUnused && (await isInPlace(context, incoming))) await scaleBack(context, { outgoing, incoming });
+  else {
+    if (unfinished !== undefined) outgoing = await recordAgain(context, { outgoing, incoming }, objects);
+    // Save any configuration that was edited during the unfinished swap. Skip this if the outgoing volumes are unused
+    // and the workload has not been recreated: the live configuration is then what a restore wrote from its backup.
+    const mayBeEdited = !outgoing.isUnused || (await liveVersionOf(context, namespace, workload)) !== null;
+    if (unfinished !== undefined && mayBeEdited) await saveChangedConfiguration(context, { outgoing, incoming });
+    // If pods may have written to the outgoing volumes, clear `isUnused` so that they are not deleted below. Do this
+    // before the swap rebinds the volumes, because a later run could then no longer tell that they were in service.
+    if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
+      outgoing = await updateSet(context, outgoing, { isUnused: false });
+    await beforeStop?.();
+    outgoing = await swapVolumes(context, { outgoing, incoming });
+    const adapted = withPresentFields(typed(workload), typed(keepsFields ? outgoing.workload : workload));
+    const started = starts ? [adapted as unknown as KubeObject] : [];
+    for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
+      await putObject(context, namespace, each).catch(
+        failedTo(
+          context,
+          `${nameOf(workload)} may be down until "${commandFor('use', incoming)}" succeeds. ${each.kind} ${nameOf(each)} could not be put back`,
+        ),
+      );
+    await returnLosses(context, incoming);
+  }
+  await forgetSet(context, incoming);
+  if (!outgoing.isUnused) return outgoing;
+  await releaseSet(context, outgoing, neverServed(outgoing));
+  return undefined;
+}
+
+/**
+ * Undoes a swap, as `useSet` does. If the user has deleted one of the old volumes meanwhile, its claim starts empty, and
+ * the new volumes are kept, because they may have the last copy of its data.
+ */
+export async function undoSwap(context: Context, old: VolumeSet, reason: string): Promise<VolumeSet | undefined> {
+  const staged = (await setsIn(context, old.namespace)).find(({ id }) => id === old.replacedBy);
+  const remaining = staged === undefined ? old : await withoutLost(context, old);
+  if (staged !== undefined && volumeNames(remaining).length < volumeNames(old).length) {
+    context.warn(`a volume of ${nameOf(old.workload)} was deleted during the swap, so its claim starts empty`);
+    await updateSet(context, staged, { isUnused: false });
+  }
+  return useSet(context, remaining, reason);
+}

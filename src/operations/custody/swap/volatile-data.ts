@@ -1,0 +1,82 @@
+// Detects whether a running database has data that its claims lack. Keeping its volumes does not keep that data.
+import type { Context } from '../../base/context.ts';
+import { mountHolding } from '../../base/facts/lasting.ts';
+import { isReady } from '../../base/facts/pod-facts.ts';
+import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { backupMethodOf } from '../../databases/backup-methods.ts';
+import { containerFor, type DataProfile, type MemberFacts, PROFILES } from '../../members/index.ts';
+import { clusterAccess } from '../../workload/cluster-access.ts';
+import { workloadOf } from '../../workload/database.ts';
+import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
+import { surveyOf } from '../../workload/survey.ts';
+import { memberOf } from '../../workload/transfer/member.ts';
+import { runningPods } from '../../workload/workload.ts';
+import type { VolumeSet } from './volume-set.ts';
+
+/**
+ * Explains why the member may have data outside its claims. Returns undefined if every check that its profile supports
+ * passes.
+ */
+async function whyNotOnClaims(
+  context: Context,
+  set: StatefulSet,
+  profile: DataProfile,
+  { pod, facts }: { readonly pod: Pod; readonly facts: MemberFacts | undefined },
+): Promise<string | undefined> {
+  const name = nameOf(pod);
+  // Redis Cluster does not report `persistent`, so only an append-only file shows that it writes to disk.
+  if (backupMethodOf(profile)?.isInMemory && facts?.persistent === undefined && !facts?.appends)
+    return `${name} reports no append-only file`;
+  const { persistent = true, directory } = facts ?? {};
+  if (persistent === false) return `${name} does not persist its data`;
+  if (persistent === null) return `it is not known whether ${name} persists its data`;
+
+  const container = containerFor(set, profile, pod.spec.containers)!;
+  const command = backupMethodOf(profile)?.survey;
+  const survey =
+    command && (await surveyOf(memberOf(context, set, profile, name), command, container).catch(() => undefined));
+  context.signal.throwIfAborted();
+  const reported = directory?.startsWith('/')
+    ? [{ path: directory, volume: mountHolding(directory, container)?.name }]
+    : [];
+  const places = survey?.data.length ? survey.data : reported;
+  if (command && places.length === 0) return `${name} did not report where it keeps its data`;
+  const outside = places.find(
+    ({ volume }) => !pod.spec.volumes?.some((each) => each.name === volume && each.persistentVolumeClaim),
+  );
+  return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;
+}
+
+async function findVolatileData(context: Context, kept: VolumeSet): Promise<string | undefined> {
+  const current = await liveVersionOf(context, kept.namespace, kept.workload);
+  // If the workload still runs on the kept volumes, it will not be stopped, so no data is at risk.
+  if (current === null || current.metadata.uid === kept.workloadUid) return undefined;
+  const set = typed(current);
+  const pods = runningPods(set, await podsIn(context, kept.namespace)).filter(({ status }) =>
+    status.containerStatuses?.some(({ state }) => state?.running !== undefined),
+  );
+  if (set.spec.replicas === 0 || pods.length === 0) return undefined;
+  const { profile: given } = await workloadOf(context, set);
+  if (given === undefined) return undefined;
+  const data = await clusterAccess(context, set, given).facts();
+  const detected = data.profile === given.name ? undefined : PROFILES.find(({ name }) => name === data.profile);
+  const profile = detected ? { ...detected, connection: given.connection } : given;
+  // Skip members that are down (no role and not Ready), because they must not block the return to the kept volumes.
+  const up = pods
+    .map((pod) => ({ pod, facts: data.members.find(({ name }) => name === nameOf(pod)) }))
+    .filter(({ pod, facts }) => facts?.role != null || isReady(pod));
+  const leaders = up.filter(({ facts }) => facts?.role === 'leader');
+  for (const member of leaders.length > 0 ? leaders : up) {
+    const reason = await whyNotOnClaims(context, set, profile, member);
+    if (reason !== undefined) return reason;
+  }
+  return undefined;
+}
+
+/** Returns a reason if stopping the workload, to put `kept` into service, could lose data. */
+export const whyStopMayLoseData = (context: Context, kept: VolumeSet): Promise<string | undefined> =>
+  findVolatileData(context, kept).catch(({ message }: Error) => {
+    context.signal.throwIfAborted();
+    return `it is not known where the database keeps its data (${message})`;
+  });

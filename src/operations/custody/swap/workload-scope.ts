@@ -1,0 +1,61 @@
+// Stops a whole workload for a swap. The workload is deleted, so that it is recreated with a new UID. Archived logs are
+// keyed by that UID, so the new data never appends to the log of the previous data.
+
+import type { KubeObject } from '../../../schema/object.ts';
+import type { Context } from '../../base/context.ts';
+import { listed, namesOf } from '../../base/text.ts';
+import { workloadOf } from '../../workload/database.ts';
+import { leaderRecords } from '../../workload/leader-records.ts';
+import { detached, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { podsIn } from '../../workload/pods/claims.ts';
+import { until } from '../../workload/pods/wait.ts';
+import { deleteObject } from '../effects.ts';
+import { underLock } from '../permits.ts';
+import { parkedBindings } from './bindings.ts';
+import { saveIfRecreated } from './recreated.ts';
+import type { Scope } from './run-swap.ts';
+import { deleteStopped, holdersOf, stopWorkload } from './stop.ts';
+import { type Swap, updateSet } from './volume-set.ts';
+
+const UNUSED_MS = 60_000;
+
+function untilUnused(context: Context, { outgoing, incoming }: Swap): Promise<void> {
+  const bindings = [outgoing, incoming].flatMap((set) => [...set.bindings, ...parkedBindings(set)]);
+  const names = bindings.map(({ claim }) => nameOf(claim));
+  const areUnused = async (): Promise<boolean> => {
+    const holders = namesOf(holdersOf(names, await podsIn(context, incoming.namespace)));
+    if (holders.length > 0) throw new Error(`delete ${listed(holders)}`);
+    return true;
+  };
+  return until(context, 'no pod uses the claims', areUnused, UNUSED_MS);
+}
+
+export function workloadScope(context: Context, swap: Swap, isWanted: boolean): Scope {
+  const { namespace, workload } = swap.incoming;
+  let hasStopped = false;
+  const stopCurrent = async (): Promise<KubeObject | null> => {
+    const current = await liveVersionOf(context, namespace, workload);
+    if (current === null) return null;
+    await saveIfRecreated(context, swap, current);
+    return stopWorkload(context, namespace, current);
+  };
+  return {
+    isCopy: false,
+    pods: async () => (hasStopped ? 'stopped' : isWanted ? 'wanted' : 'unwanted'),
+    async stop(latest) {
+      const stopped = await stopCurrent();
+      await untilUnused(context, latest);
+      const records = await leaderRecords(context, { namespace, ...(await workloadOf(context, typed(workload))) });
+      if (records.length > 0 && stopped !== null && stopped.metadata.uid === latest.outgoing.workloadUid)
+        await updateSet(context, latest.outgoing, { leaderRecords: records.map(({ object }) => detached(object)) });
+      if (stopped !== null) await deleteStopped(context, namespace, stopped);
+      for (const { target, object } of records) await deleteObject(context, target, object, underLock(context));
+      hasStopped = true;
+    },
+    // The pods of a workload that another client has recreated would hold the claims.
+    async freeClaims() {
+      const stopped = hasStopped ? await stopCurrent() : null;
+      if (stopped !== null) await deleteStopped(context, namespace, stopped);
+    },
+  };
+}

@@ -1,0 +1,154 @@
+// Puts kept volumes back into service for a whole workload.
+
+import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import { type Context, contextOf, lending, type OperationContext, OperationError } from '../base/context.ts';
+import { nullIfMissing } from '../base/reads.ts';
+import { shellQuote } from '../base/text.ts';
+import { liveVersionOf, typed } from '../workload/objects.ts';
+import { warnOfNewerSecrets } from '../workload/passwords.ts';
+import { referenceTo } from '../workload/workload.ts';
+import { recordReplaced } from './custodian.ts';
+import {
+  isSwapping,
+  type Locked,
+  locked,
+  lockFor,
+  type UseVolumesOptions,
+  unmount,
+  type VolumesOptions,
+} from './kept-volumes.ts';
+import { accepting, accepts, flagFor } from './risks.ts';
+import { confirmServing } from './swap/confirm.ts';
+import { warnOfImmutableFields, warnOfNamedClaims } from './swap/immutable-fields.ts';
+import { withSwapLock } from './swap/lock.ts';
+import { checkCanStop } from './swap/preflight.ts';
+import { examineReplicas } from './swap/replica-data.ts';
+import { checkReplicaSets, returnReplicaSets, startReplicaSets, stopReplicaSets } from './swap/replica-sets.ts';
+import { checkServicesFollow } from './swap/services.ts';
+import { whyReplicaMayLead } from './swap/stale-replicas.ts';
+import { useSet } from './swap/swap.ts';
+import { whyStopMayLoseData } from './swap/volatile-data.ts';
+import { commandFor, setName, unfinishedSwap, type VolumeSet, workloadNamedIn } from './swap/volume-set.ts';
+
+/** @throws OperationError if a running replica has data that its restart would discard */
+async function checkReplicas(context: Context, { namespace, workload }: VolumeSet): Promise<void> {
+  const current = await liveVersionOf(context, namespace, workload);
+  const why = current && (await examineReplicas(context, { set: typed(current), profile: undefined }));
+  if (why)
+    throw new OperationError(
+      `nothing was changed: ${why}. Save what you need, and then pass ${flagFor('replica-data')}`,
+    );
+}
+
+export interface UsedVolumes {
+  readonly workload: string;
+  readonly kept?: string;
+  readonly warnings: readonly string[];
+}
+
+/** @throws OperationError if stopping the workload would do harm that the user has not accepted */
+async function checkUse(
+  context: Context,
+  set: VolumeSet,
+  options: UseVolumesOptions,
+  isUnfinished: boolean,
+): Promise<void> {
+  const workload = referenceTo(typed(set.workload));
+  if (set.isUnused)
+    throw new OperationError(`${options.name} belongs to an unfinished restore. Run that restore again`);
+  const danger = await whyReplicaMayLead(context, set);
+  if (danger !== undefined) {
+    // During an unfinished swap the workload is down, and a refusal would leave it down. In that case, only warn.
+    if (!isUnfinished) throw new OperationError(`nothing was changed: ${danger}`);
+    context.warn(danger);
+  }
+  const volatile = context.accepted?.includes('volatile-data') ? undefined : await whyStopMayLoseData(context, set);
+  if (volatile !== undefined) {
+    const loss = `${volatile}, so stopping ${workload} may lose writes`;
+    if (!isUnfinished)
+      throw new OperationError(
+        `nothing was changed: ${loss}. Take a backup first: perdure backup ${workload} STORE -n ${set.namespace}. Then pass ${flagFor('volatile-data')} (or --discard)`,
+      );
+    context.warn(loss);
+  }
+  if (!accepts(options, 'replica-data') && !isUnfinished) await checkReplicas(context, set);
+  const current = isUnfinished ? null : await liveVersionOf(context, set.namespace, set.workload);
+  if (current === null) return;
+  await checkCanStop(context, current);
+  await checkReplicaSets(context, typed(current));
+  await checkServicesFollow(context, typed(current), typed(set.workload), set.objects);
+  warnOfImmutableFields(context, typed(set.workload), typed(current));
+  await warnOfNamedClaims(context, set);
+}
+
+/** Returns the volumes that `set` has replaced. */
+async function putIntoService({ context, set, sets, takeOver, commit }: Locked, options: UseVolumesOptions) {
+  const { namespace, name } = options;
+  const workload = workloadNamedIn(name);
+  if (set === undefined) {
+    commit();
+    return void (await startReplicaSets(context, namespace, workload));
+  }
+  await checkUse(context, set, options, isSwapping(set, sets));
+  await unmount(context, set);
+  await takeOver();
+  context.report({ kind: 'step', step: 'swap', description: `check ${name}, and swap it in` });
+  const isUndo = unfinishedSwap(sets, workload)?.outgoing === set;
+  const beforeStop = async (): Promise<void> => {
+    const current = isUndo ? null : await liveVersionOf(context, namespace, set.workload);
+    if (current !== null) await stopReplicaSets(context, typed(current));
+  };
+  const kept = await useSet(context, set, `replaced by ${name}`, { starts: true, keepsFields: !isUndo, beforeStop });
+  commit();
+  await (isUndo ? returnReplicaSets : startReplicaSets)(context, namespace, workload);
+  await warnOfNewerSecrets(context, typed(set.workload), set.createdAt);
+  if (set.memoryCopy !== undefined) context.warn(memoryHint(set.memoryCopy));
+  return kept;
+}
+
+/**
+ * Stops the workload, then starts it on kept volumes. The workload gets the configuration that it last had on those
+ * volumes. This function waits until the database serves from them.
+ * @throws OperationError if a running database may have data that its claims lack, unless `discard` is set
+ */
+export async function useWorkloadVolumes(options: UseVolumesOptions, given: OperationContext): Promise<UsedVolumes> {
+  const accept = [...(options.accept ?? []), ...(options.discard ? (['volatile-data'] as const) : [])];
+  const context = accepting(lending(contextOf(given)), { ...options, accept });
+  const { set, kept } = await locked(context, 'use', options, async (found) => ({
+    set: found.set,
+    kept: await putIntoService(found, options),
+  }));
+  const lock = lockFor('use', options);
+  const { namespace } = lock;
+  const manifest =
+    set?.workload ??
+    (await context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, lock.workload).catch(nullIfMissing)) ??
+    (await context.client.get<KubeObject>({ ...DEPLOYMENTS, namespace }, lock.workload));
+  const workload = referenceTo(typed(manifest));
+  if (manifest.spec.replicas === 0)
+    context.warn(`${workload} is scaled to 0, as it was when these volumes were replaced`);
+  else await withSwapLock(context, lock, null, (within) => confirmUse(within, options, manifest, kept));
+  return { workload, ...(kept && { kept: setName(kept) }), warnings: context.warnings };
+}
+
+/** Waits until the workload serves from the volumes that have returned. `kept` has those that they replaced. */
+async function confirmUse(
+  context: Context,
+  { namespace, name }: VolumesOptions,
+  manifest: KubeObject,
+  kept: VolumeSet | undefined,
+): Promise<void> {
+  const workload = referenceTo(typed(manifest));
+  context.report({ kind: 'step', step: 'check', description: 'check that the whole database serves' });
+  const shortfall = await confirmServing(context, typed(manifest));
+  if (shortfall !== undefined && !shortfall.isStarting)
+    throw new OperationError(
+      `${workload} has the volumes ${name} again, but ${shortfall.why}. See: perdure why ${workload} -n ${namespace}${kept ? `\nTo return to the other volumes: ${commandFor('use', kept)}` : ''}`,
+    );
+  if (shortfall !== undefined) context.warn(`${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
+  await recordReplaced(context, { namespace, workload: manifest });
+}
+
+export const memoryHint = (address: string): string =>
+  `the volumes alone may not bring back all the data. To load what the database had before it stopped: perdure restore ${shellQuote(address)} --in-place`;

@@ -1,0 +1,116 @@
+// Follows a rollout's restart of a leader in `status.restart`, and puts its data back if it starts with other data. The
+// pod template is the user's, so the data goes to where the new settings look for it.
+
+import { isTerminating } from '../../api/shared/pod-state.ts';
+import type { PolicyStatus, RestartStatus } from '../base/data-policy.ts';
+import { ACCEPT_DATA } from '../base/data-policy.ts';
+import type { Reason } from '../base/reason.ts';
+import { shortened } from '../base/text.ts';
+import { whyDataLost } from '../members/history.ts';
+import type { DatabaseClient } from './database-client.ts';
+import type { Observation } from './executor.ts';
+import { about, progress } from './reasons.ts';
+import { HOLD_SECONDS, RestartCopy } from './restart-copy.ts';
+import { governedMembers } from './sets.ts';
+import { leadersOf, reportOf } from './snapshot.ts';
+import { withEvents } from './status.ts';
+
+const SAVE_MS = 60 * 60_000;
+/** Time for the StatefulSet controller and the kubelet to act, on top of the grace period. */
+const MARGIN_SECONDS = 15;
+
+interface Outcome {
+  readonly restart: RestartStatus | undefined;
+  readonly why?: Reason;
+}
+
+export function withRestart(
+  { restart: former, ...status }: PolicyStatus,
+  { restart, why }: Outcome,
+  now: number,
+): PolicyStatus {
+  const member = (restart ?? former ?? status.permit)?.member ?? '';
+  return {
+    ...status,
+    ...(restart && { restart }),
+    ...(why && { timeline: withEvents(status, [about(member, why)], now) }),
+  };
+}
+
+/** Call it just before a member's update is approved. Undefined if it needs no copy. A failure does not hold the rollout. */
+export async function beginRestart(
+  database: DatabaseClient,
+  found: Observation,
+  member: string,
+): Promise<Outcome | undefined> {
+  const { profile, spec } = found.snapshot;
+  const copies = new RestartCopy(database, found, member);
+  const pod = found.pods.find(({ metadata }) => metadata.name === member);
+  if (!copies.isNeeded || spec.allowDataLoss || pod === undefined) return undefined;
+  const { uid = '' } = pod.metadata;
+  const seconds = `${(pod.spec.terminationGracePeriodSeconds ?? 30) + MARGIN_SECONDS}`;
+  const save = profile!.saveBeforeStop?.map((word) => (word === '{seconds}' ? seconds : word));
+  try {
+    if (save && !reportOf(member, found.snapshot)?.appends) await database.exec(found, member, save, SAVE_MS);
+    const copy = await copies.keep(uid);
+    if (copy === undefined) return undefined;
+    const [error] = await copies.holdFollowers(HOLD_SECONDS);
+    return {
+      restart: { ...copy, member, uid, phase: 'Kept' },
+      ...(error && { why: progress.RestartUnprotected({ member, error }) }),
+    };
+  } catch (error) {
+    return {
+      restart: undefined,
+      why: progress.RestartUnprotected({ member, error: shortened((error as Error).message) }),
+    };
+  }
+}
+
+/**
+ * Takes the next step of a restart. Returns whether it has called `store`.
+ */
+export async function followRestart(
+  database: DatabaseClient,
+  found: Observation,
+  restart: RestartStatus,
+  store: (outcome: Outcome) => Promise<void>,
+): Promise<boolean> {
+  const { snapshot, pods } = found;
+  const { member, uid, path, phase } = restart;
+  const copies = new RestartCopy(database, found, member);
+  const end = async (why: Reason | undefined): Promise<boolean> => {
+    if ((await copies.holdFollowers(0)).length > 0 && phase !== 'Kept') return false;
+    await store({ restart: undefined, ...(why && { why }) });
+    return true;
+  };
+  const kept = progress.RestartCopyKept({ member, path });
+  const isMember = governedMembers(snapshot).some(({ name }) => name === member);
+  if (!isMember || snapshot.override === ACCEPT_DATA) return end(kept);
+
+  const former = pods.find(({ metadata }) => metadata.uid === uid);
+  if (former !== undefined && !isTerminating(former) && snapshot.status.permit?.uid !== uid)
+    return end((await copies.discardIfProved(restart, { wasStopped: false })) ? undefined : kept);
+  if (former !== undefined || copies.identity === undefined) {
+    if (phase === 'Kept') await copies.holdFollowers(HOLD_SECONDS);
+    return false;
+  }
+
+  const verdict = await copies.judge(restart, false);
+  const hasNoLeader = leadersOf(snapshot).length === 0;
+  const isBack = verdict !== 'other' && !hasNoLeader;
+  if (isBack && phase === 'Kept')
+    return end((await copies.discardIfProved(restart, { wasStopped: true })) ? undefined : kept);
+  if (isBack && whyDataLost(snapshot.data!) === null)
+    return end(phase === 'PuttingBack' ? progress.DataPutBack({ member, path }) : kept);
+  if (phase === 'Failed') return false;
+  if (phase === 'PuttingBack') {
+    await store({ restart: { ...restart, phase: 'Failed' }, why: progress.DataNotPutBack({ member, path }) });
+    return true;
+  }
+  await store({ restart: { ...restart, phase: 'PuttingBack' } });
+  await copies.holdFollowers('always');
+  // The next reading shows whether it has worked.
+  await copies.putBack(restart).catch(() => {});
+  return true;
+}
