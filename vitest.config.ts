@@ -19,7 +19,7 @@ const project = (name: string, include: string[], settings: Settings) => ({
 const REAL = {
   e2e: { ...timeouts(5, 2), maxWorkers: 1 },
   databases: timeouts(15, 10),
-  backups: timeouts(10, 10),
+  backups: { ...timeouts(10, 10), ...atOnce(5) },
   // The databases share one cluster, and several run at a time because each mostly waits.
   troubles: { ...timeouts(180, 15), ...atOnce(6), disableConsoleIntercept: true },
   outages: { ...timeouts(60, 15), ...atOnce(3), disableConsoleIntercept: true },

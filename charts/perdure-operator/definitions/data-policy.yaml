@@ -226,6 +226,28 @@ spec:
                     followedUp:
                       description: Whether the profile's afterStart was started for the new pod.
                       type: boolean
+                restart:
+                  description: The copy of a leader's data that is kept while a rollout restarts it.
+                  type: object
+                  properties:
+                    member:
+                      description: The name of the pod.
+                      type: string
+                    uid:
+                      description: The UID of the pod that had the data.
+                      type: string
+                    phase:
+                      description: Kept, PuttingBack (it has started with other data) or Failed (the copy could not be put back).
+                      type: string
+                    path:
+                      description: The directory of the copy, in the container.
+                      type: string
+                    source:
+                      description: The files that it was made from.
+                      type: string
+                    items:
+                      description: How many keys without an expiry it has.
+                      type: integer
                 heldEvictions:
                   description: The members whose eviction was refused in the last ten minutes, and that have not stopped since.
                   type: array

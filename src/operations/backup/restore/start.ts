@@ -20,7 +20,9 @@ import { findLeader } from '../../workload/leader.ts';
 import { typed } from '../../workload/objects.ts';
 import { warnOfRejectedPasswords } from '../../workload/passwords.ts';
 import { claimIn } from '../../workload/pods/claims.ts';
-import { checkNotCrashing, until, untilPod } from '../../workload/pods/wait.ts';
+import { HelperLost } from '../../workload/pods/lost.ts';
+import { STALL_MS, watchingHelpers } from '../../workload/pods/stall-watch.ts';
+import { checkNotCrashing, runs, until, untilPod } from '../../workload/pods/wait.ts';
 import { type Member, memberOf } from '../../workload/transfer/member.ts';
 import { firstMember, isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
@@ -105,6 +107,26 @@ async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod
   }
 }
 
+/** In a restore in place the database is down, so a member that does nothing has only a few minutes to become Ready. */
+async function untilReady(run: DatabaseRun, pod: string): Promise<void> {
+  const { context, target, patienceMs } = run;
+  const container = containerFor(target.set, target.profile);
+  if (!target.inPlace || container === undefined) return untilEach(run, [pod], isReady);
+  await untilEach(run, [pod], runs(container.name));
+  const probes = target.set.spec.template.spec.containers.flatMap((each) => [each.startupProbe, each.readinessProbe]);
+  const delaySeconds = probes.reduce(
+    (sum, each) => sum + (each?.initialDelaySeconds ?? 0) + (each?.periodSeconds ?? 0),
+    0,
+  );
+  const { watchHelper } = watchingHelpers(context, Math.max(patienceMs, STALL_MS + 1000 * delaySeconds));
+  await watchHelper!({ namespace: target.namespace, pod }, (stalled) =>
+    untilEach({ ...run, context: { ...context, signal: AbortSignal.any([context.signal, stalled]) } }, [pod], isReady),
+  ).catch((error: unknown) =>
+    // The member starts again when its node returns, and cannot be stopped before.
+    error instanceof HelperLost ? untilEach(run, [pod], isReady) : Promise.reject(error),
+  );
+}
+
 /** Scales the restored StatefulSets to zero, and keeps their volumes. */
 async function stopCopy({ context, target, cluster = [target.set] }: DatabaseRun): Promise<void> {
   for (const set of cluster) {
@@ -164,7 +186,7 @@ export async function startMember(run: DatabaseRun): Promise<void> {
   if (isPartner(run.stored.backup)) return;
   if (commands.assembly) await restoreCluster(run, commands.assembly);
   else {
-    await untilEach(run, [run.found.member], isReady);
+    await untilReady(run, run.found.member);
     await untilAnswer(run);
   }
   const { rtoSeconds = Math.round(context.clock.now() - parseTime(journal.state.startedAt)) / 1000 } = journal.state;

@@ -22,6 +22,8 @@ import {
 } from '../../custody/swap/volume-set.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
+import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
+import { podsOf } from '../../workload/workload.ts';
 import { currentOf } from './in-place.ts';
 import { changedObjects, prepare } from './place.ts';
 import type { Run } from './run.ts';
@@ -118,7 +120,11 @@ export async function abortSwap({ context, target, journal }: Run, stays: boolea
   const wayBack = `perdure volumes use ${nameOf(set)}-${swap.kept} -n ${namespace}`;
   if (!journal.isHeld) return undefined;
   try {
-    if (stays)
+    // The restored workload could not be seen to stop, so neither its data nor the former would serve when its node returns.
+    const restored = journal.state.phase === 'committed' && !stays ? await currentOf(context, target) : null;
+    const obstacle = restored && (await whyCannotStop(context, podsOf(restored, await podsIn(context, namespace))));
+    if (obstacle) context.warn(obstacle);
+    if (stays || obstacle)
       return void context.warn(
         `${namespace}/${nameOf(set)} stays on the restored data, since clients may have written to it. The same command resumes the restore. To undo it: ${wayBack}`,
       );

@@ -77,7 +77,13 @@ export async function undoRestart(run: Run, error: Error): Promise<Error> {
   await revertSpec(run);
   const judge: Judge = (member, latest) =>
     verdictFrom(canStopAgain(member, latest) ? null : gate.ReadyButStateUnknown({}));
-  await restart(run, name, { judge, answers: ANY_REFUSAL, isUndo: true });
+  try {
+    await restart(run, name, { judge, answers: ANY_REFUSAL, isUndo: true });
+  } catch (second) {
+    // The failed start has also changed the member's files, and those have been put back.
+    if (!(second instanceof RestartUndone)) throw second;
+    return new RestartUndone(`${error.message}\n${second.message}`, former);
+  }
   return new RestartUndone(
     `${error.message}\nThe restart is undone: ${name} is healthy with the former pod template`,
     former,

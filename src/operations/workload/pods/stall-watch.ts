@@ -11,7 +11,7 @@ import { type Activity, activityCommand, activityIn, hasAdvanced, SAMPLE_MS } fr
 import { isNodeDown } from './dead-nodes.ts';
 import { HelperLost } from './lost.ts';
 
-const STALL_MS = 3 * 60_000;
+export const STALL_MS = 3 * 60_000;
 
 /** By container. One that does not answer is left out, so it shows no progress. */
 async function sample({ client, clock }: Context, pod: Pod): Promise<ReadonlyMap<string, Activity>> {
@@ -34,7 +34,7 @@ function stalled(pod: Pod, samples: readonly Activity[], limitMs: number): Opera
     ? `It is waiting for a disk, probably that of ${claims}`
     : `Check that node, its network and the volumes of ${claims}`;
   return new OperationError(
-    `helper pod ${pod.metadata.name} on node ${pod.spec.nodeName} made no progress for ${humanDuration(limitMs)}. ${cause}`,
+    `pod ${pod.metadata.name} on node ${pod.spec.nodeName} made no progress for ${humanDuration(limitMs)}. ${cause}`,
   );
 }
 

@@ -2,7 +2,7 @@ import type { DataCopies } from '../../restart/driver.ts';
 import { shell } from '../../shell/script.ts';
 import { LOGIN } from '../login.ts';
 import COPIES from './copies.sh?raw' with { type: 'text' };
-import HOLD_REPLICA from './hold-replica.sh?raw';
+import HOLD_REPLICA from './hold-replica.sh?raw' with { type: 'text' };
 import REDIS_SETTINGS from './redis-settings.sh?raw' with { type: 'text' };
 
 const NEEDS = `unknown() { :; }
