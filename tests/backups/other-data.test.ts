@@ -16,16 +16,16 @@ vi.mock('../../src/operations/changes/gate/side-effects.ts', () => ({
 
 const [SAVES, APPENDS] = ['save 1 1', 'save ""\nappendonly yes'];
 const SERVE = `mkdir -p /data/other; [ "$HOSTNAME" = db-0 ] || set -- --replicaof db-0.db 6379
-exec redis-server /conf/redis.conf --protected-mode no --repl-diskless-sync-delay 0 "$@"`;
+exec redis-server /conf/redis.conf --protected-mode no --repl-diskless-sync-delay 0 $(cat /conf/flags) "$@"`;
 const WRITE =
   'n=0; while sleep 0.5; do n=$((n + 1)); [ "$(redis-cli -h db-0.db sadd numbers $n 2>/dev/null)" != 1 ] || echo $n; done';
 const fill = (value) => `for i = 1, 200 do redis.call('set', 'k' .. i, '${value}') end`;
 const COUNT = "local n = 0 for i = 1, 200 do if redis.call('get', 'k' .. i) == 'new' then n = n + 1 end end return n";
 
-/** `edits` changes the ConfigMap in place, so the former pod template does not help. */
+/** `edits` adds flags to the ConfigMap in place, so the former pod template does not help. */
 const WAYS = {
   'turns the append-only file on': { to: `${SAVES}\nappendonly yes` },
-  'turns it on in an edited ConfigMap': { to: `${SAVES}\nappendonly yes`, edits: true },
+  'turns it on in an edited ConfigMap': { edits: '--appendonly yes' },
   'turns it off beside an older snapshot': { from: APPENDS, to: 'save ""' },
   'names another snapshot': { to: `${SAVES}\ndbfilename other.rdb` },
   'names another append-only file': { from: APPENDS, to: `${APPENDS}\nappendfilename other.aof` },
@@ -41,11 +41,11 @@ const WAYS = {
 let cluster = null;
 let count = 0;
 
-const configMap = (name, settings) => ({
+const configMap = (name, settings, flags = '') => ({
   apiVersion: 'v1',
   kind: 'ConfigMap',
   metadata: { name },
-  data: { 'redis.conf': `dir /data\n${settings}\n` },
+  data: { flags, 'redis.conf': `dir /data\n${settings}\n` },
 });
 const service = (name) => ({
   apiVersion: 'v1',
@@ -102,7 +102,7 @@ async function install({ from = SAVES, to = from, edits, first = ':', subPath },
     `redis-cli eval "${fill('old')}" 0; until redis-cli save | grep OK; do :; done; cp /data/dump.rdb /data/seed
     until [ "$(date +%s)" -gt "$(stat -c %Y /data/seed)" ]; do sleep 0.2; done; redis-cli eval "${fill('new')}" 0`,
   );
-  await kube.apply(configMap(edits ? 'a' : 'b', to));
+  await kube.apply(configMap(edits ? 'a' : 'b', to, edits));
 
   const { spec: before } = await kube.json(['get', 'sts/db']);
   const after = structuredClone(before);

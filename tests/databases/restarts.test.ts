@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, writeFileSync } from 'node:fs';
+import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { restartOf } from '../../src/operations/databases/day-two.ts';
 import { leaseScript } from '../../src/operations/workload/transfer/lease.ts';
@@ -96,9 +96,12 @@ it.skipIf(!has('mariadb-install-db'))("MariaDB's short-lived log is kept until t
   const hold = keeping(server, 'mariadb');
   await hold.prints('begun');
   expect(expiry()).toBe(86_400);
+  // After a crash, only the file's date keeps it.
+  const isDatedAhead = () => statSync(`${server.data}/log.000001`).mtimeMs > Date.now() + 60_000;
+  expect(isDatedAhead()).toBe(true);
   hold.child.stdin.end();
   await hold.ended;
-  expect(expiry()).toBe(60);
+  expect([expiry(), isDatedAhead()]).toEqual([60, false]);
 });
 
 describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
@@ -126,7 +129,8 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     writeFileSync(`${server.folder}/redis.conf`, after);
     await server.start();
     expect(server.ask('SET between 1\nSAVE\nKEYS *\n')).toBe('OK\nOK\nbetween\n');
-    expect(String(server.run(copies.source)).trim()).not.toBe(source);
+    const [loaded, files] = String(server.run(copies.source(path))).split('\n');
+    expect([loaded === source, files]).toEqual([false, 'other']);
     server.run(copies.putBack(path));
     await server.start();
     expect(server.ask('KEYS *\n')).toBe('former\n');

@@ -13,7 +13,7 @@ import { harshNamespace, layoutFlag } from '../rig/harsh.ts';
 import { Kube } from '../rig/kubectl.ts';
 import { Perdure } from '../rig/perdure.ts';
 import { has } from '../rig/process.ts';
-import { retry, succeeds, until } from '../rig/waiting.ts';
+import { retry, until } from '../rig/waiting.ts';
 import { storageClass } from './chart.ts';
 import { Oracle } from './oracle.ts';
 import { SETUPS } from './real-setups.ts';
@@ -195,7 +195,6 @@ class FaultySequence {
 
   async step(step) {
     this.log.push(JSON.stringify(step));
-    this.fault = step.fault;
     const args = await this.argumentsOf(step.command);
     let hasEnded = false;
     const running = this.command(args).finally(() => (hasEnded = true));
@@ -225,12 +224,6 @@ class FaultySequence {
     else oracle.destroyed(`what ${command} replaced`);
     oracle.serves(acknowledged.filter(isEverywhere));
     oracle.keepsDown(command, { forMs: this.longestDownMs });
-  }
-
-  async meetsKnownFailure() {
-    const { fault, showsIn } = this.setup.knownFailure ?? {};
-    if (fault === undefined || fault !== this.fault) return false;
-    return succeeds(this.kube.ok(['exec', this.members[1], '--', 'sh', '-c', showsIn]));
   }
 
   async run(steps) {
@@ -274,19 +267,18 @@ describe.skipIf(!canRun)('changes with faults', () => {
       const sequence = new FaultySequence(name, seed);
       const error =
         (await sequence.run(generate(seed, SETUPS[name])).catch((each) => each)) ?? sequence.oracle.violation;
-      const isKnown = Boolean(error) && (await sequence.meetsKnownFailure());
       const result = {
         setup: name,
         seed,
         writes: (await sequence.acknowledged().catch(() => [])).length,
         lost: sequence.lost,
         'longest down (s)': Math.round(sequence.longestDownMs / 1000),
-        outcome: isKnown ? `known failure: ${SETUPS[name].knownFailure.title}` : error ? 'failed' : 'whole',
+        outcome: error ? 'failed' : 'whole',
       };
       results.push(result);
       console.log([JSON.stringify(result), ...sequence.log, error?.message ?? ''].join('\n  '));
       await sequence.attempt('delete', 'namespace', sequence.namespace, '--wait=false');
-      if (!isKnown) expect.soft(error?.message, `seed ${seed}`).toBeUndefined();
+      expect.soft(error?.message, `seed ${seed}`).toBeUndefined();
     }
   });
 });

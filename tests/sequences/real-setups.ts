@@ -39,8 +39,7 @@ const MARIADB_REPLICATION = `set -- "$@" --log-bin=log --sync-binlog=1 --sync-ma
 
 /**
  * `recycle` makes a leader drop the log that it does not have to keep; it runs in every member. `losesAtFailover` means
- * that the database itself may lose acknowledged writes when its leader hangs or dies. A `knownFailure` is not fixed
- * yet, and is counted apart if its script succeeds in the follower.
+ * that the database itself may lose acknowledged writes when its leader hangs or dies.
  */
 export const SETUPS = {
   postgresql: {
@@ -97,10 +96,5 @@ export const SETUPS = {
     ),
     read: ENGINES.mariadb.read,
     recycle: `[ "$POD" != db-0 ] || ${IN_MARIADB} -e 'flush logs; do sleep(7); flush logs; do sleep(7); flush logs'`,
-    knownFailure: {
-      title: 'a leader that loses power while its replica is down purges the log that was held, as it starts',
-      fault: 'power-off',
-      showsIn: `${IN_MARIADB.replace('-NB', '')} -e 'show slave status\\G' | grep -q 'files have been purged'`,
-    },
   },
 };

@@ -201,7 +201,9 @@ async function carryOut(run: Run, { steps }: Work, planned: View, change: Change
 async function cleanUp(run: Run, { message }: Error, change: Change): Promise<void> {
   const { context, journal } = run;
   const hasDisrupted = journal.state.disruption !== undefined || run.restarts.length > 0;
-  const { disruption } = journal.state;
+  const { disruption, cutOver, replacing } = journal.state;
+  // No member was touched, and querying one on a dead node would only delay the answer to Ctrl-C.
+  const isCancelledEarly = context.interrupt?.aborted && !hasDisrupted && (cutOver ?? replacing) === undefined;
   // Only the journal leads a later run to the copy, and the leader's start may be minutes away.
   if (context.interrupt?.aborted && disruption?.copy !== undefined)
     return settleSet(run)
@@ -214,7 +216,7 @@ async function cleanUp(run: Run, { message }: Error, change: Change): Promise<vo
   context.report({ kind: 'waiting', reason: `cleaning up after a failure: ${shortened(message)}` });
   await settle(run)
     .then(() => change.afterFailure?.(run))
-    .then(() => keepShortfall(run))
+    .then(() => (isCancelledEarly ? undefined : keepShortfall(run)))
     .then(() => (hasDisrupted ? keepMemory(run) : keepLoss(run)))
     .then(
       () => journal.release(false),

@@ -1,9 +1,15 @@
+import type { StatefulSet } from '../../api/generated/types/apps.ts';
 import type { Client } from '../../client/client.ts';
-import type { ActionStatus } from '../base/data-policy.ts';
+import { STATEFUL_SETS } from '../../client/resources.ts';
+import type { KubeObject } from '../../schema/object.ts';
+import type { ActionStatus, DataPolicy } from '../base/data-policy.ts';
 import type { SetFacts } from '../base/facts/set-facts.ts';
+import { unlessForbidden } from '../base/reads.ts';
+import type { Reason } from '../base/reason.ts';
 import { shortened } from '../base/text.ts';
 import type { Step } from '../databases/driver.ts';
 import { NOT_RUNNING, UNKNOWN } from '../members/facts.ts';
+import { managerOf, managerProfileOf, whyManagerFails } from '../members/failover-manager.ts';
 import {
   credentialsIn,
   type DataProfile,
@@ -17,7 +23,9 @@ import {
 import { type DatabaseAccess, openSession } from '../members/session.ts';
 import type { Switchover } from './decision.ts';
 import type { PolicyTarget, ReaderOptions } from './reader.ts';
+import { PolicyReader, readPolicyOf } from './reader.ts';
 import { allMembers } from './sets.ts';
+import type { PolicySnapshot } from './snapshot.ts';
 import { withPartnersOf } from './snapshot.ts';
 
 export interface DatabaseClientOptions extends ReaderOptions {
@@ -80,6 +88,26 @@ export class DatabaseClient {
       () => undefined,
       (error: Error) => shortened(error.message),
     );
+  }
+
+  /** Why a failover manager in another StatefulSet could not replace the leader. Undefined if it may not be looked for. */
+  async whyNotManaged({
+    facts: { namespace, set },
+    profile,
+    data,
+  }: PolicySnapshot): Promise<Reason | null | undefined> {
+    const { client, clock } = this.#options;
+    if (managerProfileOf(profile?.name) === undefined || data === null) return null;
+    const sets = await client.list<KubeObject>({ ...STATEFUL_SETS, namespace }).catch(unlessForbidden);
+    if (sets === null) return undefined;
+    const found = managerOf(set, sets.items as unknown as readonly StatefulSet[]);
+    if (found === undefined) return null;
+    const { name = '' } = found.set.metadata;
+    const stored = await readPolicyOf(client, namespace, name).catch(unlessForbidden);
+    const policy = (stored ?? { metadata: { namespace, name } }) as DataPolicy;
+    const own = sets.items.filter(({ metadata }) => metadata.name === name);
+    const answers = await this.query(await new PolicyReader({ client, clock, asUser: true }).at(policy, own));
+    return whyManagerFails(data, { name, data: answers ?? undefined, isGuess: found.isGuess });
   }
 
   /** What a command prints in a member's database container. */

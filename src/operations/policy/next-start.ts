@@ -107,6 +107,9 @@ export async function whyNextStartDiffers(
   if (pod === undefined || snapshot.spec.allowDataLoss || reportOf(member, snapshot)?.role !== 'leader') return null;
   // A custom profile may have the name of a built-in one, whose scripts need not work in its containers.
   if (snapshot.profile === undefined || !driverOf(snapshot.profile).runsScripts) return null;
+  // A manager that returned during the restart could promote a second leader.
+  const unmanaged = allMembers(snapshot).length > 1 ? await database.whyNotManaged(snapshot) : null;
+  if (unmanaged?.reason === 'FailoverManagerDown') return gate.NextStartDiffers({ error: unmanaged.message });
   const effects = [
     await byNextStart(database, found, snapshot.facts.set, pod),
     ...(await byReconnection(database, found, member)),

@@ -33,3 +33,10 @@ export function volumesOf(set: StatefulSet, member: string): readonly Volume[] {
     ...(set.spec.template.spec.volumes ?? []).filter(({ name }) => !templates.includes(name)),
   ];
 }
+
+/** The first of a database's places that is on none of these volumes' claims. */
+export const offClaims = <Place extends { readonly volume?: string | undefined }>(
+  volumes: readonly Volume[] | undefined,
+  places: readonly Place[],
+): Place | undefined =>
+  places.find(({ volume }) => !volumes?.some((each) => each.name === volume && each.persistentVolumeClaim));

@@ -18,7 +18,7 @@ import { nameOf, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { isWithin, surveyOf } from '../../workload/survey.ts';
 import { memberOf } from '../../workload/transfer/member.ts';
-import { volumesOf } from '../../workload/volumes.ts';
+import { offClaims, volumesOf } from '../../workload/volumes.ts';
 import { firstMember, referenceTo, runningPods } from '../../workload/workload.ts';
 import { freeName } from '../backup.ts';
 import type { Backup } from '../format.ts';
@@ -81,10 +81,7 @@ const isUp = async (context: Context, set: StatefulSet): Promise<boolean> =>
 const areOnClaims = (
   set: StatefulSet,
   places: readonly { readonly volume?: string | undefined }[] | undefined,
-): boolean =>
-  places?.every(({ volume }) =>
-    volumesOf(set, '').some((each) => each.name === volume && each.persistentVolumeClaim),
-  ) ?? false;
+): boolean => places !== undefined && offClaims(volumesOf(set, ''), places) === undefined;
 
 function unlessCluster(error: unknown): OtherTopology {
   if (error instanceof OtherTopology) return error;

@@ -1,4 +1,5 @@
 // Detects whether a running database has data that its claims lack. Keeping its volumes does not keep that data.
+
 import type { Context } from '../../base/context.ts';
 import { mountHolding } from '../../base/facts/lasting.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
@@ -11,6 +12,7 @@ import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { surveyOf } from '../../workload/survey.ts';
 import { memberOf } from '../../workload/transfer/member.ts';
+import { offClaims } from '../../workload/volumes.ts';
 import { runningPods } from '../../workload/workload.ts';
 import type { VolumeSet } from './volume-set.ts';
 
@@ -42,9 +44,7 @@ async function whyNotOnClaims(
     : [];
   const places = survey?.data.length ? survey.data : reported;
   if (command && places.length === 0) return `${name} did not report where it keeps its data`;
-  const outside = places.find(
-    ({ volume }) => !pod.spec.volumes?.some((each) => each.name === volume && each.persistentVolumeClaim),
-  );
+  const outside = offClaims(pod.spec.volumes, places);
   return outside && `${name} keeps data in ${outside.path}, which is not on a claim`;
 }
 
