@@ -121,6 +121,7 @@ class Trial {
     await retry('it is installed', () => this.kube.apply(...harshNamespace(this.namespace, [service, set, writer])));
     await this.kube.ok(['rollout', 'status', 'sts/db'], { timeoutMs: 300_000 });
     await retry('the table is created', () => this.sql('create table times (ms bigint)'));
+    this.volume = (await this.list(CLAIMS))[0].spec.volumeName;
     const pods = await this.list(PODS);
     this.writer = pods.find(({ metadata }) => metadata.name.startsWith('writer')).metadata.name;
     this.node = pods.find(({ metadata }) => metadata.name === 'db-0').spec.nodeName;
@@ -153,6 +154,7 @@ class Trial {
     );
     if (result.status !== 'injected') return false;
     this.fault = result;
+    this.hitsFirstVolume = claims.some(({ spec }) => spec.volumeName === this.volume);
     this.hitsMember = async () => {
       const own = (await this.list(CLAIMS)).find(({ metadata }) => metadata.name === 'data-db-0');
       return (
@@ -196,7 +198,7 @@ class Trial {
   }
 
   /** Resolves with whether the fault hit the member, and whether the command completed. */
-  async run(operation, { signs, kind }) {
+  async run(operation, { signs, kind, operation: name }) {
     let outcome = null;
     const running = operation(this.context(signs, kind)).then(
       () => (outcome = 'completed'),
@@ -205,7 +207,9 @@ class Trial {
         outcome = 'failed';
       },
     );
-    while (!outcome && !(this.fault && (await this.hitsMember()))) await pause(1000);
+    // A restore can still leave a new volume once that is in service.
+    const mayLeave = () => name === 'restore' && kind !== 'power-off' && !this.hitsFirstVolume;
+    while (!outcome && (!this.fault || mayLeave() || !(await this.hitsMember()))) await pause(1000);
     if (this.fault === undefined) throw new Error('the fault was not injected');
     const isOwn = await this.hitsMember();
     await (isOwn ? pause(FAULT_MS) : this.untilWritten());

@@ -441,6 +441,20 @@ describe('an interrupted restore', () => {
     await expect(load({ namespace: `copy-${count}` })).rejects.toThrow('has pvc data-db-0');
   });
 
+  it('keeps its claims if a workload has run on them since', async () => {
+    let count = 1;
+    do await killedAt(++count, { namespace: `copy-${count}` });
+    while (!(await objectsIn(`copy-${count}`)).includes('persistentvolumeclaims/data-db-0'));
+    const namespace = `copy-${count}`;
+    await cluster.advance(5000);
+    const { spec } = manifests().find(({ kind }) => kind === 'StatefulSet');
+    await cluster.client.create(sets(namespace), { metadata: { name: 'db' }, spec });
+    await cluster.advance(20_000);
+    await cluster.client.delete(sets(namespace), 'db');
+    await cluster.advance(60_000);
+    await expect(load({ namespace })).rejects.toThrow('has pvc data-db-0');
+  });
+
   it('is not taken over while it runs', async () => {
     edit(
       'labels:\n        app: db',

@@ -1258,7 +1258,7 @@ describe('after a run that failed', () => {
     expect((await get(PODS, 'db-0')).spec.containers[0].image).toBe(POSTGRES.image);
   });
 
-  it('a recreation that broke a member can be undone, and why advises that', async () => {
+  it('a recreation that broke a member is undone, and why advises that where it is not', async () => {
     await install(POSTGRES);
     const annotations = { 'simulate.perdure.dev/crash-loop': 'true' };
     const broken = asPostgres((output, { metadata }) =>
@@ -1267,7 +1267,16 @@ describe('after a run that failed', () => {
         : output,
     );
     const manifest = workload({ ...POSTGRES, annotations, podManagementPolicy: 'Parallel' });
-    await expect(run(recreate, { manifest }, broken)).rejects.toThrow('db-1 keeps crashing');
+    await expect(run(recreate, { manifest }, broken)).rejects.toThrow(/db-1 keeps crashing.*is undone/s);
+    const { spec, status } = await get(STATEFUL_SETS, 'db');
+    expect([spec.podManagementPolicy, spec.updateStrategy.type, status.readyReplicas]).toEqual([
+      'OrderedReady',
+      'RollingUpdate',
+      2,
+    ]);
+    await expect(run(recreate, { manifest, accept: ['broken-connections'] }, broken)).rejects.toThrow(
+      'db-1 keeps crashing',
+    );
     await cluster.advance(10_000);
     const advice = JSON.stringify(await cluster.explain('sts/db', namespace));
     expect(advice).toContain('former image or manifest');
@@ -1437,7 +1446,13 @@ describe('after a run that failed', () => {
       ),
     );
     const manifest = workload({ ...POSTGRES, annotations: { [annotation]: 'true' }, podManagementPolicy: 'Parallel' });
-    await expect(run(recreate, { manifest, timeoutMs: 300_000 }, guarded)).rejects.toThrow(new RegExp(why));
+    await expect(run(recreate, { manifest, timeoutMs: 300_000 }, guarded)).rejects.toThrow(
+      new RegExp(`${why}.*is undone`, 's'),
+    );
+    await cluster.advance(30_000);
+    await expect(
+      run(recreate, { manifest, timeoutMs: 300_000, accept: ['broken-connections'] }, guarded),
+    ).rejects.toThrow(new RegExp(why));
     await cluster.advance(10_000);
     await expect(run(recreate, { manifest, ...HURRIED }, guarded)).rejects.toThrow(
       new RegExp(`nothing was changed.*${why}`),

@@ -2,7 +2,11 @@
 
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { explain, recreate } from '../../src/operations/index.ts';
-import { END_OF_OUTPUT } from '../../src/operations/members/transport.ts';
+import { END_OF_OUTPUT, memberTransport } from '../../src/operations/members/transport.ts';
+import { DatabaseClient } from '../../src/operations/policy/database-client.ts';
+import { whyNextStartDiffers } from '../../src/operations/policy/next-start.ts';
+import { PolicyReader } from '../../src/operations/policy/reader.ts';
+import { withAnswers } from '../../src/operations/policy/status.ts';
 import { resources, startCluster, type TestCluster } from '../../src/testing/index.ts';
 import { intercepted } from '../rig/simulated/interrupt.ts';
 
@@ -68,6 +72,19 @@ it.each([
 
   const explained = await cluster.operate((context) => explain({ subject: 'sts/db', namespace }, servers(context)));
   expect(/Failover(Manager|Quorum)\w+/.exec(JSON.stringify(explained))?.[0]).toBe(code);
+
+  const held = await cluster.operate(async (context) => {
+    const { client, clock } = servers(context);
+    const reader = new PolicyReader({ client, clock, asUser: true });
+    const database = new DatabaseClient({ client, clock, transport: memberTransport(client, clock) });
+    const policy = { metadata: { namespace, name: 'db' } };
+    const target = await reader.at(policy, await reader.sets(policy));
+    const snapshot = withAnswers(target.snapshot, await database.query(target), clock.now());
+    return whyNextStartDiffers(database, { ...target, snapshot }, 'db-0');
+  });
+  expect(held?.message, 'the last gate of a DataPolicy').toEqual(
+    running === 0 ? expect.stringContaining('take over') : undefined,
+  );
 
   const manifest = setOf('db', 2, { env: [{ name: 'EDITION', value: '2' }] }, { podManagementPolicy: 'Parallel' });
   const said = await cluster

@@ -339,11 +339,13 @@ it('stops a set whose members all crash', async () => {
   expect(await inService()).toEqual(SAVED);
 });
 
-it('starts over if the data of an unfinished restore has been in service for hours', async () => {
+it('keeps the writes of an unfinished restore that has been in service for hours, and starts over only at the next run', async () => {
   await install();
   await expect(run(restore, inPlace(), failingAt('finish'))).rejects.toThrow('planted');
   (await rows()).push('since');
   await cluster.advance(2 * 3_600_000);
+  await expect(run(restore, inPlace())).rejects.toThrow('Nothing was loaded');
+  expect(await rows()).toContain('since');
   await run(restore, inPlace());
   expect(await inService()).toEqual(SAVED);
 });
@@ -899,7 +901,7 @@ it('warns beforehand about changed Secrets, and about the backup of another work
   expect(await warnings()).toBe('');
   await cluster.advance(5000);
   await applyAsHelm(...configuration('newest'));
-  expect(await warnings()).toContain('Secret db has changed');
+  expect(await warnings()).toContain('Secret db may have changed');
   const source = namespace;
   namespace = 'default';
   await applyAsHelm(...configuration('saved'), workload());

@@ -20,6 +20,7 @@ const EXAMPLES: Readonly<Record<string, Param>> = {
   ...{ error: '(error)', policyStatus: 'updating db-2' },
   ...{ operation: 'drain', afterStop: false, remaining: 12, shard: 'a', policy: 'db', profiles: ['etcd', 'redis'] },
   successor: 'db-2',
+  path: '/data/.perdure-before-restart-5c1e7a90',
   failsIn: '',
   used: 90,
   limit: 97,

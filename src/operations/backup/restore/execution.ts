@@ -9,6 +9,7 @@ import { deleteOwn } from '../../custody/effects.ts';
 import { Journal } from '../../custody/journal.ts';
 import { returnReplicaSets } from '../../custody/swap/replica-sets.ts';
 import { isOfMover } from '../../movers/mover.ts';
+import { watchingHelpers } from '../../workload/pods/stall-watch.ts';
 import { isDeployment, resourceOf } from '../../workload/workload.ts';
 import { DURABLE_WRITE } from '../proof/durable-write.ts';
 import { Records } from '../records.ts';
@@ -68,7 +69,8 @@ export class Execution {
     const { run, state, abandoned, loading, starting } = plan;
     const journal = new Journal(run.context, journalKey(run.target), abandoned?.journal.state ?? state);
     this.#plan = plan;
-    this.#run = { ...run, context: journal.fence(run.context), journal };
+    const context = run.swaps ? watchingHelpers(run.context, run.patienceMs, { onlyOnDisk: true }) : run.context;
+    this.#run = { ...run, context: journal.fence(context), journal };
     this.#steps = [...loading, ...starting];
   }
 

@@ -1,4 +1,4 @@
-import { rfc3339 } from '../../../base/time.ts';
+import { parseTime, rfc3339 } from '../../../base/time.ts';
 import type { PlannedStep } from '../../base/context.ts';
 import {
   type Completion,
@@ -169,6 +169,18 @@ function completionOf(request: Request, executions: readonly Execution[]): Compl
   return { result, locks: all.map(({ lock }) => lock) };
 }
 
+/** How long the load of an interrupted run counts as the work of the run that finishes it. */
+const FRESH_MS = 3_600_000;
+
+/** @throws OperationError if a success could be taken to mean that the database has the backup's data now */
+function checkNotStale({ job }: Context, { startedAt }: Request, { abandoned, state }: Plan): void {
+  const hasOnlyFinished = abandoned?.recovery === 'finish' && state.swap !== undefined && state.phase === 'committed';
+  if (hasOnlyFinished && !job?.isRetry && parseTime(startedAt) - abandoned.journal.updatedAt > FRESH_MS)
+    throw new OperationError(
+      `the restore of ${state.startedAt} is finished now, and the writes since then are kept. Nothing was loaded. To replace the data again, run the command once more`,
+    );
+}
+
 async function execute(context: Context, request: Request, plans: readonly Plan[]): Promise<RestoreResult> {
   const { stored, test, options } = request;
   const executions = plans.map((plan) => new Execution(plan));
@@ -224,6 +236,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     await resumeBackups(context, restored, { wereLost: !isCopy && !options.inPlace && !options.scheduleFollows });
   }
   await executions[0]!.sweep();
+  for (const plan of plans) checkNotStale(context, request, plan);
   const isRenamed = options.name !== undefined && options.name !== stored.backup.spec.statefulSet;
   return isRenamed && !test ? { ...result, copy: await copySelection(context, plans[0]!.run.target) } : result;
 }

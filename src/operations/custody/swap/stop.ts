@@ -10,6 +10,7 @@ import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { claimsFor } from '../../workload/claims.ts';
 import { addressOf, liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
+import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
 import { until } from '../../workload/pods/wait.ts';
 import { volumesOf } from '../../workload/volumes.ts';
 import { isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
@@ -23,6 +24,7 @@ import { saveMembers } from './save-members.ts';
 const RETAIN = { whenDeleted: 'Retain', whenScaled: 'Retain' };
 /** Time allowed for stopping, on top of the pods' grace periods. */
 const STOP_MS = 2 * 60_000;
+const STUCK_MS = 30_000;
 const OVERDUE_MS = 10_000;
 
 const graceMsOf = ({ spec }: StatefulSet): number => 1000 * (spec.template.spec.terminationGracePeriodSeconds ?? 30);
@@ -72,6 +74,23 @@ async function unblockScaleDown(context: Context, pods: readonly Pod[]): Promise
 }
 
 /**
+ * Removes the pods that a live kubelet has killed, but that cannot end because their disk has stalled. Their replacements
+ * get other volumes, so no two servers share one.
+ */
+async function dropKilled(context: Context, pods: readonly Pod[]): Promise<void> {
+  const killed = pods.filter(({ metadata }) => context.clock.now() > parseTime(metadata.deletionTimestamp) + STUCK_MS);
+  if (killed.length === 0 || (await whyCannotStop(context, killed)) !== undefined) return;
+  for (const pod of killed) {
+    context.warn(
+      `node ${pod.spec.nodeName} cannot stop ${nameOf(pod)}, so the pod is removed. Check that node's disks`,
+    );
+    await deleteObject(context, { ...PODS, namespace: pod.metadata.namespace ?? '' }, pod, underLock(context), {
+      gracePeriodSeconds: 0,
+    });
+  }
+}
+
+/**
  * Saves a workload's members, scales it to zero, and waits for its pods to end. Returns the scaled workload.
  * A leader that may have lost writes as it stopped is a warning, or with `needsData` an OperationError.
  */
@@ -79,7 +98,7 @@ export async function stopWorkload(
   context: Context,
   namespace: string,
   workload: KubeObject,
-  { needsData = false } = {},
+  { needsData = false, isUndo = false } = {},
 ): Promise<KubeObject> {
   const set = typed(workload);
   await disownClaims(context, namespace, workload);
@@ -94,6 +113,7 @@ export async function stopWorkload(
     underLock(context),
     policy || {},
   ).catch(failedTo(context, `${referenceTo(set)} could not be stopped`));
+  const stuckAt = context.clock.monotonic() + graceMsOf(set) + STUCK_MS;
   let isScaledUp = false;
   const hasStopped = async (): Promise<boolean> => {
     isScaledUp = ((await liveVersionOf(context, namespace, workload))?.spec.replicas ?? 0) > 0;
@@ -101,6 +121,7 @@ export async function stopWorkload(
     await followStop();
     if (isScaledUp || pods.length === 0) return true;
     await unblockScaleDown(context, pods);
+    if (isUndo && context.clock.monotonic() > stuckAt) await dropKilled(context, pods);
     const { metadata, spec } = pods.find(isTerminating) ?? pods.at(-1)!;
     const advice = `see: perdure why pod/${metadata.name} -n ${namespace}`;
     if (context.clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS)

@@ -126,10 +126,14 @@ async function recordAgain(
  * Stops and deletes the workload, and swaps its volumes. The caller must start the workload again, and delete the
  * record of the incoming set. With `isWanted`, a workload that already has the incoming volumes keeps running.
  */
-export async function swapVolumes(context: Context, swap: Swap, { isWanted = false } = {}): Promise<VolumeSet> {
+export async function swapVolumes(
+  context: Context,
+  swap: Swap,
+  stop: { readonly isWanted?: boolean; readonly isUndo?: boolean } = {},
+): Promise<VolumeSet> {
   const { incoming } = swap;
   await checkWhole(context, incoming);
-  const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, isWanted));
+  const { step, outgoing } = await runSwap(context, swap, workloadScope(context, swap, stop));
   if (step !== 'rebind') throw new OperationError(`a volume of ${setName(incoming)} was deleted during the swap`);
   // Delete the incoming set's remaining temporary claims. They had no volume to load, so `rebind` did not touch them.
   await deleteClaims(context, incoming, incoming.isUnused ? neverServed(incoming) : undefined);
@@ -218,6 +222,8 @@ interface Use {
   readonly starts?: boolean;
   /** Whether the workload keeps the immutable fields of the one that it replaces. An undo must not. */
   readonly keepsFields?: boolean;
+  /** The volumes in service have failed, so the swap does not wait for a pod that hangs on them. */
+  readonly isUndo?: boolean;
   /** Called once the swap has passed its checks, and is recorded. */
   readonly beforeStop?: () => Promise<void>;
 }
@@ -232,7 +238,7 @@ export async function useSet(
   context: Context,
   incoming: VolumeSet,
   reason: string,
-  { starts = incoming.workloadUid !== undefined, keepsFields, beforeStop }: Use = {},
+  { starts = incoming.workloadUid !== undefined, keepsFields, beforeStop, isUndo = false }: Use = {},
 ): Promise<VolumeSet | undefined> {
   const { namespace, workload } = incoming;
   const unfinished = unfinishedSwap(await setsIn(context, namespace), nameOf(workload));
@@ -266,7 +272,7 @@ export async function useSet(
     if (outgoing.isUnused && (await mayHaveServed(context, { outgoing, incoming })))
       outgoing = await updateSet(context, outgoing, { isUnused: false });
     await beforeStop?.();
-    outgoing = await swapVolumes(context, { outgoing, incoming });
+    outgoing = await swapVolumes(context, { outgoing, incoming }, { isUndo: isUndo && unfinished === undefined });
     const adapted = withPresentFields(typed(workload), typed(keepsFields ? outgoing.workload : workload));
     const started = starts ? [adapted as unknown as KubeObject] : [];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
@@ -295,5 +301,5 @@ export async function undoSwap(context: Context, old: VolumeSet, reason: string)
     context.warn(`a volume of ${nameOf(old.workload)} was deleted during the swap, so its claim starts empty`);
     await updateSet(context, staged, { isUnused: false });
   }
-  return useSet(context, remaining, reason);
+  return useSet(context, remaining, reason, { isUndo: true });
 }

@@ -30,14 +30,14 @@ function untilUnused(context: Context, { outgoing, incoming }: Swap): Promise<vo
   return until(context, 'no pod uses the claims', areUnused, UNUSED_MS);
 }
 
-export function workloadScope(context: Context, swap: Swap, isWanted: boolean): Scope {
+export function workloadScope(context: Context, swap: Swap, { isWanted = false, isUndo = false }): Scope {
   const { namespace, workload } = swap.incoming;
   let hasStopped = false;
   const stopCurrent = async (): Promise<KubeObject | null> => {
     const current = await liveVersionOf(context, namespace, workload);
     if (current === null) return null;
     await saveIfRecreated(context, swap, current);
-    return stopWorkload(context, namespace, current);
+    return stopWorkload(context, namespace, current, { isUndo });
   };
   return {
     isCopy: false,

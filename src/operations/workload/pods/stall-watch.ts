@@ -41,8 +41,9 @@ function stalled(pod: Pod, samples: readonly Activity[], limitMs: number): Opera
 /**
  * Returns a context for helper pods, in which a command fails once none of them advances, or its node is down. The two
  * ends of a copy wait for each other, so the progress of either counts for both. `patienceMs` can only raise the limit.
+ * With `onlyOnDisk`, a pod may wait for anything but its disk, such as a slow store.
  */
-export function watchingHelpers(context: Context, patienceMs = 0): Context {
+export function watchingHelpers(context: Context, patienceMs = 0, { onlyOnDisk = false } = {}): Context {
   const { client, clock } = context;
   const limitMs = Math.max(STALL_MS, patienceMs);
   let advancedAt = 0;
@@ -56,6 +57,7 @@ export function watchingHelpers(context: Context, patienceMs = 0): Context {
         if (hasAdvanced(latest.get(container) ?? now, now)) advancedAt = clock.monotonic();
         latest.set(container, now);
       }
+      if (onlyOnDisk && ![...latest.values()].some(({ awaitsDisk }) => awaitsDisk)) advancedAt = clock.monotonic();
       return clock.monotonic() - advancedAt < limitMs ? undefined : stalled(pod, [...latest.values()], limitMs);
     };
     for (;;) {

@@ -22,6 +22,8 @@ const SOON_MS = 5 * 60_000;
 const MOUNT_POLL_MS = 20_000;
 /** A node is looked at once a deletion has taken this much longer than its grace period. */
 const OVERDUE_MS = 5000;
+/** How long a pod may outlive its grace period if a later step needs its volumes, and if none does. */
+const [STUCK_MS, CLEAN_UP_MS] = [3 * 60_000, 60_000];
 const LOG_LINES = 5;
 /**
  * A pod's claims are created before the pod, so their events can be slightly older than the pod. Events up to this much
@@ -67,37 +69,48 @@ async function podsHolding(context: Context, { resource, namespace = '' }: Targe
   return (await podsIn(context, namespace)).filter((pod) => claimsOf(pod).includes(object.metadata.name ?? ''));
 }
 
-const isOverdue = ({ clock }: Context, { metadata }: Pick<KubeObject, 'metadata'>): boolean =>
-  clock.now() > parseTime(metadata.deletionTimestamp) + OVERDUE_MS;
+const isOverdue = ({ clock }: Context, { metadata }: Pick<KubeObject, 'metadata'>, byMs = OVERDUE_MS): boolean =>
+  clock.now() > parseTime(metadata.deletionTimestamp) + byMs;
 
-/** Waits until a deleted object is gone. @throws OperationError at once if it waits for a node that is not Ready */
+/**
+ * Waits until a deleted object is gone. `patience` returns how long a pod may outlive its grace period.
+ * @throws OperationError at once if it waits for a node that is not Ready
+ */
 export function untilGone(
   context: Context,
   target: Target,
   name: string,
   withinMs?: number,
-  hurry?: AbortSignal,
+  patience = () => STUCK_MS,
 ): Promise<void> {
+  const began = context.clock.monotonic();
   const isGone = async (): Promise<boolean> => {
     const object = await context.client.get<KubeObject>(target, name).catch(nullIfMissing);
     if (object === null) return true;
-    const holding = hurry?.aborted || isOverdue(context, object) ? await podsHolding(context, target, object) : [];
+    const holding =
+      context.interrupt?.aborted || isOverdue(context, object) ? await podsHolding(context, target, object) : [];
     const overdue = holding.filter((pod) => isOverdue(context, pod));
     const why = await whyStopUnconfirmed(context, overdue);
     if (why !== undefined) throw new NodeDown(why);
-    if (hurry?.aborted && overdue[0] !== undefined)
-      throw new NodeDown(`node ${overdue[0].spec.nodeName} has not stopped ${overdue[0].metadata.name} yet`);
-    return false;
+    const stuck = overdue.find((pod) => isOverdue(context, pod, patience()));
+    // The deletion time is the API server's, and this host's clock may be ahead of it.
+    const hasWaited = context.clock.monotonic() - began >= patience() / 2;
+    if (stuck === undefined || !hasWaited) return false;
+    throw new NodeDown(
+      `node ${stuck.spec.nodeName} has not stopped ${stuck.metadata.name}. Check that node and its disks`,
+    );
   };
   return until(context, `${target.resource}/${name} in ${target.namespace} is gone`, isGone, withinMs);
 }
 
-/** Like `untilGone`, for clean-up. What a dead node holds is left for Kubernetes, and after Ctrl-C also what a slow one holds. */
+/** Like `untilGone`, for clean-up. What a dead or slow node holds is left for Kubernetes, and after Ctrl-C at once. */
 export const untilCleanedUp = (context: Context, target: Target, name: string, withinMs?: number): Promise<void> =>
-  untilGone(context, target, name, withinMs, context.interrupt).catch((error: unknown) => {
-    if (!(error instanceof NodeDown)) throw error;
-    context.warn(`${target.resource}/${name} goes only when its node returns or is deleted: ${error.message}`);
-  });
+  untilGone(context, target, name, withinMs, () => (context.interrupt?.aborted ? 0 : CLEAN_UP_MS)).catch(
+    (error: unknown) => {
+      if (!(error instanceof NodeDown)) throw error;
+      context.warn(`${target.resource}/${name} goes only when its node returns or is deleted: ${error.message}`);
+    },
+  );
 
 /** Waits for a pod's IP address. */
 export async function addressOf(context: Context, namespace: string, name: string): Promise<string> {
