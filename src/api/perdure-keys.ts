@@ -78,6 +78,7 @@ export const PERDURE_KEYS: readonly PerdureKey[] = [
     ['mover', 'Pod', 'an ID', 'Marks a mover, and names its backup or restore.', 'reference/backups.md#movers'],
     ['in-cluster', 'Pod', 'an ID', 'Marks the pods of a command that runs as a Job.', 'in-cluster.md'],
     ['loader', 'Pod', 'a StatefulSet', 'Spreads the loaders of one restore.', 'reference/backups.md#movers'],
+    ['journal', 'ConfigMap', 'backup, restore, change or rotation', 'Marks the record of an operation that has not finished.', 'changes.md#interruptions'],
     ['volume-set', 'PersistentVolumeClaim, ConfigMap, Secret', 'an ID', 'Marks volumes that are kept or being filled, and their record.', 'restore-in-place.md'],
     ['backup-schedule', 'Job, Pod', 'a UID', 'The BackupSchedule of a run.', 'backup-schedules.md'],
     ['task', 'Job, Pod', '`backup`, `log`, `test`', 'The task of a run.', 'backup-schedules.md'],

@@ -41,7 +41,9 @@ async function killAt(step: number | string, shop, args: string[]) {
       /^(Complete|Failed)$/.test(type),
     );
   const { type } = await until('the Job ends', ending, JOB_MS);
-  expect((await shop.run([...args, '--in-cluster'])).warnings.at(-1)).toContain('nothing ran now');
+  const again = shop.run([...args, '--in-cluster']);
+  if (args[0] === 'restore') await expect(again).rejects.toThrow('Job succeeded');
+  else expect((await again).warnings.at(-1)).toContain('nothing ran now');
   expect(type).toBe('Complete');
   return at;
 }

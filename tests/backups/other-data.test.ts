@@ -54,6 +54,13 @@ const service = (name) => ({
   spec: { clusterIP: 'None', selector: { app: name }, ports: [{ port: 6379 }] },
 });
 
+const manifestOf = (spec) => ({
+  apiVersion: 'apps/v1',
+  kind: 'StatefulSet',
+  metadata: { name: 'db' },
+  spec: { ...spec, podManagementPolicy: 'Parallel' },
+});
+
 function workload(kind, name, script, { mounts = [], volumes = [], ...more }) {
   const readinessProbe = { tcpSocket: { port: 6379 }, periodSeconds: 1 };
   const containers = [
@@ -135,12 +142,7 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
 
   it.for(Object.keys(WAYS))('that %s in a recreate gets its spec and data back', async (way, test) => {
     const { namespace, kube, before, after, expectFormerData } = await install(WAYS[way], test);
-    const manifest = {
-      apiVersion: 'apps/v1',
-      kind: 'StatefulSet',
-      metadata: { name: 'db' },
-      spec: { ...after, podManagementPolicy: 'Parallel' },
-    };
+    const manifest = manifestOf(after);
     const options = { namespace, name: 'db', manifest, accept: ['unmounted-files'], timeoutMs: 180_000 };
     const warnings = [];
     const onProgress = ({ message }) => message && warnings.push(message);
@@ -148,6 +150,19 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     expect(message, warnings.join('\n')).toContain('Its former data is in service again');
     await expectFormerData();
     expect((await kube.json(['get', 'sts/db'])).spec, warnings.join('\n')).toEqual(before);
+  });
+
+  it('that starts empty after Ctrl-C gets its data back only with consent', async (test) => {
+    const { namespace, after, keysOf, expectFormerData } = await install(WAYS['names another snapshot'], test);
+    const options = { namespace, name: 'db', manifest: manifestOf(after) };
+    const [client, cancelled] = [await connect(cluster), new AbortController()];
+    const onProgress = ({ reason = '' }) =>
+      reason.startsWith('db-0 is shutting') && cancelled.abort(new Error('interrupted'));
+    await expect(recreate(options, { client, onProgress, signal: cancelled.signal })).rejects.toThrow('interrupted');
+    await expect(recreate(options, { client })).rejects.toThrow('--accept later-writes');
+    expect([await keysOf('db-0'), await keysOf('db-1')]).toEqual([0, 200]);
+    await expect(recreate({ ...options, accept: ['later-writes'] }, { client })).rejects.toThrow('in service again');
+    await expectFormerData();
   });
 
   async function rollOut(way, test) {

@@ -55,7 +55,7 @@ const STEPS = {
     ['convert', [STOP, 'exec .*-upgrade']],
     ['rebind', [REBIND]],
     ['compare', [REBIND, 'exec .*-mover']],
-    ['start', ['create statefulsets(?!.*dryRun)']],
+    ['start', [REBIND, 'create statefulsets']],
     ['check', ['step check', 'exec db-0']],
   ],
 };
@@ -121,6 +121,8 @@ class Trial {
     await retry('it is installed', () => this.kube.apply(...harshNamespace(this.namespace, [service, set, writer])));
     await this.kube.ok(['rollout', 'status', 'sts/db'], { timeoutMs: 300_000 });
     await retry('the table is created', () => this.sql('create table times (ms bigint)'));
+    // The entrypoint edits pg_hba.conf without fsync, and that must survive a power cut.
+    await this.kube.ok(['exec', 'db-0', '--', 'sync', '-f', '/data']);
     this.volume = (await this.list(CLAIMS))[0].spec.volumeName;
     const pods = await this.list(PODS);
     this.writer = pods.find(({ metadata }) => metadata.name.startsWith('writer')).metadata.name;
@@ -263,6 +265,13 @@ describe.skipIf(!canRun || !IMAGES.every(canBuild))('PostgreSQL', () => {
       results.push({ operation, at, kind, ...ending, downSeconds, writes: times.length, lost });
       trial.log.unshift(JSON.stringify(results.at(-1)));
       expect(lost).toBe(0);
+    } catch (error) {
+      for (const args of [
+        ['get', 'pods,sts,pvc'],
+        ['logs', 'db-0', '--tail=5'],
+      ])
+        trial.log.push(await trial.kube.ok(args).catch(String));
+      throw error;
     } finally {
       console.log(trial.log.join(' | '));
       await trial.heal();

@@ -1,6 +1,8 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
+import { contextOf } from '../../src/operations/base/context.ts';
 import { BACKUP_CRD } from '../../src/operations/crds/records.ts';
+import { Journal } from '../../src/operations/custody/journal.ts';
 import { Monitor, type OperationContext } from '../../src/operations/index.ts';
 import type { MonitorOptions } from '../../src/operations/monitor/monitor.ts';
 import { readOnly } from '../../src/operations/monitor/read-only.ts';
@@ -75,6 +77,16 @@ const row = () => monitor.view({ view: 'sets' }).data!.rows['default/db']!;
 const queries = (): number => requests.filter((request) => request.includes('pods/proxy')).length;
 const gates = async () =>
   Object.fromEntries((await watch({ view: 'rollout', ...DB })).gates.map((gate) => [gate.kind, gate]));
+
+it('names an unfinished operation, with its command', async () => {
+  await start();
+  const command = 'perdure move sts/db --zone b -n default';
+  const key = { operation: 'change', namespace: 'default', workload: 'db' };
+  const journal = new Journal(contextOf(db.world), key, { command, phase: 'prepared', swap: {} });
+  await db.settle(journal.lock().then(() => journal.release(true)));
+  await db.pass(3000);
+  expect(row().cause).toMatchObject({ reason: 'OperationUnfinished', message: expect.stringContaining(command) });
+});
 
 describe('safety', () => {
   it('only reads in all views, and reads no Secret', async () => {

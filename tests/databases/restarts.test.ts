@@ -2,7 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { restartOf } from '../../src/operations/databases/day-two.ts';
 import { leaseScript } from '../../src/operations/workload/transfer/lease.ts';
@@ -107,6 +107,24 @@ it.skipIf(!has('mariadb-install-db'))("MariaDB's short-lived log is kept until t
 describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
   const [SAVES, APPENDS] = ['save 3600 1', 'appendonly yes'];
 
+  it.each([SAVES, APPENDS])('is not called for if clients have emptied a server with %j', async (settings) => {
+    const server = await started({
+      ping: 'PING\n',
+      shell: {
+        serve: `redis-server --${settings} --bind 127.0.0.1 --port $PERDURE_PORT`,
+        client: 'redis-cli -p $PERDURE_PORT | grep .',
+      },
+    });
+    const { copies } = restartOf('redis');
+    server.ask('SET job 1\nSAVE\n');
+    const [path] = String(server.run(copies.keep('copy'))).split('\n');
+    server.ask('DEL job\nBGREWRITEAOF\n');
+    await until('the rewrite has ended', () => server.ask('INFO\n').includes('aof_rewrite_in_progress:0'));
+    await server.stop();
+    await server.start();
+    expect(String(server.run(copies.source(path)))).not.toContain('other');
+  });
+
   it.each([
     [SAVES, APPENDS],
     [SAVES, `${SAVES}\ndbfilename other.rdb`],
@@ -137,6 +155,30 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     expect(String(server.run(['grep', '-rl', 'between', `${path}/replaced`]))).not.toBe('');
   });
 });
+
+it.skipIf(!has('redis-server')).each(['', 'masteruser sync\nmasterauth secret'])(
+  'the hold on a Redis replica with %j ends by itself, also in its configuration file',
+  async (login) => {
+    const server = await started({
+      ping: 'PING\n',
+      shell: {
+        initialize: `printf '%s\\n' '${login}' >redis.conf`,
+        serve: 'redis-server "$HOME/redis.conf" --bind 127.0.0.1 --port $PERDURE_PORT',
+        client: 'redis-cli -p $PERDURE_PORT | grep .',
+      },
+    });
+    const { copies } = restartOf('redis');
+    const settings = () => server.ask('CONFIG GET masteruser\nCONFIG GET masterauth\n');
+    const before = settings();
+    server.run(copies.holdFollower('always'));
+    server.ask('CONFIG REWRITE\n');
+    const isSaved = () => readFileSync(`${server.folder}/redis.conf`, 'utf8').includes('perdure-held');
+    expect(isSaved()).toBe(true);
+    server.run(copies.holdFollower(1));
+    await until('the hold has ended', () => !isSaved());
+    expect(settings()).toBe(before);
+  },
+);
 
 it.skipIf(!has('redis-server')).each(['no', 'yes'])(
   'Redis that cannot save starts from a rescue of its memory, with appendonly %s',

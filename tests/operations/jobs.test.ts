@@ -67,7 +67,6 @@ it('names the safety copy if it is cancelled after its first pod was killed', as
 });
 
 it.each([
-  ['restore', true],
   ['move', true],
   ['backup', false],
 ])("returns a finished %s's result instead of starting a new Job: %s", async (operation, returns) => {
@@ -76,6 +75,14 @@ it.each([
   await remove();
   expect('done' in (await terminal(operation))).toBe(returns);
   expect((await cluster.client.list(jobs)).items).toHaveLength(returns ? 0 : 1);
+});
+
+it("does not pass an earlier restore's success off as its own", async () => {
+  const { run, remove } = await submitted('restore');
+  await run();
+  await remove();
+  expect((await terminal('restore')).message).toMatch(/Job succeeded.*Nothing was changed now/);
+  expect((await cluster.client.list(jobs)).items).toHaveLength(0);
 });
 
 it('does not report the success of a move that has been reversed', async () => {

@@ -385,8 +385,11 @@ describe('rotate', () => {
     await run({ password: NEW, keepOld: true, restartClients: true });
     expect([database.accepted, await stored()]).toEqual([[NEW, OLD], NEW]);
     await expect(run({ password: 'third' })).rejects.toThrow('an earlier rotation is unfinished');
+    const findings = async () => JSON.stringify(await cluster.explain('sts/db', namespace));
+    expect(await findings()).toMatch(/OperationUnfinished.*perdure rotate sts\/db/);
     await run({ restartClients: true });
     await expectRotated();
+    expect(await findings()).not.toContain('OperationUnfinished');
     expect((await cluster.client.get(here(DEPLOYMENTS), 'web')).metadata.generation).toBe(2);
   });
 

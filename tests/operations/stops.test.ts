@@ -76,7 +76,7 @@ describe('stopping a workload', () => {
   const stop = (set, { answers = {}, mayWatch = true, accepted = [], ...options } = {}) =>
     cluster.operate(async (given) => {
       const members = answering(async (command) => ({ ...ANSWERS, ...answers })[command.at(-1)] ?? '', mayWatch);
-      const context = { ...contextOf(members(tooLate(given))), accepted };
+      const context = { ...contextOf(members(tooLate(given))), accepted, holdsLock: () => true };
       await stopWorkload(context, namespace, set, options);
       return context.warnings.join();
     });

@@ -166,6 +166,16 @@ export const PLANTED = {
     'if (!copies.isNeeded)',
     'if (true)',
   ]),
+  'late-put-back': bug(
+    'a rerun puts a copy back over later writes',
+    after('"changesLayout":true', '"recreate"', 'kill'),
+    ['changes/gate/data-copy.ts', 'if (!isWatched && ', 'if (false && '],
+  ),
+  'restart-not-undone': bug(
+    'a restart that cuts a follower off is not undone',
+    after('"usesAlias":true', '"recreate","pick":1'),
+    ['changes/set/undo-restart.ts', 'if (!isSafe ||', 'if (true ||'],
+  ),
   'clean-up-first': bug('an undo waits for helpers on a dead node', after('postgresql', 'upgrade', 'power-off'), [
     'changes/upgrade/conversion/cut-over.ts',
     'await deleteIfMarked(context, pod, token);',

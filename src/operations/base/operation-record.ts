@@ -13,7 +13,7 @@ export const JOURNAL_LABEL = 'perdure.dev/journal';
  */
 export type OperationPhase = 'preparing' | 'prepared' | 'committed' | 'undoing';
 
-export interface StoredPhase {
+interface StoredPhase {
   readonly reached?: 'loaded' | 'started' | undefined;
   readonly isRotated?: boolean | undefined;
   readonly swap?: { readonly isUndoing?: boolean; readonly isReversed?: boolean } | undefined;

@@ -136,6 +136,7 @@ async function resume(run: Run, record: Rotation, fresh: Rotation, password = re
   if (![record.old, record.new].includes(fresh.old))
     refuse(`${keyText(record.secret)} was changed during a rotation. Set it to one of the passwords in ${stored}`);
   if (password !== record.new && password !== record.old) refuseAsUnfinished(run, record);
+  // Members that cannot be asked may have the new password.
   const servers = fresh.old === record.old ? await inspect(run, record).catch(() => null) : null;
   return record.isRecovery === true || !servers?.every(({ accepts }) => accepts === 'old');
 }
@@ -200,6 +201,11 @@ async function checkOrRepair(
     return repair;
   }
 }
+
+const delaysIn = ({ snapshot }: View): readonly string[] =>
+  (snapshot.data?.members ?? [])
+    .filter(({ link }) => link?.known && link.value.delayed)
+    .map(({ name }) => `${name} is a delayed replica, so the rotation cannot finish before its delay has passed`);
 
 async function plan(run: Run, view: View, options: RotateOptions, earlier: ChangeState | undefined): Promise<Work> {
   const { namespace, keepOld, restartClients = false } = options;
@@ -309,7 +315,7 @@ async function plan(run: Run, view: View, options: RotateOptions, earlier: Chang
   return inSequence(begin, {
     ...work,
     steps: work.steps.map((each) => withAdvice(each, rotation)),
-    risks: [...work.risks, ...risksOf(secret, rotation, engine)],
+    risks: [...work.risks, ...risksOf(secret, rotation, engine), ...delaysIn(view)],
   });
 }
 

@@ -30,6 +30,7 @@ import {
   refuse,
   type Work,
 } from './change.ts';
+import { ChoiceNeeded } from './gate/data-copy.ts';
 import { release } from './gate/hold.ts';
 import { releaseLogs } from './gate/keep-log.ts';
 import { confirmOutcome, confirmUnchanged, keepShortfall, recordOutcome, standingIn } from './gate/outcome.ts';
@@ -142,6 +143,7 @@ async function takeOver(
   const onceStarted = (): Promise<void> =>
     concludeRestart(run).catch((error: Error) => {
       run.context.signal.throwIfAborted();
+      if (error instanceof ChoiceNeeded) throw error;
       if (!isRepair || error instanceof RestartUndone) failure = error;
     });
   await run.journal.lock(abandoned);
@@ -155,6 +157,8 @@ async function takeOver(
     await run.journal.release(true);
   }
   if (failure !== undefined) throw failure;
+  // Otherwise the wait for a healthy member would end on the loss that the user has just accepted.
+  if (disruption?.copy !== undefined && accepts(options, 'data-loss')) await acceptLoss(run);
   if (disruption !== undefined)
     await awaitReturn(run, { ...disruption, wasHealthy: disruption.wasHealthy && !isRepair });
   if (cutOver !== undefined && !isRepair)

@@ -70,3 +70,10 @@ it.each([
 it('accepts a restored database with a read-only archive', () => {
   expect(whyIncomplete(wholeStanding(ledBy('db-0')), ledBy('db-0', 'archive'))).toBeUndefined();
 });
+
+it('fails a change after which commits wait for a replica, unless they did before', () => {
+  const blocked = ledBy('db-0');
+  blocked.data.members[0].commit = { known: true, value: { needed: 1, by: [], setting: 'standbys' } };
+  expect(whyIncomplete(standingOf(ledBy('db-0')), blocked)).toContain('cannot commit');
+  expect(whyIncomplete(standingOf(blocked), blocked)).toBeUndefined();
+});

@@ -7,6 +7,7 @@ import { selects } from '../base/facts/selects.ts';
 import type { MemberFacts, SetDataFacts } from '../base/member-facts.ts';
 import type { Pod, Service } from '../base/observed.ts';
 import { MANAGED } from '../databases/day-two.ts';
+import { commitProblems } from '../members/assess.ts';
 import { isPartlyReadOnly, whyBroken, whyNotWritable, whySplit } from '../members/health.ts';
 import { whyDataLost } from '../members/history.ts';
 import { allContainers, judgePort, type Listeners, portNumber } from './listeners.ts';
@@ -35,6 +36,8 @@ export interface Standing {
   /** The members that are Ready, and lead or replicate. */
   readonly members: readonly string[];
   readonly acceptsWrites: boolean;
+  /** No leader waits for a synchronous replica that it lacks. */
+  readonly commits?: boolean;
   /** The leader's databases that are read-only. */
   readonly readOnly?: readonly string[];
   /** The StatefulSets of the database. */
@@ -88,6 +91,11 @@ function whyNoWrites({ data }: DatabaseState): string | undefined {
   const refusals = writers.flatMap((each) => (takesSomeWrites(each) ? [] : (whyNotWritable(each) ?? [])));
   return (whySplit(data) ?? refusals[0])?.message;
 }
+
+const whyNoCommits = (state: DatabaseState): string | undefined =>
+  leadersIn(state)
+    .flatMap(commitProblems)
+    .find(({ severity }) => severity === 'blocking')?.why.message;
 
 const selectsMember = ({ spec: { selector } }: Service, labels: Pod['metadata']['labels']): boolean =>
   Object.keys(selector ?? {}).length > 0 && selects({ matchLabels: selector ?? {} }, labels);
@@ -181,6 +189,7 @@ const namesOf = (services: readonly Service[]): readonly string[] =>
 export const standingOf = (state: DatabaseState): Standing => ({
   members: state.members.filter((each) => whyUnsound(each, state) === undefined).map(({ name }) => name),
   acceptsWrites: whyNoWrites(state) === undefined,
+  commits: whyNoCommits(state) === undefined,
   readOnly: leadersIn(state).flatMap(readOnlyIn),
   sets: [...new Set([...state.members, ...leadersIn(state)].map(({ name }) => setNameOf(name)))],
   services: namesOf(state.services.filter((each) => reaches(each, state))),
@@ -205,6 +214,7 @@ export function whyIncomplete(expected: Standing, state: DatabaseState): string 
     (state.data ? whyDataLost(state.data)?.message : undefined) ??
     members.flatMap((each) => whyUnsound(each, state) ?? [])[0] ??
     (expected.acceptsWrites ? whyNoWrites(state) : undefined) ??
+    (expected.commits ? whyNoCommits(state) : undefined) ??
     whyOtherLeader(expected, state) ??
     (cutOff && `Service ${cutOff} no longer reaches a member`) ??
     whyPortClosed(expected, state)

@@ -65,8 +65,8 @@ export const RISKS = {
     commands: '`restore --in-place`',
   },
   'later-writes': {
-    harm: 'Writes since the volumes were replaced leave service. They stay on kept volumes.',
-    commands: '`volumes use`',
+    harm: 'Writes since the volumes were replaced, or since a leader started with other data, leave service. They stay on kept volumes, or beside the copy.',
+    commands: '`volumes use`, a change that finishes an interrupted restart',
     option: 'discard',
   },
   'stale-replicas': {

@@ -17,6 +17,7 @@ export async function unfinishedWork(
   workload: string,
 ): Promise<string | undefined> {
   for (const operation of ['change', 'restore'] as const) {
+    // This only adds to another error, which a failure here must not replace.
     const journal = await findJournal<RestoreRecord>(context, { operation, namespace, workload }).catch(() => null);
     if (journal === null) continue;
     const { command = 'perdure restore', startedAt } = journal.state;

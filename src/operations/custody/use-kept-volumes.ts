@@ -5,8 +5,9 @@ import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, lending, type OperationContext, OperationError } from '../base/context.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { shellQuote } from '../base/text.ts';
+import { workloadOf } from '../workload/database.ts';
 import { liveVersionOf, typed } from '../workload/objects.ts';
-import { warnOfNewerSecrets } from '../workload/passwords.ts';
+import { warnOfNewerSecrets, warnOfRejectedPasswords } from '../workload/passwords.ts';
 import { referenceTo } from '../workload/workload.ts';
 import { recordReplaced } from './custodian.ts';
 import {
@@ -148,7 +149,9 @@ async function confirmUse(
     );
   if (shortfall !== undefined) context.warn(`${shortfall.why} yet. See: perdure why ${workload} -n ${namespace}`);
   await recordReplaced(context, { namespace, workload: manifest });
+  const live = await liveVersionOf(context, namespace, manifest);
+  if (live !== null) await warnOfRejectedPasswords(context, await workloadOf(context, typed(live)));
 }
 
-export const memoryHint = (address: string): string =>
+const memoryHint = (address: string): string =>
   `the volumes alone may not bring back all the data. To load what the database had before it stopped: perdure restore ${shellQuote(address)} --in-place`;

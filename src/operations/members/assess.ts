@@ -89,7 +89,7 @@ function leaderless({ members, verdicts, votes, absent = [] }: SetDataFacts): re
     : problem('warning', trouble.ExternalLeader({ source: shortened(source) }));
 }
 
-function commitProblems({ name: member, commit }: MemberFacts): readonly DataProblem[] {
+export function commitProblems({ name: member, commit }: MemberFacts): readonly DataProblem[] {
   if (!commit?.known || commit.value.by.length >= commit.value.needed) return [];
   const { needed, by, setting, fallsBack } = commit.value;
   const params = { member, needed, connected: by.length, setting };

@@ -228,6 +228,7 @@ export class Movers {
   async #started(wanted: Wanted, isDirect: boolean): Promise<string> {
     const [spec, label] = [{ ...wanted, asRoot: await this.admit() }, await this.#labelFor(wanted.mounts)];
     if (isDirect && this.#triesAgentImage && this.#options.moverImage === undefined) {
+      // Admission may reject this image, and accept the usual one.
       const pod = await this.#pod(spec, label, AGENT_IMAGE).catch(() => undefined);
       const name = pod && (await this.#create(pod, true));
       if (name !== undefined) return name;
@@ -249,6 +250,7 @@ export class Movers {
     let heartbeat: Timer;
     const beat = (): void => {
       heartbeat = clock.setTimer(HEARTBEAT_MS, () => {
+        // The next heartbeat tries again.
         client.exec({ ...place, command: ['touch', ALIVE_FILE] }).catch(() => {});
         beat();
       });

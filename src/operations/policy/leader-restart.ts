@@ -2,6 +2,7 @@
 // pod template is the user's, so the data goes to where the new settings look for it.
 
 import { isTerminating } from '../../api/shared/pod-state.ts';
+import { parseTime } from '../../base/time.ts';
 import type { PolicyStatus, RestartStatus } from '../base/data-policy.ts';
 import { ACCEPT_DATA } from '../base/data-policy.ts';
 import type { Reason } from '../base/reason.ts';
@@ -18,6 +19,9 @@ import { withEvents } from './status.ts';
 const SAVE_MS = 60 * 60_000;
 /** Time for the StatefulSet controller and the kubelet to act, on top of the grace period. */
 const MARGIN_SECONDS = 15;
+
+/** Later, clients may have more at stake in the present data than in the former, so only the user can choose. */
+const PROMPT_MS = 5 * 60_000;
 
 interface Outcome {
   readonly restart: RestartStatus | undefined;
@@ -97,14 +101,18 @@ export async function followRestart(
   }
 
   const verdict = await copies.judge(restart, false);
+  const notice = reportOf(member, snapshot)?.persistent === false ? progress.PersistenceEnded({ member }) : undefined;
   const hasNoLeader = leadersOf(snapshot).length === 0;
   const isBack = verdict !== 'other' && !hasNoLeader;
   if (isBack && phase === 'Kept')
-    return end((await copies.discardIfProved(restart, { wasStopped: true })) ? undefined : kept);
+    return end((await copies.discardIfProved(restart, { wasStopped: true })) ? notice : kept);
   if (isBack && whyDataLost(snapshot.data!) === null)
     return end(phase === 'PuttingBack' ? progress.DataPutBack({ member, path }) : kept);
   if (phase === 'Failed') return false;
-  if (phase === 'PuttingBack') {
+  const { permit } = snapshot.status;
+  const isPrompt = permit?.uid === uid && snapshot.now - parseTime(permit.since) < PROMPT_MS;
+  if (phase === 'PuttingBack' || !isPrompt) {
+    await copies.holdFollowers('always');
     await store({ restart: { ...restart, phase: 'Failed' }, why: progress.DataNotPutBack({ member, path }) });
     return true;
   }

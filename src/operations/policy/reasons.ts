@@ -187,10 +187,12 @@ export const progress = reasons({
     `if ${p.member} starts with other data, its restart may not be reversible: ${p.error}`,
   RestartCopyKept: (p: Member & { path: string }) =>
     `the data that ${p.member} had before its restart is kept in its directory ${p.path}. Check its data, and delete that directory`,
+  PersistenceEnded: (p: Member) =>
+    `${p.member} no longer persists its data, so its next restart loses the writes from now on`,
   DataPutBack: (p: Member & { path: string }) =>
     `${p.member} started with other data, and has its former data again. Any writes that it took in between are only in its directory ${p.path}/replaced`,
   DataNotPutBack: (p: Member & { path: string }) =>
-    `${p.member} started with other data, and its former data could not be put back from its directory ${p.path}. Its followers are kept from copying it`,
+    `${p.member} started with other data, and its former data was not put back from its directory ${p.path}. Its followers are kept from copying it`,
   ActionStarted: (p: OfAction) => `started ${activity(p)}`,
   ActionRunning: (p: Advance) =>
     `${activity(p)}${detail(p.cause?.message ?? (p.remaining === undefined ? undefined : `${p.remaining} left`))}${p.error === undefined ? '' : `; the last attempt failed: ${p.error}`}`,

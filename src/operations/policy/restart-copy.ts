@@ -32,7 +32,7 @@ interface Start {
   readonly isWatched: boolean;
 }
 
-export type StartVerdict = 'same' | 'other' | 'unproved';
+type StartVerdict = 'same' | 'other' | 'unproved';
 
 /** Other files with as many items may be the result of a migration, so they prove neither a loss nor its absence. */
 export function judgeStart(copy: DataCopy, { isLossRecorded, source, files, items, isWatched }: Start): StartVerdict {

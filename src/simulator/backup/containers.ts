@@ -12,7 +12,7 @@ import { type RowsMember, runCommand } from './rows.ts';
 const EXEC_MS = 100;
 
 /**
- * Reads a request that the backup engine (operations/backup/transfer) sends to a container's stdin. The request has a
+ * Reads a request that the backup engine (operations/workload/transfer) sends to a container's stdin. The request has a
  * line with the number of arguments, then one argument per line, then any data.
  */
 export async function readRequest(

@@ -25,6 +25,7 @@ export async function explainKill(
 ): Promise<void> {
   if (!(error instanceof Error) || !KILLED.test(error.message)) return;
   const { namespace = '', name } = workload;
+  // These only add to the error.
   const [pods, events] = await Promise.all(
     [PODS, EVENTS].map((resource) => client.list<KubeObject>({ ...resource, namespace }).catch(() => undefined)),
   );

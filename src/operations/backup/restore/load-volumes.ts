@@ -50,6 +50,7 @@ export async function withMovers(run: Run, work: (movers: Movers) => Promise<voi
     await work(movers);
     await movers.stopAll(true);
   } finally {
+    // The journal lists the movers, so the clean-up finds any that stay.
     await movers.stopAll().catch(() => {});
   }
 }

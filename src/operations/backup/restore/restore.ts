@@ -195,6 +195,7 @@ async function execute(context: Context, request: Request, plans: readonly Plan[
     const judged = test || error instanceof LogCutShort ? executions.find((each) => each.suspect)?.suspect : undefined;
     const suspect = corrupt === undefined ? judged : corrupt.address.startsWith(stored.address) ? 'backup' : 'log';
     const failure = { [suspect === 'log' ? 'logTestFailedAt' : 'testFailedAt']: rfc3339(context.clock.now()) };
+    // A store that is read-only or down must not keep the restore from being undone.
     if (suspect !== undefined)
       await recordTest(context, stored, { ...failure, ...(corrupt && { logVerifiedUntil: undefined }) }).catch(
         () => {},

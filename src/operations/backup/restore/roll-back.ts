@@ -79,6 +79,7 @@ export async function rollBack(context: Context, target: Target, { token, create
     removed.push(member);
   }
   for (const each of removed) await untilCleanedUp(context, each.target, each.name, GONE_MS).catch(failed(each));
+  // The next restore deletes any records that stay.
   for (const { target: where, object } of hadMember ? await leaderRecords(context, target).catch(() => []) : [])
     await deleteObject(context, where, object, ofRestored({ created })).catch(
       failed({ target: where, name: object.metadata.name ?? '' }),
@@ -102,6 +103,7 @@ export async function watchAbandonedTests(context: Context, target: Target): Pro
   const { client, clock } = context;
   const name = target.set.metadata.name ?? '';
   const labelSelector = `${TEST_OF_LABEL}=${name}`;
+  // What cannot be read is left for a later test to delete.
   const { items } = await client.list<KubeObject>(NAMESPACES, { labelSelector }).catch(() => ({ items: [] }));
   const namespaces = items.flatMap(({ metadata }) => (metadata.deletionTimestamp ? [] : (metadata.name ?? [])));
   const look = () =>

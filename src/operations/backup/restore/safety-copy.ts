@@ -113,6 +113,7 @@ export async function canCopyFilesInstead(context: Context, { set, profile }: Wo
   const pods = runningPods(set, await podsIn(context, set.metadata.namespace ?? ''));
   for (const pod of pods) {
     const container = containerFor(set, profile, pod.spec.containers)!;
+    // A failed survey counts as data outside the claims.
     const found = await surveyOf(memberOf(context, set, profile, nameOf(pod)), survey, container).catch(() => null);
     if (!found?.data.length || !areOnClaims(set, found.data)) return false;
   }

@@ -1,10 +1,13 @@
 // Keeps a copy of a leader's data during a change's restart, and undoes that restart if it starts with other data.
 
+import { OperationError } from '../../base/context.ts';
 import type { DataCopy } from '../../base/data-policy.ts';
 import { shortened } from '../../base/text.ts';
 import { recordsLoss } from '../../custody/losses.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
+import { progress } from '../../policy/reasons.ts';
 import { HOLD_SECONDS, RestartCopy } from '../../policy/restart-copy.ts';
+import { reportOf } from '../../policy/snapshot.ts';
 import type { Disruption, Run } from '../change.ts';
 import { OtherData, RestartUndone, revertSpec } from '../set/revert.ts';
 import { waitUntil } from '../wait.ts';
@@ -13,6 +16,9 @@ import { deleteMember } from './override.ts';
 import { whyPodIsNot } from './pod-start.ts';
 import type { View } from './view.ts';
 import { databaseOf, look } from './view.ts';
+
+/** Only the user can end the interrupted restart, so its journal stays. */
+export class ChoiceNeeded extends OperationError {}
 
 const copiesIn = (run: Run, view: View, member: string): RestartCopy => new RestartCopy(databaseOf(run), view, member);
 
@@ -93,8 +99,13 @@ export async function confirmStart(run: Run, member: string, copy: DataCopy, isW
   const isAccepted = !isWatched && accepts(options, 'data-loss');
   if (isAccepted || !(await hasOtherData())) return holdFollowers(run, copies, 0);
 
-  context.report({ kind: 'waiting', reason: `${member} has started with other data; putting its data back` });
   await holdFollowers(run, copies, 'always');
+  // Nothing shows what clients did while no one watched, so only the user can choose between the two.
+  if (!isWatched && !accepts(options, 'later-writes'))
+    throw new ChoiceNeeded(
+      `nothing was changed: ${member} does not seem to have started with the data that it had, and clients may have written since. Check its data. To put its former data back and set those writes aside, pass --accept later-writes. To keep its present data, pass ${flagFor('data-loss')}`,
+    );
+  context.report({ kind: 'waiting', reason: `${member} has started with other data; putting its data back` });
   try {
     if (former !== undefined) copies = await withFormerSpec(run, member, copy, copies);
     // The cause may also be outside the pod template, such as a ConfigMap that was edited.
@@ -112,14 +123,16 @@ export async function confirmStart(run: Run, member: string, copy: DataCopy, isW
   }
   await holdFollowers(run, copies, 0);
   throw new RestartUndone(
-    `${member} started with other data than it had. Its former data is in service again, with the ${former ? 'former' : 'new'} pod template. Any writes that it took in between are only in its directory ${copy.path}/replaced. Check the data, and delete ${copy.path}`,
+    `${member} started with other data than it had. Its former data is in service again, with the ${former ? 'former' : 'new'} pod template. Any writes that it took in between are only in its directory ${copy.path}/replaced. Delete ${copy.path} once you no longer need them`,
     former,
   );
 }
 
 /** Call it once the member is healthy, or was not stopped after all. */
 export async function discardIfProved(run: Run, member: string, copy: DataCopy, wasStopped = true): Promise<void> {
-  const copies = copiesIn(run, await look(run), member);
+  const view = await look(run);
+  const copies = copiesIn(run, view, member);
+  if (reportOf(member, view.snapshot)?.persistent === false) run.context.warn(progress.PersistenceEnded({ member }));
   if (!wasStopped) await holdFollowers(run, copies, 0);
   if (!(await copies.discardIfProved(copy, { wasStopped })))
     run.context.warn(

@@ -38,6 +38,7 @@ export class StrandedWatch {
     const { namespace } = facts;
     const container = containerFor(facts.set, profile)?.name ?? '';
     const log = client.logs({ namespace, pod: name, container, tailLines: LAST_LINES });
+    // Without its log, the member is left to the limit on the wait.
     if (!logRemoved.test(await withKubeletTimeout(clock, log).catch(() => ''))) return;
     throw new Stranded(
       `${name} runs, but cannot catch up: its source has removed the log that it needs. Copy the data again with "${perdure(namespace, 'rebuild', `pod/${name}`)}", and then run this command again. If no other replica confirms the leader's data, check it yourself, and add ${flagFor('replica-data')} to the rebuild`,

@@ -33,6 +33,7 @@ export async function whyReplicaMayLead(context: Context, kept: VolumeSet): Prom
   const { leader, backup } = kept.staleReplicas;
   const set = typed((await liveVersionOf(context, kept.namespace, kept.workload)) ?? kept.workload);
   const { profile } = await workloadOf(context, set);
+  // A leader that is not known counts as a rival.
   const present = profile && (await findLeader(context, set, profile).catch(() => undefined));
   const rival = rivalOf(leader, set, present?.facts.name);
   return (

@@ -36,6 +36,7 @@ async function whyNotOnClaims(
 
   const container = containerFor(set, profile, pod.spec.containers)!;
   const command = backupMethodOf(profile)?.survey;
+  // A failed survey names no places, which counts as a reason below.
   const survey =
     command && (await surveyOf(memberOf(context, set, profile, name), command, container).catch(() => undefined));
   context.signal.throwIfAborted();

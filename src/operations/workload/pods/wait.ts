@@ -153,6 +153,7 @@ async function eventsOf(context: Context, { namespace, name }: PodWait, pod: Pod
   if (list === null) return null;
   const subjects = new Map<string, PodEvent['about']>([[name, 'pod']]);
   for (const each of claimsOf(pod)) {
+    // A claim that cannot be read may be the cause, so its events count.
     const claim = await claimIn(context, namespace, each).catch(() => null);
     if (claim?.status?.phase !== 'Bound') subjects.set(each, claim?.spec.dataSource ? 'clone' : 'claim');
   }
@@ -183,6 +184,7 @@ async function explained(
     pod === null && owner !== undefined
       ? { kind: 'StatefulSet', namespace, name: owner }
       : { kind: 'Pod', namespace, name };
+  // These reads only add detail, so one that fails is left out.
   const chain = await observe(client, subject)
     .then((observed) => explain(subject, observed, clock.now()))
     .catch(() => null);
@@ -212,6 +214,7 @@ export async function checkNotCrashing(
   context: Context,
   { namespace, pod: name, container = '' }: Omit<ExecRequest, 'command'>,
 ): Promise<void> {
+  // If the pod cannot be read, the caller's own error stands.
   const pod = (await context.client.get({ ...PODS, namespace }, name).catch(() => null)) as Pod | null;
   if (!pod?.status.containerStatuses?.some((each) => each.name === container && each.restartCount > 1)) return;
   const found = { state: 'failed', reason: `container ${container} is in a crash loop`, container } as const;

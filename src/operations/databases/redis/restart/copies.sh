@@ -9,6 +9,8 @@ if [ "$appends" = yes ]; then source=$directory/${folder:+$folder/}$log; else so
 keep() {
   copy=$directory/$1
   [ -e "$source" ] || [ -e "$source.manifest" ] || exit 0
+  # Clients may have deleted the last key since the server was queried. An empty start would then be right.
+  [ "$appends" = yes ] || cli INFO keyspace | grep -q '^db' || exit 0
   rm -rf "$copy" && mkdir "$copy" || exit 1
   if [ "$appends" != yes ]; then ln -L "$source" "$copy/dump.rdb"
   elif [ -z "$folder" ]; then ln -L "$source" "$copy/appendonly.aof"
@@ -40,12 +42,13 @@ compare() {
         if [ "$now" -ef "$former" ]; then echo kept; return; fi
       done
     done
-    [ -d "$1" ] || return 0
+    # A later base file is the result of a rewrite, and may be empty because clients have deleted every key.
+    [ -d "$1" ] && [ -e "$source.1.incr.aof" ] || return 0
     [ "$loaded$(field aof_rewrites "$info")" != 000 ] || echo other
-  elif [ "$loaded" = 00 ] || [ ! -e "$source" ]; then echo other
   elif [ "$(field rdb_saves "$info")" = 0 ] && now=$(saved_at "$source") &&
     former=$(saved_at "$1/dump.rdb" || grep . "$1/kept-at" 2>/dev/null); then
     if [ "$now" -lt "$former" ]; then echo other; else echo kept; fi
+  elif [ "$loaded" = 00 ] || [ ! -e "$source" ]; then echo other
   fi
 }
 

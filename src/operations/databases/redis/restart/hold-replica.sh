@@ -7,6 +7,8 @@ configure() { [ "$(cli CONFIG SET "$@")" = OK ] || { echo "$1 cannot be set" >&2
 release() {
   [ "$(setting masterauth)" != perdure-held ] || configure masterauth ''
   configure masteruser "$former"
+  # Another client's CONFIG REWRITE may have saved the hold.
+  ! grep -qs perdure-held "$file" || [ "$(cli CONFIG REWRITE)" = OK ] || { echo "remove perdure-held from $file" >&2; exit 1; }
 }
 if [ "$2" = 0 ]; then
   [ "$user" = "$former" ] || release
