@@ -1,8 +1,10 @@
 // Explains why a command in a restored pod was killed. A failed restore deletes its pods, so the user cannot look later.
+
 import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
+import { whyCannotStop } from '../../workload/pods/dead-nodes.ts';
 
 /** Matches the error of a command that received SIGKILL or SIGTERM. */
 const KILLED = /(exit code|exited with status) (137|143)\b/;
@@ -19,7 +21,7 @@ function causesOf({ metadata, status }: Pod, events: readonly KubeObject[]): rea
 
 /** If `error` says that a command was killed, adds what is known about the pods of `workload` to its message. */
 export async function explainKill(
-  { client }: Context,
+  context: Context,
   workload: { readonly namespace?: string | undefined; readonly name?: string | undefined },
   error: unknown,
 ): Promise<void> {
@@ -27,10 +29,16 @@ export async function explainKill(
   const { namespace = '', name } = workload;
   // These only add to the error.
   const [pods, events] = await Promise.all(
-    [PODS, EVENTS].map((resource) => client.list<KubeObject>({ ...resource, namespace }).catch(() => undefined)),
+    [PODS, EVENTS].map((resource) =>
+      context.client.list<KubeObject>({ ...resource, namespace }).catch(() => undefined),
+    ),
   );
-  const causes = (pods?.items ?? [])
-    .filter(({ metadata }) => metadata.name?.startsWith(`${name}-`))
-    .flatMap((pod) => causesOf(pod as unknown as Pod, events?.items ?? []));
+  const own = (pods?.items ?? []).filter(({ metadata }) =>
+    metadata.name?.startsWith(`${name}-`),
+  ) as unknown as readonly Pod[];
+  const causes = own.flatMap((pod) => causesOf(pod, events?.items ?? []));
+  // A node that cannot be read is not named.
+  const ofNode = causes.length === 0 && (await whyCannotStop(context, own).catch(() => undefined));
+  if (ofNode) causes.push(ofNode);
   error.message += `\nThe command was killed. ${causes.join('; ') || "Check the container's memory limit and liveness probe"}`;
 }

@@ -118,7 +118,7 @@ export async function confirmStart(run: Run, member: string, copy: DataCopy, isW
       throw new Error('it did not load that data at its next start either');
   } catch (error) {
     throw new OtherData(
-      `${member} has started with other data, and its former data could not be put back: ${shortened((error as Error).message)}. Any followers keep that data until they restart, or you pass ${flagFor('data-loss')}`,
+      `${member} has started with other data, and its former data could not be put back: ${shortened((error as Error).message)}. Writes that were set aside are in ${copy.path}/replaced. Any followers keep the former data until they restart, or you pass ${flagFor('data-loss')}`,
     );
   }
   await holdFollowers(run, copies, 0);
