@@ -1,6 +1,6 @@
 // A Redis master restarts with other data, in ways that nothing has predicted. Its former data must end up in service.
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { recreate } from '../../src/operations/index.ts';
+import { explain, recreate } from '../../src/operations/index.ts';
 import { canRun } from '../rig/backups/site.ts';
 import { kubectl, startCluster } from '../rig/cluster.ts';
 import { connect } from '../rig/database.ts';
@@ -19,6 +19,8 @@ const SERVE = `mkdir -p /data/other; [ "$HOSTNAME" = db-0 ] || set -- --replicao
 exec redis-server /conf/redis.conf --protected-mode no --repl-diskless-sync-delay 0 $(cat /conf/flags) "$@"`;
 const WRITE =
   'n=0; while sleep 0.5; do n=$((n + 1)); [ "$(redis-cli -h db-0.db sadd numbers $n 2>/dev/null)" != 1 ] || echo $n; done';
+const LEAVE_LOG = `redis-cli set extra 1; redis-cli config set appendonly yes
+until grep -qs 'type b' /data/appendonlydir/*.manifest; do sleep 0.2; done; redis-cli config set appendonly no`;
 const fill = (value) => `for i = 1, 200 do redis.call('set', 'k' .. i, '${value}') end`;
 const COUNT = "local n = 0 for i = 1, 200 do if redis.call('get', 'k' .. i) == 'new' then n = n + 1 end end return n";
 
@@ -27,6 +29,8 @@ const WAYS = {
   'turns the append-only file on': { to: `${SAVES}\nappendonly yes` },
   'turns it on in an edited ConfigMap': { edits: '--appendonly yes' },
   'turns it off beside an older snapshot': { from: APPENDS, to: 'save ""' },
+  'turns it on beside an older one': { to: `${SAVES}\nappendonly yes`, hasOldLog: true },
+  'evicts its keys': { to: `${SAVES}\nmaxmemory 1\nmaxmemory-policy allkeys-lru` },
   'names another snapshot': { to: `${SAVES}\ndbfilename other.rdb` },
   'names another append-only file': { from: APPENDS, to: `${APPENDS}\nappendfilename other.aof` },
   'uses another directory': { to: `${SAVES}\ndir /data/other` },
@@ -36,6 +40,11 @@ const WAYS = {
   'deletes its files at the start': { from: APPENDS, first: 'rm -rf /data/* 2>/dev/null' },
   'copies an older snapshot over its own': { from: 'save 3600 1', first: 'cp /data/seed /data/dump.rdb' },
   'cannot start': { first: '[ "$HOSTNAME" != db-0 ] || { rm /data/dump.rdb; exit 1; }' },
+};
+
+const EMPTIED = {
+  from: APPENDS,
+  first: '[ "$HOSTNAME" != db-0 ] || printf "*1\\r\\n\\$8\\r\\nFLUSHALL\\r\\n" >>$(ls /data/*/*.incr.aof)',
 };
 
 let cluster = null;
@@ -79,7 +88,7 @@ function workload(kind, name, script, { mounts = [], volumes = [], ...more }) {
 }
 
 /** Installs a master and a replica, and returns them with the spec that `way` gives them. */
-async function install({ from = SAVES, to = from, edits, first = ':', subPath }, { onTestFinished }) {
+async function install({ from = SAVES, to = from, edits, first = ':', subPath, hasOldLog }, { onTestFinished }) {
   const namespace = `other-data-${++count}`;
   const kube = new Kube(kubectl, cluster.kubeconfig, namespace);
   const claim = {
@@ -107,6 +116,7 @@ async function install({ from = SAVES, to = from, edits, first = ':', subPath },
   await sh(
     'db-0',
     `redis-cli eval "${fill('old')}" 0; until redis-cli save | grep OK; do :; done; cp /data/dump.rdb /data/seed
+    ${hasOldLog ? LEAVE_LOG : ''}
     until [ "$(date +%s)" -gt "$(stat -c %Y /data/seed)" ]; do sleep 0.2; done; redis-cli eval "${fill('new')}" 0`,
   );
   await kube.apply(configMap(edits ? 'a' : 'b', to, edits));
@@ -194,6 +204,38 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     await reports('DataPutBack');
     await reports('RolloutComplete');
     await expectFormerData();
+  });
+
+  it('that is emptied as it starts does not complete a rollout', async (test) => {
+    const { reports, status } = await rollOut(EMPTIED, test);
+    await reports('LeaderLostData');
+    await until('the rollout has ended', async () => ['Held', 'Settled'].includes((await status()).phase), 180_000);
+    expect(await status()).toMatchObject({ phase: 'Held', message: expect.stringContaining('came back with') });
+  });
+
+  it('that a rollout has moved off its volume returns by the advice of the hold', async (test) => {
+    const way = WAYS['uses a directory that ends with its pod'];
+    const { kube, reports, status, expectFormerData } = await rollOut(way, test);
+    await reports('DataNotPutBack');
+    await kube.ok(['rollout', 'undo', 'sts/db']);
+    for (const member of ['db-1', 'db-0']) {
+      await until('the policy has no permit', async () => member === 'db-0' || !(await status()).permit, 120_000);
+      await kube.ok(['annotate', '--overwrite', 'datapolicy/db', `perdure.dev/let-go=${member}`]);
+      const settings = async () =>
+        (await kube.json(['get', 'pod', member])).spec.volumes.find((each) => each.configMap);
+      await until(`${member} is updated`, async () => (await settings()).configMap.name === 'a', 120_000);
+    }
+    await until('the policy has settled', async () => (await status()).phase === 'Settled', 180_000);
+    await expectFormerData();
+  });
+
+  it('that is emptied as it starts in a recreate is reported by why', async (test) => {
+    const { namespace, after } = await install(EMPTIED, test);
+    const [db, client] = [{ namespace, name: 'db' }, await connect(cluster)];
+    const options = { ...db, manifest: manifestOf(after), timeoutMs: 60_000 };
+    await expect(recreate(options, { client })).rejects.toThrow('came back with');
+    const { findings } = await explain({ ...db, kind: 'StatefulSet' }, { client });
+    expect(findings.map(({ reason }) => reason)).toContain('LeaderLostData');
   });
 
   it('whose data a rollout cannot put back is not copied by its replica', async (test) => {

@@ -3,7 +3,7 @@ import { PODS, SECRETS, STATEFUL_SETS } from '../../src/client/resources.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { BACKUP_CRD } from '../../src/operations/crds/records.ts';
 import { Journal } from '../../src/operations/custody/journal.ts';
-import { Monitor, type OperationContext } from '../../src/operations/index.ts';
+import { check, Monitor, type OperationContext } from '../../src/operations/index.ts';
 import type { MonitorOptions } from '../../src/operations/monitor/monitor.ts';
 import { readOnly } from '../../src/operations/monitor/read-only.ts';
 import type { ViewQuery } from '../../src/operations/monitor/types.ts';
@@ -86,6 +86,18 @@ it('names an unfinished operation, with its command', async () => {
   await db.settle(journal.lock().then(() => journal.release(true)));
   await db.pass(3000);
   expect(row().cause).toMatchObject({ reason: 'OperationUnfinished', message: expect.stringContaining(command) });
+});
+
+it('names an unfinished operation whose StatefulSet is gone, as check does', async () => {
+  await start();
+  const command = 'perdure restore /backups/gone --in-place --overwrite -n default';
+  const key = { operation: 'restore', namespace: 'default', workload: 'gone' };
+  const journal = new Journal(contextOf(db.world), key, { command, phase: 'prepared', replaced: {} });
+  await db.settle(journal.lock().then(() => journal.release(true)));
+  await db.pass(3000);
+  expect(monitor.view({ view: 'sets' }).data.unfinished).toEqual([expect.stringContaining(command)]);
+  const { findings } = await db.settle(check({}, db.world));
+  expect(findings[0]).toMatchObject({ severity: 'warning', set: { name: 'gone' }, ways: [{ command }] });
 });
 
 describe('safety', () => {

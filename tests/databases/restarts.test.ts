@@ -126,6 +126,28 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
   });
 
   it.each([
+    ['', 'evicted'],
+    ['CONFIG SET maxmemory 1 maxmemory-policy allkeys-lru', 'kept'],
+  ])('that evicts keys, after %j before its restart, counts as %s', async (setting, verdict) => {
+    const server = await started({
+      ping: 'PING\n',
+      shell: {
+        initialize: ':',
+        serve: 'redis-server --appendonly yes --bind 127.0.0.1 --port $PERDURE_PORT',
+        client: 'redis-cli -p $PERDURE_PORT | grep .',
+      },
+    });
+    const { copies } = restartOf('redis');
+    server.ask(`SET a 1\n${setting}\n`);
+    const [path, source] = String(server.run(copies.keep('copy'))).split('\n');
+    await server.stop();
+    await server.start();
+    server.ask('SET b 1\nCONFIG SET maxmemory 1 maxmemory-policy allkeys-lru\n');
+    expect(String(server.run(copies.source(path)))).toBe(`${source}\n${verdict}\n`);
+    if (verdict === 'evicted') expect(() => server.run(copies.returnFiles(path, source))).toThrow('logged evictions');
+  });
+
+  it.each([
     [SAVES, APPENDS],
     [SAVES, `${SAVES}\ndbfilename other.rdb`],
     [SAVES, `${SAVES}\ndir elsewhere`],

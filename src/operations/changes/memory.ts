@@ -7,9 +7,10 @@ import { ACCEPT_DATA, DATA_POLICIES, OVERRIDE_ANNOTATION } from '../base/data-po
 import { setNameOf } from '../base/facts/owner.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
+import { ledgerName } from '../base/recorded-loss.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { holdingsOf } from '../custody/custodian.ts';
-import { ledgerName, readLedger, updateLedger } from '../custody/ledger.ts';
+import { readLedger, updateLedger } from '../custody/ledger.ts';
 import {
   historyIn,
   LOSS_ADVICE,

@@ -1,9 +1,11 @@
+import type { Finding } from '../base/finding.ts';
 import { bySeverity, type Fix, type Rule } from '../base/finding.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Observed } from '../base/observed.ts';
 import type { Params } from '../base/reason.ts';
 import { type Subject, sameSubject, subjectOf } from '../base/subject.ts';
 import { World } from '../base/world.ts';
+import { missingSets } from '../why/causes/unfinished-operation.ts';
 import { findingsFor, isIgnored } from './findings.ts';
 import type { CheckSeverity } from './rule.ts';
 
@@ -38,6 +40,11 @@ interface Survey {
   readonly ignored: number;
 }
 
+const checkFinding = (
+  { cause, severity, subject, reason, params, says, rule, ways }: Finding & { readonly severity: CheckSeverity },
+  set: Subject,
+): CheckFinding => ({ check: cause, severity, set, subject, reason, params, says, ...(rule && { rule }), ways });
+
 /**
  * Checks the StatefulSets in `only`, or all of them if `only` is empty. `reports` holds the results of any queries to
  * their databases.
@@ -53,23 +60,16 @@ export function survey(
     .map((set) => ({ set, subject: subjectOf('StatefulSet', set) }))
     .filter(({ subject }) => only.length === 0 || only.some((each) => sameSubject(each, subject)));
   let ignored = 0;
+  const missing = only.length === 0 ? missingSets(world) : [];
   const findings = sets.flatMap(({ set }) => {
     const found = findingsFor(set, world);
     const reported = found.filter((finding) => !isIgnored(finding, set));
     ignored += found.length - reported.length;
-    return reported.sort(bySeverity).map(
-      ({ cause, severity, subject, reason, params, says, rule, ways }): CheckFinding => ({
-        check: cause,
-        severity,
-        set: subjectOf('StatefulSet', set),
-        subject,
-        reason,
-        params,
-        says,
-        ...(rule && { rule }),
-        ways,
-      }),
-    );
+    return reported.sort(bySeverity).map((each) => checkFinding(each, subjectOf('StatefulSet', set)));
   });
-  return { sets: sets.map(({ subject }) => subject), findings, ignored };
+  return {
+    sets: [...missing, ...sets].map(({ subject }) => subject),
+    findings: [...missing.map((each) => checkFinding({ ...each, severity: 'warning' }, each.subject)), ...findings],
+    ignored,
+  };
 }

@@ -1,10 +1,12 @@
 // Observes a database for the decisions in custody/, and records their results in its ledger.
+
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
 import { DATA_POLICIES } from '../base/data-policy.ts';
 import type { KnownData } from '../base/member-facts.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
+import { ledgerName, lossesOn } from '../base/recorded-loss.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { memberTransport } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
@@ -24,11 +26,10 @@ import {
   witnessesIn,
 } from './decide.ts';
 import { type FileSample, sampleCommand, sampleIn, statCommand } from './file-sample.ts';
-import { type Ledger, ledgerName, type Place, readLedger, updateLedger } from './ledger.ts';
+import { type Ledger, type Place, readLedger, updateLedger } from './ledger.ts';
 import {
   type Holdings,
   historyIn,
-  lossesOn,
   merged,
   recordsLoss,
   withDelegated,

@@ -8,6 +8,8 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
 import type { KnownData } from '../base/member-facts.ts';
+import type { Loss } from '../base/recorded-loss.ts';
+import { ledgerName } from '../base/recorded-loss.ts';
 import { deleteUnchanged } from './effects.ts';
 import type { FileSample } from './file-sample.ts';
 import type { Standing } from './outcome.ts';
@@ -40,17 +42,6 @@ export interface Successor {
  */
 export type VolumeState = 'superseded' | 'partial' | 'unique' | 'returned';
 
-/** A loss of data that is neither recovered nor accepted. It applies whenever one of its volumes is in service. */
-export interface Loss {
-  readonly volumes: readonly string[];
-  readonly history: readonly KnownData[];
-  /**
-   * The UID of the StatefulSet whose DataPolicy has this loss too. While that StatefulSet exists, the policy decides,
-   * because its annotation can accept the loss.
-   */
-  readonly delegatedTo?: string | undefined;
-}
-
 /** What worked before a change that then failed. Running it again succeeds only if that works again. */
 interface Shortfall {
   readonly command: string;
@@ -79,7 +70,6 @@ export interface Place {
 const EMPTY: Ledger = { history: [], losses: [], volumes: {} };
 const RETRIES = 5;
 
-export const ledgerName = ({ name }: Place): string => `perdure-history-${name}`;
 const targetOf = ({ namespace }: Place) => ({ ...CONFIG_MAPS, namespace });
 
 /** `status` holds the history as in a DataPolicy's status. A record of format 1 has no other key. */

@@ -1,8 +1,11 @@
 // A recorded loss of data belongs to the volumes on which it was seen. It ends only by recovery or acceptance, and not
 // because the workload was recreated or a DataPolicy was added.
+
 import type { KnownData } from '../base/member-facts.ts';
 import { type Reason, reason } from '../base/reason.ts';
-import type { Ledger, Loss } from './ledger.ts';
+import type { Loss } from '../base/recorded-loss.ts';
+import { appliesTo, lossesOn } from '../base/recorded-loss.ts';
+import type { Ledger } from './ledger.ts';
 import { flagFor } from './risks.ts';
 
 type History = readonly KnownData[];
@@ -18,14 +21,6 @@ export const recordsLoss = (history: History = []): boolean => history.some(({ l
 
 /** An accepted loss still counts while followers may have the lost data. */
 const lossesIn = (history: History): History => history.filter(({ lost, survivors }) => lost ?? survivors);
-
-const appliesTo = (volumes: readonly string[]) => (loss: Loss) => loss.volumes.some((name) => volumes.includes(name));
-
-/** The recorded losses of these volumes, as history of the StatefulSet that has them now. */
-export const lossesOn = ({ losses }: Ledger, volumes: readonly string[], setUid: string): History =>
-  losses
-    .filter((loss) => appliesTo(volumes)(loss) && loss.delegatedTo !== setUid)
-    .flatMap(({ history }) => history.map((each) => ({ ...each, setUid })));
 
 /** The names of a workload's volumes, and of all volumes that have a claim in its namespace. */
 export interface Holdings {

@@ -153,7 +153,7 @@ const openPortsOf = (routes: readonly Route[]): readonly OpenPort[] =>
     }));
 
 /** A port does not count if the user has removed its container, such as a metrics exporter. */
-function whyPortClosed({ ports = [], members }: Standing, state: DatabaseState): string | undefined {
+export function whyPortClosed({ ports = [], members }: Standing, state: DatabaseState): string | undefined {
   const all = routesOf(state);
   const [closed] = ports.flatMap((port) => {
     const routes = through(port, all).filter(({ pod }) =>

@@ -4,7 +4,8 @@ import { CONFIG_MAPS, RESOURCE_QUOTAS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
-import { ledgerName, type Place } from './ledger.ts';
+import { ledgerName } from '../base/recorded-loss.ts';
+import type { Place } from './ledger.ts';
 
 export interface Demand {
   readonly storageClass: string | undefined;

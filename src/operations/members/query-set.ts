@@ -2,6 +2,7 @@ import type { Context } from '../base/context.ts';
 import { policyFor, policySpec, setsOf } from '../base/data-policy.ts';
 import type { SetDataFacts } from '../base/member-facts.ts';
 import type { Observed } from '../base/observed.ts';
+import { observedLosses } from '../base/recorded-loss.ts';
 import type { Subject } from '../base/subject.ts';
 import type { DataProfile } from '../databases/profile.ts';
 import type { LoginSecret } from './init-login.ts';
@@ -66,5 +67,6 @@ export async function querySet(
   // Read the logs last, so that they show why a query was rejected.
   const data = withLogFindings(reports, await readMemberLogs(found.access, context.client, context.clock));
   const stored = policyFor(subject.namespace, subject.name, observed.policies ?? [])?.status?.history;
-  return stored === undefined ? data : withHistory(data, stored, observed.statefulSets);
+  const history = stored ?? observedLosses(found.access.sets[0]!.set, observed);
+  return stored === undefined && history.length === 0 ? data : withHistory(data, history, observed.statefulSets);
 }

@@ -100,6 +100,8 @@ export interface SetsView {
   readonly rows: Readonly<Record<string, SetRow>>;
   readonly nodes: readonly NodeAlert[];
   readonly moreNodes: number;
+  /** The interrupted operations whose StatefulSets do not exist. */
+  readonly unfinished?: readonly string[];
 }
 
 export interface Explanation extends Pick<Chain, 'subject' | 'headline' | 'evidence' | 'unseen'> {

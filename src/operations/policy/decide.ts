@@ -3,6 +3,7 @@ import { ACCEPT_DATA, END_PERMIT, IDLE_PARTITION, type Permit } from '../base/da
 import { isTerminating } from '../base/facts/pod-facts.ts';
 import type { Member } from '../base/facts/set-facts.ts';
 import type { Reason } from '../base/reason.ts';
+import { whyDataLost } from '../members/history.ts';
 import { hasAction } from '../members/query.ts';
 import { checkAction } from './action-state.ts';
 import { afterRollout, awaitAction, prepare } from './actions.ts';
@@ -229,8 +230,13 @@ function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState
   }
   const last = status.timeline?.findLast(({ reason }) => reason === 'RolloutStarted' || reason === 'RolloutComplete');
   const completed = last?.reason === 'RolloutStarted' ? [about(name, progress.RolloutComplete({ revision }))] : [];
-  const done = { ...base, revision, events: [...base.events, ...completed] };
   const raised = partition === IDLE_PARTITION ? {} : { partition: IDLE_PARTITION };
+  const loss = snapshot.data && whyDataLost(snapshot.data);
+  if (completed.length > 0 && loss && !snapshot.spec.allowDataLoss) {
+    const why = about(name, loss, overrideCommand(snapshot, ACCEPT_DATA));
+    return { ...base, ...raised, revision, phase: 'Held', why, requeueMs: snapshot.spec.observeMs };
+  }
+  const done = { ...base, revision, events: [...base.events, ...completed] };
   const next = governedSets(snapshot).slice(1).find(hasWork);
   if (next !== undefined && !isStopped(snapshot)) {
     const why = about(next.name, progress.NextStatefulSet({ name: next.name }));

@@ -88,7 +88,7 @@ export async function followRestart(
     await store({ restart: undefined, ...(why && { why }) });
     return true;
   };
-  const kept = progress.RestartCopyKept({ member, path });
+  const kept = progress.RestartCopyKept({ member, path, source: restart.source });
   const isMember = governedMembers(snapshot).some(({ name }) => name === member);
   if (!isMember || snapshot.override === ACCEPT_DATA) return end(kept);
 
@@ -100,7 +100,7 @@ export async function followRestart(
     return false;
   }
 
-  const verdict = await copies.judge(restart, false);
+  const verdict = await copies.judge(restart, false, snapshot.status.permit?.reason === 'LetGo');
   const notice = reportOf(member, snapshot)?.persistent === false ? progress.PersistenceEnded({ member }) : undefined;
   const hasNoLeader = leadersOf(snapshot).length === 0;
   const isBack = verdict !== 'other' && !hasNoLeader;

@@ -185,14 +185,14 @@ export const progress = reasons({
     `failover: ${p.to} replaced ${p.from} as the leader${inShard(p)}${p.afterStop ? `, after ${p.from} was stopped` : '; the policy did not request it'}`,
   RestartUnprotected: (p: Member & { error: string }) =>
     `if ${p.member} starts with other data, its restart may not be reversible: ${p.error}`,
-  RestartCopyKept: (p: Member & { path: string }) =>
-    `the data that ${p.member} had before its restart is kept in its directory ${p.path}. Check its data, and delete that directory`,
+  RestartCopyKept: (p: Member & { path: string; source: string }) =>
+    `the data that ${p.member} had before its restart is kept in its directory ${p.path}${appendedHint(p.source)}. It may be the only copy, so delete it only once you have checked the member's data`,
   PersistenceEnded: (p: Member) =>
     `${p.member} no longer persists its data, so its next restart loses the writes from now on`,
   DataPutBack: (p: Member & { path: string }) =>
     `${p.member} started with other data, and has its former data again. Any writes that it took in between are only in its directory ${p.path}/replaced`,
   DataNotPutBack: (p: Member & { path: string }) =>
-    `${p.member} started with other data, and its former data was not put back from its directory ${p.path}. Its followers are kept from copying it`,
+    `${p.member} started with other data, and its former data was not put back from its directory ${p.path}. Its followers keep that data until they restart or you accept the loss. To go back, save that directory, undo the rollout, and override the hold for each member by name`,
   ActionStarted: (p: OfAction) => `started ${activity(p)}`,
   ActionRunning: (p: Advance) =>
     `${activity(p)}${detail(p.cause?.message ?? (p.remaining === undefined ? undefined : `${p.remaining} left`))}${p.error === undefined ? '' : `; the last attempt failed: ${p.error}`}`,
@@ -247,3 +247,10 @@ export const unlessDowntimeAllowed = (why: Reason): Reason =>
     {},
     `${why.message}. Set rollout.allowDowntime to continue anyway; without a DataPolicy, pass --allow-downtime`,
   );
+
+/** A server that loads the same append-only file writes to its hard-linked copy too. */
+export function appendedHint(source: string): string {
+  return source.endsWith('.aof')
+    ? ' (later writes are appended to it; its file "sizes" says where to truncate a duplicate)'
+    : '';
+}

@@ -11,6 +11,7 @@ it.each([
   ['other files with fewer keys', { source: '/data/aof', items: 99 }, 'other'],
   ['other files with as many keys', { source: '/data/aof' }, 'unproved'],
   ['other files and a loss, long ago', { source: '/data/aof', isLossRecorded: true, isWatched: false }, 'other'],
+  ['the same files, and a lower memory limit', { files: 'evicted' }, 'evicted'],
   ['a loss', { isLossRecorded: true }, 'other'],
   ['its own files, which clients have emptied', { isLossRecorded: true, files: 'kept' }, 'unproved'],
   ['far fewer keys, long ago', { isLossRecorded: true, isWatched: false }, 'unproved'],

@@ -25,7 +25,7 @@ interface Start {
   readonly isLossRecorded: boolean;
   /** The files that the member has loaded. Undefined if they could not be read. */
   readonly source: string | undefined;
-  /** What those files show: `kept`, `other` or nothing. */
+  /** What those files show: `kept`, `other`, `evicted` or nothing. */
   readonly files: string | undefined;
   readonly items: number | undefined;
   /** It has only just started, so clients have had little time to delete anything. */
@@ -35,8 +35,11 @@ interface Start {
 type StartVerdict = 'same' | 'other' | 'unproved';
 
 /** Other files with as many items may be the result of a migration, so they prove neither a loss nor its absence. */
-export function judgeStart(copy: DataCopy, { isLossRecorded, source, files, items, isWatched }: Start): StartVerdict {
-  if (files === 'other') return 'other';
+export function judgeStart(
+  copy: DataCopy,
+  { isLossRecorded, source, files, items, isWatched }: Start,
+): StartVerdict | 'evicted' {
+  if (files === 'other' || files === 'evicted') return files;
   const hasOtherFiles = source !== undefined && source !== copy.source;
   if (hasOtherFiles) {
     const hasFewer = isWatched && items !== undefined && items < copy.items;
@@ -112,12 +115,14 @@ export class RestartCopy {
   }
 
   /** Whether the member has started with the data of the copy. A user who accepts a loss may want other data. */
-  async judge(copy: DataCopy, isWatched: boolean): Promise<StartVerdict> {
+  async judge(copy: DataCopy, isWatched: boolean, mayEvict: boolean): Promise<StartVerdict> {
     const verdict = await this.#compare(copy, isWatched);
-    return verdict === 'other' && this.#found.snapshot.spec.allowDataLoss ? 'unproved' : verdict;
+    if (verdict === 'same' || verdict === 'unproved') return verdict;
+    const isAccepted = this.#found.snapshot.spec.allowDataLoss || (verdict === 'evicted' && mayEvict);
+    return isAccepted ? 'unproved' : 'other';
   }
 
-  async #compare(copy: DataCopy, isWatched: boolean): Promise<StartVerdict> {
+  async #compare(copy: DataCopy, isWatched: boolean): Promise<StartVerdict | 'evicted'> {
     const { snapshot } = this.#found;
     if (this.#copies === undefined || this.identity === undefined) return 'unproved';
     const isLossRecorded = whyDataLost(snapshot.data!) !== null;

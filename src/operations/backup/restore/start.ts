@@ -98,20 +98,34 @@ async function untilAnswer(run: DatabaseRun): Promise<void> {
   }
 }
 
-async function untilEach(run: DatabaseRun, names: readonly string[], holds: (pod: Pod) => boolean): Promise<void> {
+async function untilEach(
+  run: DatabaseRun,
+  names: readonly string[],
+  holds: (pod: Pod) => boolean,
+  withinMs = READY_MS,
+): Promise<void> {
   const { context, target, patienceMs } = run;
   const { namespace, set } = target;
   for (const name of names) {
     const owner = isDeployment(set) ? undefined : setOf(name, { set, partners: run.cluster ?? [] }).metadata.name;
-    await untilPod(context, { namespace, name, owner, withinMs: READY_MS, patienceMs, holds });
+    await untilPod(context, { namespace, name, owner, withinMs, patienceMs, holds });
   }
 }
+
+/** Longer than the six minutes after which Kubernetes detaches a volume by force. */
+const MOUNT_MS = 8 * 60_000;
+
+const hasBegun = ({ status }: Pod): boolean =>
+  [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])].some(
+    ({ state, restartCount }) => state?.waiting === undefined || restartCount > 0,
+  );
 
 /** In a restore in place the database is down, so a member that does nothing has only a few minutes to become Ready. */
 async function untilReady(run: DatabaseRun, pod: string): Promise<void> {
   const { context, target, patienceMs } = run;
   const container = containerFor(target.set, target.profile);
   if (!target.inPlace || container === undefined) return untilEach(run, [pod], isReady);
+  await untilEach(run, [pod], hasBegun, Math.max(patienceMs, MOUNT_MS));
   await untilEach(run, [pod], runs(container.name));
   const probes = target.set.spec.template.spec.containers.flatMap((each) => [each.startupProbe, each.readinessProbe]);
   const delaySeconds = probes.reduce(
@@ -121,10 +135,11 @@ async function untilReady(run: DatabaseRun, pod: string): Promise<void> {
   const { watchHelper } = watchingHelpers(context, Math.max(patienceMs, STALL_MS + 1000 * delaySeconds));
   await watchHelper!({ namespace: target.namespace, pod }, (stalled) =>
     untilEach({ ...run, context: { ...context, signal: AbortSignal.any([context.signal, stalled]) } }, [pod], isReady),
-  ).catch((error: unknown) =>
+  ).catch((error: unknown) => {
+    if (!(error instanceof HelperLost)) throw error;
     // The member starts again when its node returns, and cannot be stopped before.
-    error instanceof HelperLost ? untilEach(run, [pod], isReady) : Promise.reject(error),
-  );
+    return untilEach(run, [pod], isReady);
+  });
 }
 
 /** Scales the restored StatefulSets to zero, and keeps their volumes. */

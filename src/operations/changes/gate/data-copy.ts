@@ -5,7 +5,7 @@ import type { DataCopy } from '../../base/data-policy.ts';
 import { shortened } from '../../base/text.ts';
 import { recordsLoss } from '../../custody/losses.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
-import { progress } from '../../policy/reasons.ts';
+import { appendedHint, progress } from '../../policy/reasons.ts';
 import { HOLD_SECONDS, RestartCopy } from '../../policy/restart-copy.ts';
 import { reportOf } from '../../policy/snapshot.ts';
 import type { Disruption, Run } from '../change.ts';
@@ -46,8 +46,8 @@ export async function keepCopy(run: Run, view: View, member: string): Promise<vo
   await holdFollowers(run, copies, HOLD_SECONDS);
 }
 
-export const whereKept = (member: string, { path }: DataCopy): string =>
-  `the data that ${member} had before its restart is kept in its directory ${path}`;
+export const whereKept = (member: string, { path, source }: DataCopy): string =>
+  `the data that ${member} had before its restart is kept in its directory ${path}${appendedHint(source)}`;
 
 /**
  * Waits until the member has loaded its data, under another identity than `former`. It need not be Ready, because that
@@ -95,7 +95,8 @@ export async function confirmStart(run: Run, member: string, copy: DataCopy, isW
   const { context, journal, options } = run;
   const { memory, former } = journal.state;
   let copies = await untilLoaded(run, member);
-  const hasOtherData = async (): Promise<boolean> => (await copies.judge(copy, isWatched)) === 'other';
+  const hasOtherData = async (): Promise<boolean> =>
+    (await copies.judge(copy, isWatched, accepts(options, 'side-effects'))) === 'other';
   const isAccepted = !isWatched && accepts(options, 'data-loss');
   if (isAccepted || !(await hasOtherData())) return holdFollowers(run, copies, 0);
 

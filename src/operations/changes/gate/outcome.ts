@@ -11,6 +11,7 @@ import {
   unconfirmedPorts,
   wholeStanding,
   whyIncomplete,
+  whyPortClosed,
 } from '../../custody/outcome.ts';
 import { servicesIn } from '../../custody/swap/confirm.ts';
 import type { Run } from '../change.ts';
@@ -36,6 +37,17 @@ export async function confirmOutcome(run: Run, before: Standing): Promise<void> 
   });
   for (const warning of unconfirmedPorts(before, state!)) run.context.warn(warning);
   warnOfTrouble(run, state!, 'as before this change');
+}
+
+/** Keeps a pod template that has closed a member's port from reaching the next member. */
+export async function confirmPorts(run: Run, member: string, before: Standing): Promise<void> {
+  const ports = before.ports?.filter(({ isOnAll }) => isOnAll) ?? [];
+  if (ports.length === 0 || !before.members.includes(member)) return;
+  let state: DatabaseState | undefined;
+  await waitUntil(run, `${member} accepts connections`, async () => {
+    state = await stateIn(run, await look(run, { query: false }), state?.listeners);
+    return whyPortClosed({ ...before, ports, members: [member] }, state) ?? null;
+  });
 }
 
 function warnOfTrouble({ context }: Run, state: DatabaseState, prefix: string): void {

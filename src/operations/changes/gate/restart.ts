@@ -7,6 +7,7 @@ import type { Member } from '../../base/facts/set-facts.ts';
 import { unlessForbidden } from '../../base/reads.ts';
 import { advance } from '../../custody/custodian.ts';
 import { LOSS_ADVICE, recordsLoss } from '../../custody/losses.ts';
+import { accepts } from '../../custody/risks.ts';
 import { setsIn, updateSet } from '../../custody/swap/volume-set.ts';
 import type { Disruption, Run, Step } from '../change.ts';
 import { RestartUndone } from '../set/revert.ts';
@@ -18,7 +19,7 @@ import { RoleWatch } from './failover.ts';
 import { podNamed, release } from './hold.ts';
 import { whyNotBack } from './judge.ts';
 import { releaseLog } from './keep-log.ts';
-import { confirmOutcome } from './outcome.ts';
+import { confirmOutcome, confirmPorts } from './outcome.ts';
 import { withdrawOverride } from './override.ts';
 import { untilPodIs } from './pod-start.ts';
 import { type Intent, untilNoSideEffects } from './side-effects.ts';
@@ -188,4 +189,7 @@ export async function restart(
     crashes: crashesOf(pod),
     hasLed: roles.hasLed,
   });
+  const { former, standing } = run.journal.state;
+  if (former && standing && !gate.isUndo && !roles.hasLed && !accepts(run.options, 'broken-connections'))
+    await confirmPorts(run, member, standing);
 }

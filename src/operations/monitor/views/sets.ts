@@ -3,8 +3,10 @@ import { objectKey } from '../../../client/meta.ts';
 import { unusable } from '../../base/facts/node-facts.ts';
 import type { Node } from '../../base/observed.ts';
 import { World } from '../../base/world.ts';
+import { missingSets } from '../../why/causes/unfinished-operation.ts';
 import { analyse } from '../../why/explain.ts';
 import { diagnosisOf, rankOf } from '../rows.ts';
+import { observedIn } from '../set-table.ts';
 import type { NodeAlert, SetsView, Views } from '../types.ts';
 import type { ViewContext } from './context.ts';
 import { observedAround } from './why.ts';
@@ -52,7 +54,14 @@ export function setsView({ namespace, search = '', page = 1 }: Views['sets'][0],
       .under('node', metadata.name ?? '')
       .some((pod) => (namespace ?? pod.metadata.namespace) === pod.metadata.namespace);
   const nodes = cache.lists.nodes.all<Node>().filter((node) => unusable(node) !== null && hasPods(node));
+  const journals = cache.lists.journals.all(namespace);
+  const withJournal = [...new Set(journals.map(({ metadata }) => metadata.namespace ?? ''))];
+  const missing =
+    cache.isComplete && journals.length > 0
+      ? missingSets(new World(observedIn(withJournal, context), context.clock.now()))
+      : [];
   return {
+    ...(missing.length > 0 && { unfinished: missing.map(({ says }) => says) }),
     ...{ counts, total: matching.length, page: current, pages, order },
     rows: Object.fromEntries(order.map((key) => [key, table.shown(key)!])),
     nodes: nodes.slice(0, MAX_NODES).map((node) => nodeAlert(node, context)),

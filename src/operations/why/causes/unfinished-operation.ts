@@ -3,6 +3,7 @@ import { kubectl, perdure } from '../../base/commands.ts';
 import { usersOf } from '../../base/facts/claim-gates.ts';
 import { type Operation, operationsIn, operationsOnClaim } from '../../base/facts/operations.ts';
 import { setOf } from '../../base/facts/owner.ts';
+import type { Finding } from '../../base/finding.ts';
 import { type Fix, fix, risk } from '../../base/finding.ts';
 import { reason } from '../../base/reason.ts';
 import type { World } from '../../base/world.ts';
@@ -46,6 +47,34 @@ function foundFor(operation: Operation, namespace: string, world: World): Found 
     rule: RULE,
     ways: fixesFor(operation, namespace),
   };
+}
+
+/** Findings about the StatefulSets that an interrupted operation has deleted, and not yet created again. */
+export function missingSets(world: World): readonly Finding[] {
+  const { beside = [] } = world.observed;
+  const journals = beside.filter(({ metadata }) => metadata.name?.startsWith('perdure-'));
+  return [...new Set(journals.map(({ metadata }) => metadata.namespace ?? ''))].flatMap((namespace) =>
+    operationsIn(namespace, world)
+      .filter(
+        ({ workload, isRunning, isDisruptive }) =>
+          isDisruptive && !isRunning && !world.statefulSet(namespace, workload),
+      )
+      .map((operation) => {
+        const { says, ways = [] } = foundFor(operation, namespace, world);
+        const subject = { kind: 'StatefulSet', namespace, name: operation.workload } as const;
+        return {
+          cause: 'unfinished-operation',
+          subject,
+          severity: 'blocks',
+          reason: says.reason,
+          params: says.params,
+          says: says.message,
+          rule: RULE,
+          ways,
+          because: [],
+        };
+      }),
+  );
 }
 
 /** A restore or change has begun and not ended. Its claims may be unused, and still hold the only copy of the data. */

@@ -7,10 +7,13 @@ import { nullIfMissing } from '../../base/reads.ts';
 import { isNodeDown, isNodeSilent } from './dead-nodes.ts';
 
 export class HelperLost extends OperationError {
+  readonly deadNode: string | undefined;
+
   constructor(pod: string, cause?: Error, deadNode?: string) {
     const fate =
       deadNode === undefined ? 'was deleted or evicted' : `is on node ${deadNode}, which is down or unreachable`;
     super(`helper pod ${pod} ${fate}${cause ? ` (${cause.message})` : ''}`, { cause });
+    this.deadNode = deadNode;
   }
 }
 

@@ -235,8 +235,10 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
     if (wait.isHelper && isLost(pod)) throw new HelperLost(name);
     if (pod !== null && wait.holds(pod)) return true;
     const now = clock.monotonic();
-    if (wait.isHelper && pod !== null && now - began > OVERDUE_MS && (await isNodeDown(context, pod)))
-      throw new HelperLost(name, undefined, pod.spec.nodeName);
+    if (pod !== null && now - began > OVERDUE_MS && (await isNodeDown(context, pod))) {
+      if (wait.isHelper) throw new HelperLost(name, undefined, pod.spec.nodeName);
+      context.warn(`${name} cannot start while its node ${pod.spec.nodeName} is down or unreachable`);
+    }
     const isLate = now - unblockedAt > patienceMs;
     // Only events distinguish a failing mount from a slow start, so read them now and then while that is open.
     const isMounting = pod !== null && awaitsContainers(pod);

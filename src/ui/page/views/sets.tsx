@@ -99,6 +99,11 @@ export function SetsView({ data, cluster }: { readonly data: Sets; readonly clus
   const states = [...new Set(rows.flatMap(({ cells }) => cells.map(({ state }) => state)))].sort();
   return (
     <>
+      {data.unfinished?.map((text) => (
+        <Notice key={text} tone="bad">
+          {text}. Run it again to finish or undo it.
+        </Notice>
+      ))}
       {nodes.map((node) => (
         <NodeNotice key={node.name} node={node} />
       ))}

@@ -177,7 +177,8 @@ async function convertedData(run: Run, swap: Swap, state: CutOverState): Promise
   // The database is down. If no mover can check the old volumes, going back to them is safe, and waiting is not.
   const comparison = await compareWithCopy(run, kept, state).catch((error: Error): Comparison => {
     context.signal.throwIfAborted();
-    if (error instanceof HelperLost || !(error instanceof OperationError)) throw error;
+    const isEvicted = error instanceof HelperLost && error.deadNode === undefined;
+    if (isEvicted || !(error instanceof OperationError)) throw error;
     context.warn(`${setName(kept)} could not be compared with its copy: ${error.message}`);
     return 'may-differ';
   });

@@ -6,6 +6,19 @@ fail() { echo "$1" >&2; exit 1; }
 dump=$(setting dbfilename) && appends=$(setting appendonly) || exit 1
 if [ "$appends" = yes ]; then source=$directory/${folder:+$folder/}$log; else source=$directory/$dump; fi
 
+eviction_limit() { if [ "$(setting maxmemory-policy)" = noeviction ]; then echo 0; else setting maxmemory; fi; }
+
+# Whether the server has evicted keys under a lower limit than that of the copy $1. A full cache evicts all the time.
+has_evicted() {
+  limit=$(cat "$1/eviction-limit" 2>/dev/null) && [ "$(field evicted_keys "$(ask INFO)")" -gt 0 ] &&
+    { [ "$limit" = 0 ] || [ "$(eviction_limit)" -lt "$limit" ]; }
+}
+
+check_not_appended() {
+  [ "$appends" = yes ] && [ -e "$copy/sizes" ] && has_evicted "$copy" || return 0
+  fail "it has logged evictions in the copy's append-only file. Its former size is in $copy/sizes"
+}
+
 keep() {
   copy=$directory/$1
   [ -e "$source" ] || [ -e "$source.manifest" ] || exit 0
@@ -18,6 +31,9 @@ keep() {
     mkdir "$copy/appendonlydir" && ln -L "$source".* "$copy/appendonlydir/" &&
       cp "$source.manifest" "$copy/manifest" && mv "$copy/manifest" "$copy/appendonlydir/appendonly.aof.manifest"
   fi || { rm -rf "$copy"; exit 1; }
+  # The next server may append to the same files. Cutting them to these sizes removes its writes.
+  [ "$appends" != yes ] || find "$copy" -name '*.aof' -exec ls -ln {} + >"$copy/sizes"
+  eviction_limit >"$copy/eviction-limit"
   date +%s >"$copy/kept-at"
   printf '%s\n' "$copy" "$source"
 }
@@ -29,19 +45,21 @@ saved_at() {
 }
 
 # Prints "kept" if the server has loaded the files of the copy or their successors, "other" if it has not, and nothing
-# if its files no longer tell.
+# if its files no longer tell. Prints "evicted" if its new settings have made it drop keys.
 compare() {
   info=$(ask INFO) || exit 1
   loaded=$(field rdb_last_load_keys_loaded "$info")$(field rdb_last_load_keys_expired "$info")
-  # Keys that were evicted at the start are lost, whatever was loaded.
-  [ "$(field evicted_keys "$info")" = 0 ] || return 0
-  if [ "$appends" = yes ]; then
+  if has_evicted "$1"; then echo evicted
+  elif [ "$appends" = yes ]; then
     for now in "$source" "$source".*; do
       for former in "$1"/*.* "$1"/appendonlydir/*; do
         # shellcheck disable=SC3013
         if [ "$now" -ef "$former" ]; then echo kept; return; fi
       done
     done
+    # These files existed before the copy, and were not in use then.
+    # shellcheck disable=SC3013
+    if [ -e "$source.manifest" ] && [ "$source.manifest" -ot "$1/kept-at" ]; then echo other; return; fi
     # A later base file is the result of a rewrite, and may be empty because clients have deleted every key.
     [ -d "$1" ] && [ -e "$source.1.incr.aof" ] || return 0
     [ "$loaded$(field aof_rewrites "$info")" != 000 ] || echo other
@@ -99,6 +117,7 @@ return_files() {
   copy=$1
   # A server that cannot reach the copy has not overwritten its files either.
   [ -d "$copy" ] || exit 0
+  check_not_appended
   set_aside
   cli REPLICAOF NO ONE >/dev/null 2>&1
   [ "$(cli CONFIG SET save '')$(cli CONFIG SET appendonly no)" = OKOK ] || give_up 'it cannot be kept from saving'
@@ -118,6 +137,7 @@ put_back() {
   copy=$1 staged=$directory/perdure-staged aof=$directory/${folder:-$log}
   [ -d "$copy" ] || fail "it cannot reach $copy"
   [ "$(cli ROLE | sed -n 1p)" = master ] || fail 'its settings make it a replica'
+  check_not_appended
   [ -e "$copy/dump.rdb" ] || convert || exit 1
   stage || { rm -rf "$staged"; fail "$directory is not on the volume of the copy, or has no room"; }
   set_aside

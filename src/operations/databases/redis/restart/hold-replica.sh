@@ -14,6 +14,8 @@ if [ "$2" = 0 ]; then
   [ "$user" = "$former" ] || release
   exit
 fi
+# A replica that has connected since its hold ended has nothing left to protect.
+if [ "$2" = always ] && [ "$user" = "$former" ] && cli INFO replication | grep -q master_link_status:up; then exit; fi
 configure masteruser "$held$former"
 if [ "$2" != always ]; then (
   trap '' HUP
