@@ -234,7 +234,7 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     const [db, client] = [{ namespace, name: 'db' }, await connect(cluster)];
     const options = { ...db, manifest: manifestOf(after), timeoutMs: 60_000 };
     await expect(recreate(options, { client })).rejects.toThrow('came back with');
-    const { findings } = await explain({ ...db, kind: 'StatefulSet' }, { client });
+    const { findings } = await explain({ namespace, subject: 'sts/db' }, { client });
     expect(findings.map(({ reason }) => reason)).toContain('LeaderLostData');
   });
 
