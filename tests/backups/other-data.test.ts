@@ -207,10 +207,12 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
   });
 
   it('that is emptied as it starts does not complete a rollout', async (test) => {
-    const { reports, status } = await rollOut(EMPTIED, test);
+    const { kube, reports, status } = await rollOut(EMPTIED, test);
     await reports('LeaderLostData');
     await until('the rollout has ended', async () => ['Held', 'Settled'].includes((await status()).phase), 180_000);
     expect(await status()).toMatchObject({ phase: 'Held', message: expect.stringContaining('came back with') });
+    await kube.ok(['annotate', 'datapolicy/db', 'perdure.dev/let-go=acceptData']);
+    await reports('RolloutComplete');
   });
 
   it('that a rollout has moved off its volume returns by the advice of the hold', async (test) => {

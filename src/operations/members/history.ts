@@ -158,7 +158,7 @@ export function withLossAccepted(
 }
 
 /** Returns the data loss that the history records, or null if there is none. */
-export function whyDataLost({ history = [] }: SetDataFacts): Reason | null {
+export function whyDataLost({ history = [] }: Pick<SetDataFacts, 'history'>): Reason | null {
   const [lost] = history.flatMap((each) => each.lost ?? []);
   return lost === undefined ? null : { reason: lost.reason, params: lost.params, message: lost.message };
 }

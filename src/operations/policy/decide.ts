@@ -231,7 +231,7 @@ function finish(snapshot: PolicySnapshot, base: DecisionBase, state: PermitState
   const last = status.timeline?.findLast(({ reason }) => reason === 'RolloutStarted' || reason === 'RolloutComplete');
   const completed = last?.reason === 'RolloutStarted' ? [about(name, progress.RolloutComplete({ revision }))] : [];
   const raised = partition === IDLE_PARTITION ? {} : { partition: IDLE_PARTITION };
-  const loss = snapshot.data && whyDataLost(snapshot.data);
+  const loss = whyDataLost(snapshot.data ?? status);
   if (completed.length > 0 && loss && !snapshot.spec.allowDataLoss) {
     const why = about(name, loss, overrideCommand(snapshot, ACCEPT_DATA));
     return { ...base, ...raised, revision, phase: 'Held', why, requeueMs: snapshot.spec.observeMs };
