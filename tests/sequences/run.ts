@@ -44,7 +44,9 @@ class Sequence {
     const deletesClaims = this.scene.setup.deletesClaims && ['delete-set', 'scale'].includes(step.action);
     // If a follower is cut off, it may take over with older data when the user restarts the leader.
     const isFragile = this.database.serving !== undefined && this.database.whyNotWhole() !== null;
-    if (HARMFUL.includes(step.action) || deletesClaims || isFragile) this.oracle.expect('accident');
+    // So may a lagging first member, which leads after the user has restarted them all.
+    const resetsRoles = step.action === 'delete-set' && this.scene.setup.lags && this.database.leaderName !== 'db-0';
+    if (HARMFUL.includes(step.action) || deletesClaims || isFragile || resetsRoles) this.oracle.expect('accident');
     await this.scene.act(step);
   }
 

@@ -1,11 +1,13 @@
 // Some databases keep their metadata in a separate StatefulSet, as Kafka does in ZooKeeper. This file finds that
 // metadata store. A backup saves only the store's manifests. A restore starts a new, empty store from them, so that the
 // restored members never register with the source's store.
-import { SERVICES, STATEFUL_SETS } from '../../client/resources.ts';
+
+import { SERVICES } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { selects } from '../base/facts/selects.ts';
 import type { StatefulSet } from '../base/observed.ts';
+import { readAll } from '../base/reads.ts';
 import { listed } from '../base/text.ts';
 import { backupMethodOf } from '../databases/backup-methods.ts';
 import type { DataProfile } from '../members/index.ts';
@@ -119,7 +121,7 @@ export async function readMetadataStore(context: Context, cluster: Cluster, orde
     );
   const { namespace = '' } = cluster.set.metadata;
   const services = (await context.client.list<KubeObject>({ ...SERVICES, namespace })).items;
-  const sets = (await context.client.list({ ...STATEFUL_SETS, namespace })).items as unknown as readonly StatefulSet[];
+  const sets = await readAll(context.client, 'StatefulSet', namespace);
   const set = metadataStoreAt(hosts, title, { namespace, services, sets, manifests: cluster.manifests, namesPeers });
   const profile = { ...builtIn, connection: (await workloadOf(context, set)).profile?.connection ?? {} };
   await check(clusterAccess(context, set, profile));

@@ -102,6 +102,7 @@ async function recordEvent({ context, options }: Run, reason: string, message: s
     lastTimestamp: time,
     count: 1,
   };
+  // A change does not need the permission to create events.
   await client.create({ ...EVENTS, namespace }, event).catch(() => {});
 }
 

@@ -1,10 +1,10 @@
-import { CONFIG_MAPS, JOBS, PODS } from '../../client/resources.ts';
+import { CONFIG_MAPS, JOBS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
 import { isDone, isTerminating } from '../base/facts/pod-facts.ts';
 import type { Condition, Pod } from '../base/observed.ts';
-import { nullIfMissing } from '../base/reads.ts';
+import { nullIfMissing, readAll } from '../base/reads.ts';
 import { deleteUnchanged } from '../custody/effects.ts';
 import { ownObject } from '../custody/permits.ts';
 import { unfinishedWork } from '../custody/unfinished.ts';
@@ -30,8 +30,7 @@ const hasLostNode = (pod: Pod): boolean =>
 /** `over`: no pod runs, and none will. `blocked`: why no pod is running. */
 export async function observeJob({ client }: Context, { namespace, name }: JobPlace, { state }: JobRecord) {
   const job = await client.get<KubeObject>({ ...JOBS, namespace }, name).catch(nullIfMissing);
-  const { items } = await client.list({ ...PODS, namespace }, { labelSelector: `${JOB_LABEL}=${state.grant.name}` });
-  const pods = items as unknown as readonly Pod[];
+  const pods = await readAll(client, 'Pod', namespace, { labelSelector: `${JOB_LABEL}=${state.grant.name}` });
   const active = pods.find((pod) => !isDone(pod) && !hasLostNode(pod));
   const hasEnded =
     job === null || job.status?.conditions?.some(({ type }: Condition) => /^(Failed|Complete)$/.test(type));

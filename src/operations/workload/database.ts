@@ -1,11 +1,10 @@
 // Reads a database as a whole. A chart may run its primary and its read replicas as separate StatefulSets.
 
-import { STATEFUL_SETS } from '../../client/resources.ts';
 import { type Context, OperationError, unlessCancelled } from '../base/context.ts';
 import { policySpec } from '../base/data-policy.ts';
 import type { KnownData, SetDataFacts } from '../base/member-facts.ts';
 import type { StatefulSet } from '../base/observed.ts';
-import { unlessForbidden } from '../base/reads.ts';
+import { readAll, unlessForbidden } from '../base/reads.ts';
 import { PROFILE_ANNOTATION } from '../databases/profile.ts';
 import { type DataProfile, discoverPartners, profilesIn, queryDatabase } from '../members/index.ts';
 import { profileFor } from '../members/select.ts';
@@ -22,8 +21,7 @@ export async function relatedSets(
   namespace: string,
   name: string,
 ): Promise<readonly StatefulSet[]> {
-  const list = await client.list({ ...STATEFUL_SETS, namespace }).catch(unlessForbidden);
-  const all = (list?.items ?? []) as unknown as readonly StatefulSet[];
+  const all = (await readAll(client, 'StatefulSet', namespace).catch(unlessForbidden)) ?? [];
   const set = all.find(({ metadata }) => metadata.name === name);
   if (set === undefined || all.length === 1) return [];
   const profiles = await profilesIn(client);

@@ -13,8 +13,14 @@ export const nameOf = ({ metadata }: Pick<KubeObject, 'metadata'>): string => me
 export const addressOf = (object: KubeObject, namespace: string): Target =>
   targetOf({ ...object, metadata: { namespace } })!;
 
-export const liveVersionOf = ({ client }: Context, namespace: string, object: KubeObject): Promise<KubeObject | null> =>
-  client.get<KubeObject>(addressOf(object, namespace), nameOf(object)).catch(nullIfMissing);
+export function liveVersionOf<T extends KubeObject | StatefulSet>(
+  { client }: Context,
+  namespace: string,
+  object: T,
+): Promise<T | null> {
+  const read = client.get(addressOf(object as KubeObject, namespace), nameOf(object));
+  return (read as Promise<T>).catch(nullIfMissing);
+}
 
 export function detached({ status: _, metadata, ...rest }: KubeObject): KubeObject {
   const { name, namespace, labels, annotations, ownerReferences } = metadata;

@@ -1,10 +1,9 @@
 // Finds the StatefulSets that form one cluster, such as Cassandra's racks, or Kafka's controllers and brokers.
 
-import { STATEFUL_SETS } from '../../client/resources.ts';
 import type { Context } from '../base/context.ts';
 import { setsOf } from '../base/data-policy.ts';
 import type { StatefulSet } from '../base/observed.ts';
-import { unlessForbidden } from '../base/reads.ts';
+import { readAll, unlessForbidden } from '../base/reads.ts';
 import { backupMethodOf, shardingOf } from '../databases/backup-methods.ts';
 import { type DataProfile, discoverPartners, PROFILES, profileFor } from '../members/index.ts';
 import { readPolicyOf } from '../policy/reader.ts';
@@ -50,8 +49,7 @@ export async function readPartners(
   if (!backupMethodOf(profile)?.spansSets || isDeployment(set)) return [];
   const { namespace = '' } = set.metadata;
   const policy = await readPolicyOf(client, namespace, nameOf(set)).catch(unlessForbidden);
-  const { items } = await client.list({ ...STATEFUL_SETS, namespace });
-  return partnersAmong(set, items as unknown as readonly StatefulSet[], policy === null ? [] : setsOf(policy));
+  return partnersAmong(set, await readAll(client, 'StatefulSet', namespace), policy === null ? [] : setsOf(policy));
 }
 
 /** Whether the members report that they are part of a sharded cluster. Null if none of them gives an answer. */
@@ -81,8 +79,7 @@ export async function readShardedPartners(
       `no member reports whether sts/${nameOf(set)} is a shard. If it is, the backup lacks the other shards`,
     );
   if (sharding === undefined || !sharded) return null;
-  const { items } = await context.client.list({ ...STATEFUL_SETS, namespace: set.metadata.namespace ?? '' });
-  const candidates = (items as unknown as readonly StatefulSet[]).filter(
+  const candidates = (await readAll(context.client, 'StatefulSet', set.metadata.namespace ?? '')).filter(
     (other) => nameOf(other) !== nameOf(set) && hasMembers(other) && profileFor(other, PROFILES)?.name === profile.name,
   );
   const names = await sharding.findSets(clusterAccess(context, set, profile, candidates));

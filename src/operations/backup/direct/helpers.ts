@@ -3,6 +3,7 @@ import { PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, uncancellable } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
+import { readOne } from '../../base/reads.ts';
 import type { Recorded } from '../../custody/created.ts';
 import { deleteObject } from '../../custody/effects.ts';
 import { ownObject } from '../../custody/permits.ts';
@@ -19,7 +20,7 @@ const WAITS = { pendingTimeoutMs: 0, startTimeoutMs: AGENT_START_MS };
 
 /** The claims that a member's container can write to. */
 export async function claimMounts({ client }: Context, { place }: Member) {
-  const pod = (await client.get({ ...PODS, namespace: place.namespace }, place.pod)) as Pod;
+  const pod = await readOne(client, 'Pod', place.namespace, place.pod);
   const { containers, initContainers = [], volumes = [] } = pod.spec;
   const { volumeMounts = [] } = [...containers, ...initContainers].find(({ name }) => name === place.container) ?? {};
   const mounts = volumeMounts.flatMap(({ name: volume, mountPath, readOnly, subPath = '', subPathExpr }) => {

@@ -97,12 +97,11 @@ export async function ownVolumes(run: DatabaseRun, loader: Loader, loaded: reado
 export async function warnOfRootVolumes(run: Omit<Run, 'journal'>): Promise<void> {
   const { context, target } = run;
   if (target.commands === undefined || !isLockedOutOfDisks(target.set)) return;
-  if (
-    await plannedMovers(run)
-      .admit()
-      .catch(() => false)
-  )
-    return;
+  // A refusal of the mover is what the warning reports.
+  const admitsRoot = await plannedMovers(run)
+    .admit()
+    .catch(() => false);
+  if (admitsRoot) return;
   context.warn(
     `if new volumes belong to root, the restore will be refused before it stops anything: the pods have no fsGroup, and the namespace admits no pod as root. ${fixFor(target)}`,
   );

@@ -184,6 +184,7 @@ async function keepsDataOnClaims(
     const survey = commands.survey && (await surveyOf(member, commands.survey, container));
     return leader.facts.persistent !== false && areOnClaims(set, survey?.data);
   };
+  // A database that is down cannot say where its files are, so the backup's paths stand in.
   return surveyed().catch(() => mountsClaimsAt(workload, target.storage.dataPaths));
 }
 

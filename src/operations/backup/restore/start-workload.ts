@@ -11,7 +11,7 @@ import { counted } from '../../base/text.ts';
 import { create } from '../../custody/created.ts';
 import { whySplit } from '../../members/health.ts';
 import { queryWhole, workloadOf } from '../../workload/database.ts';
-import { liveVersionOf, typed } from '../../workload/objects.ts';
+import { liveVersionOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { until, untilPod } from '../../workload/pods/wait.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
@@ -100,10 +100,10 @@ async function readyMembers({ context, target, patienceMs, journal }: Run): Prom
 
 /** The files of a split database bring both its leaders back. Failing would leave no way to read them. */
 async function warnOfSplit({ context, target: { namespace, set } }: Run): Promise<void> {
-  const live = await liveVersionOf(context, namespace, set as unknown as KubeObject);
+  const live = await liveVersionOf(context, namespace, set);
   if (live === null) return;
-  const { profile } = await workloadOf(context, typed(live));
-  const data = profile && (await queryWhole(context, typed(live), profile));
+  const { profile } = await workloadOf(context, live);
+  const data = profile && (await queryWhole(context, live, profile));
   const split = data && whySplit(data);
   if (split) context.warn(`${split.message}. Rebuild all but one of them before clients connect`);
 }

@@ -1,11 +1,11 @@
 import { parseTime } from '../../../base/time.ts';
-import { PERSISTENT_VOLUME_CLAIMS, PODS } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { labelSelectorMatcher } from '../../../schema/selectors.ts';
 import { failedTo } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
-import { nullIfMissing } from '../../base/reads.ts';
+import { nullIfMissing, readAll } from '../../base/reads.ts';
 import { counted } from '../../base/text.ts';
 import { create } from '../../custody/created.ts';
 import { endInheritedLosses } from '../../custody/custodian.ts';
@@ -55,8 +55,7 @@ async function currentMember({ context, target }: DatabaseRun): Promise<string> 
   const labelSelector = labelSelectorMatcher(set.spec.selector).toString();
   let name: string | undefined;
   await until(context, 'the Deployment has a pod', async () => {
-    const { items } = await context.client.list<KubeObject>({ ...PODS, namespace }, { labelSelector });
-    const pods = podsOfDeployment(set, items as unknown as readonly Pod[]);
+    const pods = podsOfDeployment(set, await readAll(context.client, 'Pod', namespace, { labelSelector }));
     name = pods.find(({ metadata }) => !metadata.deletionTimestamp)?.metadata.name;
     return name !== undefined;
   });

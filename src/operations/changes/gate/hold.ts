@@ -1,17 +1,18 @@
 // Keeps a stopped member's pod from being replaced, by putting a finalizer on the pod. A finalizer is used instead of a
 // scale-down because it works for any ordinal, triggers no claim retention policy, and is not reverted by autoscalers
 // or GitOps controllers.
+
 import { PODS } from '../../../client/resources.ts';
 import { OperationError } from '../../base/context.ts';
 import { containersOf } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing } from '../../base/reads.ts';
+import { nullIfMissing, readOne } from '../../base/reads.ts';
 import { HOLD_FINALIZER } from '../../base/set-identity.ts';
 import type { Run } from '../change.ts';
 import { waitUntil } from '../wait.ts';
 
-export const podNamed = async ({ context, options: { namespace } }: Run, name: string): Promise<Pod | null> =>
-  (await context.client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
+export const podNamed = ({ context, options: { namespace } }: Run, name: string): Promise<Pod | null> =>
+  readOne(context.client, 'Pod', namespace, name).catch(nullIfMissing);
 
 const patchMetadata = (
   { context }: Run,

@@ -1,12 +1,13 @@
 // Refuses a manifest that would cut the members off from their clients, or from each other.
-import { CONFIG_MAPS, NETWORK_POLICIES, PODS, SERVICES } from '../../../client/resources.ts';
+
+import { CONFIG_MAPS, NETWORK_POLICIES, SERVICES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Endpoint } from '../../base/facts/network-policies.ts';
 import { isDone } from '../../base/facts/pod-facts.ts';
 import { referencesOf } from '../../base/facts/references.ts';
 import { selects } from '../../base/facts/selects.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing, unlessForbidden } from '../../base/reads.ts';
+import { nullIfMissing, readAll, unlessForbidden } from '../../base/reads.ts';
 import { accepts, flagFor } from '../../custody/risks.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { inSequence, NO_WORK, type Run, refuse, type Work } from '../change.ts';
@@ -124,7 +125,7 @@ export async function planConnections(run: Run, view: View, wanted: KubeObject):
   const { client } = run.context;
   const { namespace } = run.options;
   const { items: services } = await client.list<KubeObject>({ ...SERVICES, namespace });
-  const pods = (await client.list<KubeObject>({ ...PODS, namespace })).items as unknown as readonly Pod[];
+  const pods = await readAll(client, 'Pod', namespace);
   const members = podsOf(view).map(nameOf);
   const around = { services, others: pods.filter((pod) => !members.includes(nameOf(pod)) && !isDone(pod)) };
   return inSequence(await planNames(run, view, wanted, around), await planRoutes(run, view, wanted, around));

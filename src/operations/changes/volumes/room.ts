@@ -33,6 +33,7 @@ export async function checkFits({ context: { client, clock } }: Run, pod: Pod, c
   );
   if (mount === undefined) return;
   const command = shell(['du -skx "$1" 2>/dev/null || :'], mount.mountPath);
+  // Without a measurement, it is the copy that finds out whether the data fits.
   const printed = await memberTransport(client, clock)
     .exec(pod, mount.container, command, MEASURE_MS)
     .catch(() => '');

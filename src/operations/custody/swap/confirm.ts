@@ -1,12 +1,11 @@
 // Waits until a workload that got other data serves it, together with its replicas in other StatefulSets.
-import { SERVICES } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
+
 import { type Context, OperationError, pause } from '../../base/context.ts';
 import { isReady } from '../../base/facts/pod-facts.ts';
 import type { Service, StatefulSet } from '../../base/observed.ts';
-import { unlessForbidden } from '../../base/reads.ts';
+import { readAll, unlessForbidden } from '../../base/reads.ts';
 import { queryWhole, workloadOf } from '../../workload/database.ts';
-import { liveVersionOf, nameOf, typed } from '../../workload/objects.ts';
+import { liveVersionOf, nameOf } from '../../workload/objects.ts';
 import { podsIn } from '../../workload/pods/claims.ts';
 import { stateOf } from '../../workload/pods/stuck.ts';
 import { isDeployment, podsOf, referenceTo } from '../../workload/workload.ts';
@@ -21,9 +20,9 @@ const LISTENING_MS = 10_000;
 const [FIRST_POLL_MS, POLL_MS] = [200, 3000];
 
 export async function servicesIn({ client, warn }: Context, namespace: string): Promise<readonly Service[]> {
-  const list = await client.list({ ...SERVICES, namespace }).catch(unlessForbidden);
+  const list = await readAll(client, 'Service', namespace).catch(unlessForbidden);
   if (list === null) warn('you may not list Services, so it is not checked whether they reach the database');
-  return (list?.items ?? []) as unknown as readonly Service[];
+  return list ?? [];
 }
 
 async function stateOfSets(
@@ -32,9 +31,9 @@ async function stateOfSets(
   replicaSets: readonly StatefulSet[],
 ): Promise<DatabaseState> {
   const { namespace = '' } = set.metadata;
-  const live = await liveVersionOf(context, namespace, set as unknown as KubeObject);
+  const live = await liveVersionOf(context, namespace, set);
   if (live === null) throw new OperationError(`another client has deleted ${referenceTo(set)}`);
-  const { profile } = await workloadOf(context, typed(live));
+  const { profile } = await workloadOf(context, live);
   const pods = await podsIn(context, namespace);
   const namesIn = (each: StatefulSet): readonly string[] =>
     isDeployment(each)
@@ -43,10 +42,10 @@ async function stateOfSets(
           { length: each.spec.replicas ?? 1 },
           (_, at) => `${nameOf(each)}-${(each.spec.ordinals?.start ?? 0) + at}`,
         );
-  const names = [...new Set([typed(live), ...replicaSets].flatMap(namesIn))];
+  const names = [...new Set([live, ...replicaSets].flatMap(namesIn))];
   return {
     members: names.map((name) => ({ name, pod: pods.find((pod) => nameOf(pod) === name) ?? null })),
-    data: profile && (await queryWhole(context, typed(live), profile)),
+    data: profile && (await queryWhole(context, live, profile)),
     services: [],
   };
 }
@@ -100,8 +99,8 @@ export async function confirmServing(
 ): Promise<Shortfall | undefined> {
   const noLeader = await shortfallOf(context, () => stateOfSets(context, set, []), { onlyLeader: true });
   if (noLeader !== undefined) return { ...noLeader, isStarting: false };
-  const live = await liveVersionOf(context, set.metadata.namespace ?? '', set as unknown as KubeObject);
-  const replicaSets = await refillReplicaSets(context, live ? typed(live) : set);
+  const live = await liveVersionOf(context, set.metadata.namespace ?? '', set);
+  const replicaSets = await refillReplicaSets(context, live ?? set);
   let latest: DatabaseState | undefined;
   const read = async (): Promise<DatabaseState> => {
     latest = await stateOfSets(context, set, replicaSets);

@@ -1,8 +1,8 @@
-import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, PODS, STORAGE_CLASSES } from '../../../client/resources.ts';
+import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing } from '../../base/reads.ts';
+import { nullIfMissing, readAll } from '../../base/reads.ts';
 
 /**
  * The label that marks a mover pod, which mounts claims to copy their files. Its value is the token that identifies the
@@ -13,8 +13,8 @@ export const MOVER_LABEL = 'perdure.dev/mover';
 export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<KubeObject | null> =>
   client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name).catch(nullIfMissing);
 
-export const podsIn = async ({ client }: Context, namespace: string): Promise<readonly Pod[]> =>
-  (await client.list<KubeObject>({ ...PODS, namespace })).items as unknown as readonly Pod[];
+export const podsIn = ({ client }: Context, namespace: string): Promise<readonly Pod[]> =>
+  readAll(client, 'Pod', namespace);
 
 /** The pods that may write to a claim, now or as soon as they start. */
 export const usersOf = (claim: string, pods: readonly Pod[]): readonly Pod[] =>
@@ -34,6 +34,7 @@ export async function deleteVolumeWith({ client }: Context, { metadata, spec }: 
   // Change only a volume that was provisioned for this claim.
   if (!spec.volumeName?.endsWith(`-${metadata.uid}`)) return true;
   const patch = { spec: { persistentVolumeReclaimPolicy: 'Delete' } };
+  // A user may be allowed only to read the volume, or only its class.
   const volume = await client
     .patch<KubeObject>(PERSISTENT_VOLUMES, spec.volumeName, 'merge', patch)
     .catch(() => client.get<KubeObject>(PERSISTENT_VOLUMES, spec.volumeName))

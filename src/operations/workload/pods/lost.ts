@@ -1,9 +1,8 @@
 // A drain or a failing node can remove a helper pod at any time. That says nothing about the data, and the work may be repeated.
 
-import { PODS } from '../../../client/resources.ts';
 import { type Context, type HelperPlace, OperationError } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing } from '../../base/reads.ts';
+import { nullIfMissing, readOne } from '../../base/reads.ts';
 import { isNodeDown, isNodeSilent } from './dead-nodes.ts';
 
 export class HelperLost extends OperationError {
@@ -28,7 +27,7 @@ async function lossOf(
   { namespace, pod: name }: HelperPlace,
   error: Error,
 ): Promise<HelperLost | undefined> {
-  const pod = (await context.client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
+  const pod = await readOne(context.client, 'Pod', namespace, name).catch(nullIfMissing);
   if (pod === null || isLost(pod)) return new HelperLost(name, error);
   const hasLostNode = (await isNodeDown(context, pod)) || (await isNodeSilent(context, pod));
   return hasLostNode ? new HelperLost(name, error, pod.spec.nodeName) : undefined;

@@ -41,6 +41,7 @@ export async function readLabel(
     },
   });
   const command = ['sh', '-c', SCRIPT];
+  // A container without a shell or a label prints nothing.
   await unlessCancelled(
     signal,
     client.exec({ ...place, command }, { output, signal }).catch(() => {}),

@@ -1,10 +1,11 @@
 // Limits the time that helper pods may go without progress, for work that a stopped member has to wait for. Work that
 // advances has no limit, because its time depends on the amount of data.
+
 import { humanDuration } from '../../../base/time.ts';
-import { PODS } from '../../../client/resources.ts';
 import { type Context, type HelperPlace, OperationError, pause } from '../../base/context.ts';
 import { claimNames } from '../../base/facts/pod-facts.ts';
 import type { Pod } from '../../base/observed.ts';
+import { readOne } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { memberTransport } from '../../members/transport.ts';
 import { type Activity, activityCommand, activityIn, hasAdvanced, SAMPLE_MS } from './activity.ts';
@@ -51,7 +52,7 @@ export function watchingHelpers(context: Context, patienceMs = 0, { onlyOnDisk =
   async function untilStalled({ namespace, pod: name }: HelperPlace, signal: AbortSignal): Promise<Error> {
     const latest = new Map<string, Activity>();
     const look = async (): Promise<Error | undefined> => {
-      const pod = (await client.get({ ...PODS, namespace }, name)) as Pod;
+      const pod = await readOne(client, 'Pod', namespace, name);
       if (await isNodeDown(context, pod)) return new HelperLost(name, undefined, pod.spec.nodeName);
       for (const [container, now] of await sample(context, pod)) {
         if (hasAdvanced(latest.get(container) ?? now, now)) advancedAt = clock.monotonic();

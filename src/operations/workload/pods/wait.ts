@@ -5,7 +5,7 @@ import { EVENTS, PODS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError, pause } from '../../base/context.ts';
 import type { Pod } from '../../base/observed.ts';
-import { nullIfMissing } from '../../base/reads.ts';
+import { nullIfMissing, readOne } from '../../base/reads.ts';
 import { explain, observe, type Subject, summary } from '../../why/index.ts';
 import { claimIn, podsIn } from './claims.ts';
 import { isNodeDown, whyStopUnconfirmed } from './dead-nodes.ts';
@@ -190,6 +190,7 @@ async function explained(
     .catch(() => null);
   const lines = [`${namespace}/${name} does not start: ${reason}`];
   if (chain !== null && chain.findings.length > 0) lines.push(`Cause: ${summary(chain)}`);
+  // The failure is reported with whatever details can be read.
   const log =
     container && (await client.logs?.({ namespace, pod: name, container, tailLines: LOG_LINES }).catch(() => ''));
   if (log?.trim())
@@ -215,7 +216,7 @@ export async function checkNotCrashing(
   { namespace, pod: name, container = '' }: Omit<ExecRequest, 'command'>,
 ): Promise<void> {
   // If the pod cannot be read, the caller's own error stands.
-  const pod = (await context.client.get({ ...PODS, namespace }, name).catch(() => null)) as Pod | null;
+  const pod = await readOne(context.client, 'Pod', namespace, name).catch(() => null);
   if (!pod?.status.containerStatuses?.some((each) => each.name === container && each.restartCount > 1)) return;
   const found = { state: 'failed', reason: `container ${container} is in a crash loop`, container } as const;
   throw new OperationError(await explained(context, { namespace, name }, pod, found));
@@ -231,7 +232,7 @@ export async function untilPod(context: Context, wait: PodWait): Promise<void> {
   let readAt = began;
   let events: readonly PodEvent[] | null = [];
   const look = async (): Promise<boolean> => {
-    const pod = (await client.get({ ...PODS, namespace }, name).catch(nullIfMissing)) as Pod | null;
+    const pod = await readOne(client, 'Pod', namespace, name).catch(nullIfMissing);
     if (wait.isHelper && isLost(pod)) throw new HelperLost(name);
     if (pod !== null && wait.holds(pod)) return true;
     const now = clock.monotonic();
