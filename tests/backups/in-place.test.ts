@@ -97,6 +97,30 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     expect(await shop.digest()).toBe(old);
   });
 
+  it('fails if the files of a safety copy bring two primaries back', async (test) => {
+    const shop = await install(
+      'split',
+      test,
+      ({ template: { spec } }) => {
+        const [{ image, env, volumeMounts }] = spec.containers;
+        const clone = `[ "$HOSTNAME" = db-0 ] || [ -e "$PGDATA" ] || PGPASSWORD=test pg_basebackup -h db-0.db -U postgres -R -c fast -D "$PGDATA"`;
+        spec.initContainers = [{ name: 'clone', image, env, volumeMounts, command: ['sh', '-c', clone] }];
+      },
+      { quota: 'it is scaled up', writer: 'the test is about roles' },
+    );
+    const sh = (pod, script) => shop.kube.ok(['exec', pod, '--', 'sh', '-c', script]);
+    await sh('db-0', 'echo host replication all all md5 >>"$PGDATA/pg_hba.conf"');
+    await shop.sql('select pg_reload_conf()');
+    await shop.kube.ok(['scale', 'sts/db', '--replicas=2']);
+    await shop.kube.ok(['rollout', 'status', 'sts/db']);
+    await shop.save();
+    await sh('db-1', 'psql -h 127.0.0.1 -U postgres -c "select pg_promote()"');
+    const { safetyCopy } = await shop.restore();
+    await expect(shop.run(['restore', safetyCopy, '--in-place'])).rejects.toThrow('each report being the leader');
+    await shop.run(['restore', safetyCopy, '--in-place', '--no-verify']);
+    await shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept-risks']);
+  });
+
   it('gives new volumes to a user without fsGroup, or refuses before the stop if it may not', async (test) => {
     const shop = await install('owner', test);
     await shop.change({ template: { spec: { securityContext: { fsGroup: null } } } });

@@ -132,6 +132,20 @@ describe("a Service's port", () => {
     await expect(restart(ANY, LOOPBACK, '')).rejects.toThrow(/Service db.*db-0 does not listen on port 5432/);
   });
 
+  it('is checked on each member before the next one restarts', async () => {
+    await install('files');
+    await cluster.client.patch(SETS, 'db', 'merge', { spec: { replicas: 2 } });
+    await cluster.waitFor(SETS, 'db', ({ status }) => status.readyReplicas === 2);
+    const uidOfFirst = async () => (await cluster.client.get(PODS, 'db-0')).metadata.uid;
+    const [before, manifest] = [await uidOfFirst(), manifestOf('files', { edition: '2' })];
+    Object.assign(manifest.spec, { replicas: 2, podManagementPolicy: 'Parallel' });
+    const change = cluster.operate((context) =>
+      recreate({ namespace, name: 'db', manifest, timeoutMs: 60_000 }, listening(ANY, ANY, LOOPBACK)(context)),
+    );
+    await expect(change).rejects.toThrow('does not listen');
+    expect(await uidOfFirst()).toBe(before);
+  });
+
   it('fails each rerun of that change, until it is open again', async () => {
     await expect(restart(ANY, LOOPBACK)).rejects.toThrow('does not listen');
     await expect(rerun(LOOPBACK)).rejects.toThrow('does not listen');

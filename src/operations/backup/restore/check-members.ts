@@ -1,4 +1,8 @@
+import { pause } from '../../base/context.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
+import { whySplit } from '../../members/health.ts';
+import { queryWhole, workloadOf } from '../../workload/database.ts';
+import { liveVersionOf } from '../../workload/objects.ts';
 import { CheckFailed } from './checks.ts';
 import type { Run } from './run.ts';
 
@@ -30,4 +34,22 @@ export async function checkMembers({ context, target, found }: Run): Promise<voi
   const detail = `${shortfall.why} yet, and synchronous commits may wait for it. ${advice}`;
   found.checks.push({ ...check, result: 'unknown', detail });
   context.warn(detail);
+}
+
+/** Time for a failover manager to demote a former leader. */
+const DEMOTION_MS = 30_000;
+const POLL_MS = 3000;
+
+/** Each member gets its own files back, so the files of a split database bring both its leaders back. */
+export async function checkNotSplit({ context, target: { namespace, set }, found }: Run): Promise<void> {
+  const live = (await liveVersionOf(context, namespace, set)) ?? set;
+  const { profile } = await workloadOf(context, live);
+  for (const end = context.clock.monotonic() + DEMOTION_MS; ; await pause(context, POLL_MS)) {
+    const data = profile && (await queryWhole(context, live, profile));
+    const split = data && whySplit(data);
+    if (!split) return;
+    if (context.clock.monotonic() < end) continue;
+    const detail = `${split.message}. To keep this data, run the restore again with --no-verify, and rebuild all leaders but one`;
+    throw new CheckFailed([...found.checks, { name: 'members', proves: 'placement', result: 'failed', detail }]);
+  }
 }

@@ -9,9 +9,6 @@ import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { counted } from '../../base/text.ts';
 import { create } from '../../custody/created.ts';
-import { whySplit } from '../../members/health.ts';
-import { queryWhole, workloadOf } from '../../workload/database.ts';
-import { liveVersionOf } from '../../workload/objects.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { until, untilPod } from '../../workload/pods/wait.ts';
 import { isDeployment, podsOfDeployment, resourceOf } from '../../workload/workload.ts';
@@ -98,20 +95,9 @@ async function readyMembers({ context, target, patienceMs, journal }: Run): Prom
   }
 }
 
-/** The files of a split database bring both its leaders back. Failing would leave no way to read them. */
-async function warnOfSplit({ context, target: { namespace, set } }: Run): Promise<void> {
-  const live = await liveVersionOf(context, namespace, set);
-  if (live === null) return;
-  const { profile } = await workloadOf(context, live);
-  const data = profile && (await queryWhole(context, live, profile));
-  const split = data && whySplit(data);
-  if (split) context.warn(`${split.message}. Rebuild all but one of them before clients connect`);
-}
-
 export async function checkWorkload(run: Run): Promise<void> {
   const { context, target, verify, found } = run;
   const pods = await readyMembers(run);
-  if (target.inPlace && pods.length > 1) await warnOfSplit(run);
   const hasFiles = found.checks.some(({ name, result }) => name === 'files' && result === 'passed');
   const detail = `${counted(pods.length, 'pod')} became Ready${hasFiles ? ' on the restored files' : ''}`;
   // The backup's contents count as proven only if the `files` check passed and the application became Ready.

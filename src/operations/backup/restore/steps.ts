@@ -3,7 +3,7 @@ import { counted, listed, namesOf, plural } from '../../base/text.ts';
 import { QUIET } from '../../databases/background-work.ts';
 import { referenceTo } from '../../workload/workload.ts';
 import { isPartner } from '../joint.ts';
-import { checkMembers } from './check-members.ts';
+import { checkMembers, checkNotSplit } from './check-members.ts';
 import { checkFiles, checkServer } from './checks.ts';
 import { checkChecksums, verifiesWhileLoading } from './checksums.ts';
 import { checkFit } from './driver.ts';
@@ -160,6 +160,11 @@ function workloadSteps({ target, verify, stored }: Planned): readonly Step[] {
       { name: 'start', description: `start ${referenceTo(set)}`, run: createWorkload },
       { name: 'check', description: `wait until ${referenceTo(set)} is Ready`, judgesBackup: true, run: checkWorkload },
       ...finish('finish'),
+      ...when(target.inPlace && verify && (set.spec.replicas ?? 1) > 1, {
+        name: 'check-members',
+        description: 'check that no two members lead',
+        run: checkNotSplit,
+      }),
     ];
   const members = membersOf({ target });
   const others = (set.spec.replicas ?? 1) - members.length;

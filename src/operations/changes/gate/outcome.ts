@@ -23,7 +23,18 @@ async function stateIn({ context }: Run, view: View, earlier?: Listeners): Promi
   return { ...state, listeners: await readListeners(context, podsBehindServices(state), earlier) };
 }
 
-export const standingIn = async (run: Run, view: View): Promise<Standing> => standingOf(await stateIn(run, view));
+/** What worked before an earlier run of this change left the database worse off. */
+async function owedStanding({ context, options, journal }: Run, view: View): Promise<Standing | undefined> {
+  const { shortfall } = (await readLedger(context, options).catch(unlessForbidden)) ?? {};
+  const isOfThisChange = shortfall?.command === journal.state.command && shortfall?.version === versionOf(view);
+  return isOfThisChange ? shortfall.standing : undefined;
+}
+
+/** What works now. A port that an earlier run has closed still counts as open. */
+export async function standingIn(run: Run, view: View): Promise<Standing> {
+  const { ports } = (await owedStanding(run, view)) ?? {};
+  return { ...standingOf(await stateIn(run, view)), ...(ports && { ports }) };
+}
 
 /**
  * Waits until everything that worked before the change works again. Trouble that the change found, and did not cause,
@@ -85,9 +96,8 @@ export const recordOutcome = ({ context, options, journal }: Run): Promise<unkno
 
 /** For a change without steps. If an earlier run of it left the database worse off, the final check is still due. */
 export async function confirmUnchanged(run: Run, view: View): Promise<void> {
-  const { shortfall } = (await readLedger(run.context, run.options).catch(unlessForbidden)) ?? {};
-  if (shortfall?.command !== run.journal.state.command || shortfall.version !== versionOf(view))
-    return warnOfTrouble(run, { ...membersIn(view), services: [] }, 'although no step is left');
-  await confirmOutcome(run, shortfall.standing);
+  const owed = await owedStanding(run, view);
+  if (owed === undefined) return warnOfTrouble(run, { ...membersIn(view), services: [] }, 'although no step is left');
+  await confirmOutcome(run, owed);
   await recordOutcome(run);
 }
