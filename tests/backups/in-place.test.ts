@@ -118,7 +118,9 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     const { safetyCopy } = await shop.restore();
     await expect(shop.run(['restore', safetyCopy, '--in-place'])).rejects.toThrow('each report being the leader');
     await shop.run(['restore', safetyCopy, '--in-place', '--no-verify']);
-    await shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept-risks']);
+    await expect(shop.run(['rebuild', 'pod/db-1', '--dry-run', '--accept-risks'])).rejects.toThrow(
+      'make it a replica again',
+    );
   });
 
   it('gives new volumes to a user without fsGroup, or refuses before the stop if it may not', async (test) => {
