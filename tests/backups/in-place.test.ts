@@ -150,7 +150,9 @@ describe.skipIf(!canRun || !hasPostgres).concurrent('a restore in place', () => 
     expect((await shop.restore(['--no-safety-copy'])).warnings.join()).toContain(
       'db-0 rejects the password of postgres in key POSTGRES_PASSWORD of Secret login',
     );
-    expect((await shop.run(['volumes', 'use', keptVolumes])).warnings.join()).toContain('Secret login has changed');
+    expect((await shop.run(['volumes', 'use', keptVolumes])).warnings.join()).toContain(
+      'Secret login may have changed',
+    );
   });
 
   it('leaves the password of the replayed data in the Secret', async (test) => {
