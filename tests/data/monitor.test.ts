@@ -97,7 +97,7 @@ it('names an unfinished operation whose StatefulSet is gone, as check does', asy
   await db.pass(3000);
   expect(monitor.view({ view: 'sets' }).data.unfinished).toEqual([expect.stringContaining(command)]);
   const { findings } = await db.settle(check({}, db.world));
-  expect(findings[0]).toMatchObject({ severity: 'warning', set: { name: 'gone' }, ways: [{ command }] });
+  expect(findings[0]).toMatchObject({ severity: 'warning', set: { name: 'gone' }, ways: [{ commands: [command] }] });
 });
 
 describe('safety', () => {

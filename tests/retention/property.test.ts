@@ -53,7 +53,7 @@ it.each([
   ['ignores the UIDs of claims', 'claimChange(newer, older, before.claim) ??', '', NEWEST],
   ['knows an application only by its name', 'if (own.length === 0) return otherWorkload(older)', '', NEWEST],
   ['counts a backup that lacks a claim', 'return lacks(what)', 'return', NEWEST],
-  ['counts a backup that shrank', 'now >= before / 2', 'now > 0 || before === 0', NEWEST],
+  ['counts a backup that shrank', '!hasHalved(now, before)', 'now > 0 || before === 0', NEWEST],
   ['counts a damaged backup', 'isWhole && hasPassed(backup)', 'hasPassed(backup)', 'a verified copy stays'],
   [
     'judges the new backup by its date',
