@@ -86,7 +86,7 @@ export const PLANTED = {
   'one-statefulset': bug(
     'read replicas are left on the old data',
     after('postgresql', '"hasReaders":true', 'restore'),
-    ['custody/swap/confirm.ts', 'await refillReplicaSets(context, live ? typed(live) : set)', '[]'],
+    ['custody/swap/confirm.ts', 'await refillReplicaSets(context, live ?? set)', '[]'],
     ['custody/swap/replica-sets.ts', 'for (const set of found.sets) {', 'for (const set of []) {'],
   ),
   'no-profile': bug('a workload without a profile counts as proved', after('"files"', KEEPS, LOSS, 'release'), [
