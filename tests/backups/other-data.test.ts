@@ -96,7 +96,9 @@ async function install({ from = SAVES, to = from, edits, first = ':', subPath, h
     spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '64Mi' } } },
   };
   const set = workload('StatefulSet', 'db', SERVE, {
-    ...{ serviceName: 'db', replicas: 2, volumeClaimTemplates: [claim] },
+    serviceName: 'db',
+    replicas: 2,
+    volumeClaimTemplates: [claim],
     mounts: ['data', 'conf', 'tmp'].map((name) => ({ name, mountPath: `/${name}` })),
     volumes: [
       { name: 'conf', configMap: { name: 'a' } },

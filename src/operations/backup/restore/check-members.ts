@@ -1,6 +1,7 @@
 import { pause } from '../../base/context.ts';
 import { confirmServing } from '../../custody/swap/confirm.ts';
 import { whySplit } from '../../members/health.ts';
+import { responds } from '../../members/verdicts.ts';
 import { queryWhole, workloadOf } from '../../workload/database.ts';
 import { liveVersionOf } from '../../workload/objects.ts';
 import { CheckFailed } from './checks.ts';
@@ -47,6 +48,8 @@ export async function checkNotSplit({ context, target: { namespace, set }, found
   for (const end = context.clock.monotonic() + DEMOTION_MS; ; await pause(context, POLL_MS)) {
     const data = profile && (await queryWhole(context, live, profile));
     const split = data && whySplit(data);
+    const isUnread = profile !== undefined && !data?.members.every(responds);
+    if (!split && isUnread) context.warn('not every member has answered, so it is not known whether several lead');
     if (!split) return;
     if (context.clock.monotonic() < end) continue;
     const detail = `${split.message}. To keep this data, run the restore again with --no-verify, and rebuild all leaders but one`;

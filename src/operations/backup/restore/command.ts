@@ -13,7 +13,12 @@ export function commandOf({ options, stored, isNamed, at, namespace, test, part 
     `restore ${shellQuote(address)}`,
     { namespace },
     {
-      ...{ 'in-place': inPlace, overwrite, at, name, member, history },
+      'in-place': inPlace,
+      overwrite,
+      at,
+      name,
+      member,
+      history,
       'source-namespace': options.sourceNamespace,
       'source-is-gone': options.sourceIsGone,
       'storage-class': options.storageClass,
