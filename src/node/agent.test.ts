@@ -342,6 +342,32 @@ describe('a simulated node', () => {
     expect((await world.pod()).status.phase).toBe('Running');
   });
 
+  it('starts a pod once a force-deleted one of its name has outlived SIGKILL', async () => {
+    const { clock, client, manager } = world;
+    const runtime = createSimulatedRuntime({ clock });
+    const volumes = checkedVolumes(informerLookup(new InformerFactory(client, clock)));
+    await manager.add({ runtime, volumes, profile: { name: 'node-2', addresses: ['10.0.0.2'] } });
+    const pod = { spec: { nodeName: 'node-2' } };
+    await world.create('p', pod);
+    await clock.settle();
+    const stop = runtime.stopContainer.bind(runtime);
+    let heal = null;
+    const healed = new Promise((resolve) => (heal = resolve));
+    runtime.stopContainer = (...args) => healed.then(() => stop(...args));
+    await client.delete(inNamespace, 'p');
+    await clock.advance(60_000);
+    await client.delete(inNamespace, 'p', { gracePeriodSeconds: 0 });
+    await world.create('p', pod);
+    await clock.advance(9000);
+    expect((await world.pod()).status.phase).toBe('Pending');
+    await clock.advance(2000);
+    expect((await world.pod()).status.phase).toBe('Running');
+    heal();
+    await clock.advance(2000);
+    expect((await runtime.list()).sandboxes).toHaveLength(1);
+    expect((await world.pod()).status.phase).toBe('Running');
+  });
+
   it('hears of a container that ends while its agent is being started again', async () => {
     const { clock, client, manager } = world;
     const runtime = createSimulatedRuntime({ clock });

@@ -86,7 +86,7 @@ class Agent implements NodeAgent {
   readonly #writer: StatusWriter;
   readonly #admission = new NodeAdmission();
   readonly #stuck = new Set<PodState>();
-  readonly #turns = new NameTurns((worker) => this.#release(worker));
+  readonly #turns: NameTurns;
   readonly #orders: NodeOrders;
   readonly #volumes: ClaimVolumes;
   readonly #attachments: NodeAttachments;
@@ -109,6 +109,7 @@ class Agent implements NodeAgent {
 
   constructor(options: NodeAgentOptions) {
     this.#options = options;
+    this.#turns = new NameTurns(options.clock, (worker) => this.#release(worker));
     this.name = options.profile.name;
     const { client, clock, runtime, profile } = options;
     this.#attachments = new NodeAttachments(() => void this.#registration.report().catch(() => undefined));
@@ -210,6 +211,7 @@ class Agent implements NodeAgent {
   async haltPods(longestMs: number): Promise<void> {
     if (this.#options.runtime.simulated === true) return;
     this.#halting = true;
+    this.#turns.stop();
     await Promise.all([...this.workers.values()].map((worker) => worker.halt(longestMs)));
     await this.#writer.settled();
   }
@@ -236,6 +238,7 @@ class Agent implements NodeAgent {
   async stop(): Promise<void> {
     this.#unlisten();
     this.#still();
+    this.#turns.stop();
     this.#fencing.stop();
     this.#writer.stop();
     for (const worker of this.workers.values()) worker.detach();
@@ -432,7 +435,9 @@ class Agent implements NodeAgent {
 
   #podGone(pod: KubeObject): void {
     const uid = pod.metadata.uid ?? '';
-    this.workers.get(uid)?.removed();
+    const worker = this.workers.get(uid);
+    worker?.removed();
+    if (worker?.cleaned === false && !this.#halting) this.#turns.limit(worker, worker.graceLeftMs);
     this.#releaseResources(uid);
   }
 

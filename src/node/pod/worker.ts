@@ -173,6 +173,11 @@ export class PodWorker implements PodState {
     else if (this.stage !== 'ending') this.#end(deletionGraceOf(this.pod));
   }
 
+  /** At most this long until the containers of a terminating pod get SIGKILL. */
+  get graceLeftMs(): number {
+    return this.#deadline?.left ?? this.graceMs();
+  }
+
   /** Handles a container exit from the runtime (see `containerExited`). */
   exited(state: ContainerState): Promise<void> | null {
     return containerExited(this.#host, this, state);
