@@ -13,7 +13,7 @@ case $points:$(fact aof_enabled) in
 esac
 idle
 reply=$(cli "$command" 2>&1) || :
-case $reply in Background*) ;; *) row unknown "$command was refused: $(printf '%s\n' "$reply" | head -n 1)"; exit 0 ;; esac
+case $reply in Background* | 'ERR Background '*'already in progress'*) ;; *) row unknown "$command was refused: $(printf '%s\n' "$reply" | head -n 1)"; exit 0 ;; esac
 idle
 case $(fact "$status") in
   ok) row detail "it wrote and synced a new $file" ;;

@@ -21,7 +21,8 @@ outcome=saved
 until_idle $outcome
 if [ "$(field rdb_changes_since_last_save)" != 0 ]; then
   said=$(cli BGSAVE 2>&1)
-  case $said in *started*) ;; *) fail "BGSAVE failed: $said" ;; esac
+  # A save that the server has just begun by itself is as good.
+  case $said in *started* | *'save already in progress'*) ;; *) fail "BGSAVE failed: $said" ;; esac
   until_idle $outcome
   [ "$(field rdb_last_bgsave_status)" = ok ] || fail 'BGSAVE failed; the log of the server has the reason'
 fi
