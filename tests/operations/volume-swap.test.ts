@@ -786,7 +786,7 @@ it('does not switch to a backup that was taken during an unfinished restore', as
   await install();
   await expect(run(restore, inPlace(), failingAt('finish'))).rejects.toThrow('planted');
   await cluster.advance(5000);
-  await save();
+  expect((await save()).warnings).toContainEqual(expect.stringContaining('has not finished'));
   await expect(run(restore, inPlace())).rejects.toThrow('during an unfinished restore');
 });
 

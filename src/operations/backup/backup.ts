@@ -13,6 +13,7 @@ import {
 } from '../base/context.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { counted } from '../base/text.ts';
+import { unfinishedWork } from '../custody/unfinished.ts';
 import { backupsIn } from './catalog.ts';
 import { nameAt } from './description.ts';
 import type { Backup } from './format.ts';
@@ -66,7 +67,12 @@ export function backup(options: BackupOptions, given: OperationContext): Promise
 export async function findWorkload(context: Context, options: SourceOptions): Promise<Subject> {
   const workload = await readWorkload(context, options);
   const uid = lastingUid(workload.set);
-  return { uid, workloadUids: [uid], save: (order) => saveWorkload(context, workload, order, 'backup') };
+  const save = async (order: SaveOrder): Promise<Backup> => {
+    const unfinished = await unfinishedWork(context, options.namespace, options.name, { unlessRunning: true });
+    if (unfinished !== undefined) context.warn(`this backup may not have the data that you expect: ${unfinished}`);
+    return saveWorkload(context, workload, order, 'backup');
+  };
+  return { uid, workloadUids: [uid], save };
 }
 
 /**

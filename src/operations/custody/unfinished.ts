@@ -1,4 +1,5 @@
 import type { Context } from '../base/context.ts';
+import { isAlive } from '../base/facts/operations.ts';
 import { shellQuote } from '../base/text.ts';
 import { findJournal } from './journal.ts';
 import type { RestoreRecord } from './record.ts';
@@ -15,11 +16,13 @@ export async function unfinishedWork(
   context: Context,
   namespace: string,
   workload: string,
+  { unlessRunning = false } = {},
 ): Promise<string | undefined> {
   for (const operation of ['change', 'restore'] as const) {
-    // This only adds to another error, which a failure here must not replace.
+    // This only adds to another result, which a failure here must not replace.
     const journal = await findJournal<RestoreRecord>(context, { operation, namespace, workload }).catch(() => null);
     if (journal === null) continue;
+    if (unlessRunning && isAlive(journal, context.clock.now())) continue;
     const { command = 'perdure restore', startedAt } = journal.state;
     const back = operation === 'restore' ? wayBack(journal.state, namespace) : '';
     return `"${command}" began at ${startedAt} and has not finished. If it is no longer running, run it again to finish it.${back}`;

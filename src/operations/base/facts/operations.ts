@@ -11,6 +11,11 @@ import type { World } from '../world.ts';
  */
 export const SILENCE_MS = 12_000;
 
+export const isAlive = (
+  journal: { readonly holder: string | undefined; readonly updatedAt: number },
+  now: number,
+): boolean => Boolean(journal.holder) && now - journal.updatedAt <= SILENCE_MS;
+
 const JOURNAL = /^perdure-(change|restore|rotation)-(.+)$/;
 /** A command line of words that `shellQuote` has quoted. Other users may write a journal, so nothing else is suggested. */
 const COMMAND = /^perdure(?: (?:[\w@%+=:,./-]|'[^'\p{Cc}]*'|\\')+)+$/u;
@@ -27,6 +32,8 @@ export interface Operation {
   readonly isRunning: boolean;
   /** It may have stopped members, or exchanged their volumes. */
   readonly isDisruptive: boolean;
+  /** The copy of a leader's data that it has kept for a restart. */
+  readonly copy: { readonly member: string; readonly path: string } | undefined;
 }
 
 const DISRUPTIONS = ['cutOver', 'disruption', 'replaced', 'replacing', 'swap'];
@@ -37,13 +44,15 @@ function operationIn({ kind, metadata, data }: KubeObject, now: number): Operati
   if (kind !== 'ConfigMap' || operation === undefined || text === undefined) return undefined;
   const state = parsedObject<Readonly<Record<string, unknown>>>(text) ?? {};
   const { command, path } = state;
+  const { member, copy } = (state.disruption ?? {}) as { member?: unknown; copy?: { path?: unknown } };
   return {
     kind: operation === 'restore' ? 'restore' : 'change',
     workload,
     journal,
     command: typeof command === 'string' && COMMAND.test(command) ? command : undefined,
     backup: typeof path === 'string' && path !== '' ? path : undefined,
-    isRunning: Boolean(holder) && now - Number(updatedAt) <= SILENCE_MS,
+    copy: typeof member === 'string' && typeof copy?.path === 'string' ? { member, path: copy.path } : undefined,
+    isRunning: isAlive({ holder, updatedAt: Number(updatedAt) }, now),
     isDisruptive: phaseIn(operation, state) !== 'preparing' || DISRUPTIONS.some((field) => state[field] !== undefined),
   };
 }

@@ -32,6 +32,11 @@ const fixesFor = ({ kind, journal, command }: Operation, namespace: string): rea
             ),
       ];
 
+const restartHint = ({ copy }: Operation, world: World): string =>
+  copy === undefined
+    ? ''
+    : `. The data from before the restart of ${world.quoteInline(copy.member)} is in its directory ${world.quoteInline(copy.path)}. Its writes may still be paused, and its replicas kept from connecting`;
+
 function foundFor(operation: Operation, namespace: string, world: World): Found {
   const { kind, workload, command, backup, isRunning, isDisruptive } = operation;
   const what = world.quoteInline(command ? `"${command}"` : backup ? `a ${kind} of ${backup}` : `a ${kind}`);
@@ -43,7 +48,11 @@ function foundFor(operation: Operation, namespace: string, world: World): Found 
     };
   return {
     severity: isDisruptive ? 'blocks' : 'warning',
-    says: reason('OperationUnfinished', { what, workload }, (p) => `${p.what} has not finished on ${p.workload}`),
+    says: reason(
+      'OperationUnfinished',
+      { what, workload, restart: restartHint(operation, world) },
+      (p) => `${p.what} has not finished on ${p.workload}${p.restart}`,
+    ),
     rule: RULE,
     ways: fixesFor(operation, namespace),
   };

@@ -43,6 +43,16 @@ export const OPERATION_CASES: readonly Case[] = [
   ),
   {
     ...unfinished,
+    name: 'an interrupted restart that has kept a copy',
+    subject: at('sts/web'),
+    world: withJournal(healthy(), 'change', {
+      command: UPGRADE,
+      disruption: { member: 'web-0', copy: { path: '/data/copy' } },
+    }),
+    says: `"${UPGRADE}" has not finished on web. The data from before the restart of web-0 is in its directory /data/copy. Its writes may still be paused, and its replicas kept from connecting`,
+  },
+  {
+    ...unfinished,
     name: 'an interrupted restore',
     subject: at('sts/web'),
     world: withJournal(stopped, 'restore', { path: 'web-1', swap: {} }),
