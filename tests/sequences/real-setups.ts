@@ -72,7 +72,11 @@ export const SETUPS = {
   },
   sentinel: {
     name: 'redis-data',
-    objects: () => example('redis-sentinel/redis-sentinel.yaml'),
+    // The other set-ups sync each commit. With its default, Redis loses the last second of writes in any power cut.
+    objects: () =>
+      example('redis-sentinel/redis-sentinel.yaml', (text) =>
+        text.replace(/( +)appendonly yes/, '$&\n$1appendfsync always'),
+      ),
     // As client libraries do, it asks a Sentinel for the master only after an error.
     writer: `export REDISCLI_AUTH=change-me; n=0; while sleep 0.5; do
       master=$(timeout 2 redis-cli -h redis-sentinel -p 26379 sentinel get-master-addr-by-name main 2>/dev/null | head -n 1)
