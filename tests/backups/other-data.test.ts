@@ -31,6 +31,7 @@ const WAYS = {
   'turns it off beside an older snapshot': { from: APPENDS, to: 'save ""' },
   'turns it on beside an older one': { to: `${SAVES}\nappendonly yes`, hasOldLog: true },
   'evicts its keys': { to: `${SAVES}\nmaxmemory 1\nmaxmemory-policy allkeys-lru` },
+  'logs its evictions': { from: APPENDS, to: `${APPENDS}\nmaxmemory 1\nmaxmemory-policy allkeys-lru` },
   'names another snapshot': { to: `${SAVES}\ndbfilename other.rdb` },
   'names another append-only file': { from: APPENDS, to: `${APPENDS}\nappendfilename other.aof` },
   'uses another directory': { to: `${SAVES}\ndir /data/other` },
@@ -164,6 +165,13 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     expect((await kube.json(['get', 'sts/db'])).spec, warnings.join('\n')).toEqual(before);
   });
 
+  it.for([SAVES, 'save 3600 1', APPENDS])('with %j keeps no copy after an ordinary recreate', async (from, test) => {
+    const { namespace, after, sh, expectFormerData } = await install({ from }, test);
+    await recreate({ namespace, name: 'db', manifest: manifestOf(after) }, { client: await connect(cluster) });
+    await expectFormerData();
+    expect(await sh('db-0', 'ls -A /data')).not.toContain('perdure');
+  });
+
   it('that starts empty after Ctrl-C gets its data back only with consent', async (test) => {
     const { namespace, after, keysOf, expectFormerData } = await install(WAYS['names another snapshot'], test);
     const options = { namespace, name: 'db', manifest: manifestOf(after) };
@@ -221,9 +229,10 @@ describe.skipIf(!canRun)('a Redis master', { concurrent: true }, () => {
     const way = WAYS['uses a directory that ends with its pod'];
     const { kube, reports, status, expectFormerData } = await rollOut(way, test);
     await reports('DataNotPutBack');
+    await until('the policy has no permit', async () => !(await status()).permit, 120_000);
+    expect(JSON.stringify((await status()).timeline)).not.toContain('db-0 is healthy again');
     await kube.ok(['rollout', 'undo', 'sts/db']);
     for (const member of ['db-1', 'db-0']) {
-      await until('the policy has no permit', async () => member === 'db-0' || !(await status()).permit, 120_000);
       await kube.ok(['annotate', '--overwrite', 'datapolicy/db', `perdure.dev/let-go=${member}`]);
       const settings = async () =>
         (await kube.json(['get', 'pod', member])).spec.volumes.find((each) => each.configMap);

@@ -188,6 +188,11 @@ export class Database {
     return volume.data !== null;
   }
 
+  compareWithCopy({ volume, data }, directory) {
+    const rows = new Set(data?.rows);
+    return volume.directories?.[directory]?.rows.every((row) => rows.has(row)) ? 'kept' : '';
+  }
+
   deleteCopy({ name, volume }, directory) {
     if (volume.directories?.[`${directory}/replaced`]) throw new Error('command terminated with exit code 1');
     delete volume.directories?.[directory];

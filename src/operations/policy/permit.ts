@@ -81,7 +81,9 @@ function checkMember(snapshot: PolicySnapshot): PermitState {
   if (unhealthy !== null && lockedOutLeader(snapshot) && whyUnavailable(member, snapshot) === null) return RELEASED;
   if (unhealthy !== null) return { permit, waitingFor: unhealthy, isUnhealthy: true, events: [] };
   const since = wellSince ?? rfc3339(now);
-  if (now - parseTime(since) >= spec.soakMs) return { events: [about(name, progress.MemberRecovered(params))] };
+  const hasOtherData = status.restart?.member === name && status.restart.phase !== 'Kept';
+  if (now - parseTime(since) >= spec.soakMs)
+    return hasOtherData ? RELEASED : { events: [about(name, progress.MemberRecovered(params))] };
   const waitingFor = progress.Soaking({ ...params, soakMs: spec.soakMs });
   return { permit: { ...permit, wellSince: since }, waitingFor, events: [] };
 }

@@ -5,7 +5,8 @@ const copy = { path: '/data/copy', source: '/data/dump.rdb', items: 100 };
 const usual = { isLossRecorded: false, source: copy.source, files: undefined, items: 100, isWatched: true };
 
 it.each([
-  ['the same files, from which clients have deleted', { items: 90 }, 'same'],
+  ['the same files, from which clients have deleted', { items: 90, files: 'kept' }, 'same'],
+  ['files that the server has replaced since', {}, 'unproved'],
   ['files that cannot be read', { source: undefined }, 'unproved'],
   ['an older snapshot with as many keys', { files: 'other', isWatched: false }, 'other'],
   ['other files with fewer keys', { source: '/data/aof', items: 99 }, 'other'],

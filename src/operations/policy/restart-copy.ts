@@ -45,7 +45,7 @@ export function judgeStart(
     const hasFewer = isWatched && items !== undefined && items < copy.items;
     return isLossRecorded || hasFewer ? 'other' : 'unproved';
   }
-  if (!isLossRecorded) return source === undefined ? 'unproved' : 'same';
+  if (!isLossRecorded) return files === 'kept' ? 'same' : 'unproved';
   // Clients can empty a queue as soon as its server is back.
   return isWatched && files !== 'kept' ? 'other' : 'unproved';
 }

@@ -14,9 +14,33 @@ has_evicted() {
     { [ "$limit" = 0 ] || [ "$(eviction_limit)" -lt "$limit" ]; }
 }
 
-check_not_appended() {
+record_sizes() { find "$copy" -name '*.aof' -exec ls -ln {} + >"$copy/sizes"; }
+
+# Prints the append-only file $1 as the former server left it. It had $2 bytes shortly before that server stopped.
+# Every server begins its writes with SELECT, so if only one follows, that is where the former server's writes end.
+until_the_stop() {
+  lines=$(tail -c "+$(($2 + 1))" "$1" | tr -c 'A-Z\n' . | grep -n -x -B5 'SELECT.') || return
+  [ "$(printf '%s\n' "$lines" | grep -c :)" = 1 ] || return
+  last=$(($(printf '%s\n' "$lines" | sed -n 's/:.*//p') - 3))
+  # In a transaction, SELECT may come second.
+  if printf '%s\n' "$lines" | grep -qx "$last-MULTI."; then last=$((last - 3)); fi
+  [ "$last" -ge 0 ] && head -c "$2" "$1" && tail -c "+$(($2 + 1))" "$1" | head -n "$last"
+}
+
+# A server that has loaded the copy's append-only file has logged its evictions there. The whole file stays as "uncut".
+remove_evictions() {
   [ "$appends" = yes ] && [ -e "$copy/sizes" ] && has_evicted "$copy" || return 0
-  fail "it has logged evictions in the copy's append-only file. Its former size is in $copy/sizes"
+  while read -r _ _ _ _ former_size _ _ _ part; do
+    [ "$(wc -c <"$part")" -gt "$former_size" ] || continue
+    uncut=$copy/uncut
+    while [ -e "$uncut" ]; do uncut=$uncut+; done
+    # shellcheck disable=SC3013
+    [ "$part" -ef "${source%/*}/${part##*/}" ] && until_the_stop "$part" "$former_size" >"$copy/cut" &&
+      ln "$part" "$uncut" && mv "$copy/cut" "$part" && continue
+    rm -f "$copy/cut"
+    fail "it has logged evictions in the copy's append-only file. Its former size is in $copy/sizes"
+  done <"$copy/sizes"
+  record_sizes
 }
 
 keep() {
@@ -32,7 +56,8 @@ keep() {
       cp "$source.manifest" "$copy/manifest" && mv "$copy/manifest" "$copy/appendonlydir/appendonly.aof.manifest"
   fi || { rm -rf "$copy"; exit 1; }
   # The next server may append to the same files. Cutting them to these sizes removes its writes.
-  [ "$appends" != yes ] || find "$copy" -name '*.aof' -exec ls -ln {} + >"$copy/sizes"
+  [ "$appends" != yes ] || record_sizes
+  ask INFO replication >"$copy/replication"
   eviction_limit >"$copy/eviction-limit"
   date +%s >"$copy/kept-at"
   printf '%s\n' "$copy" "$source"
@@ -44,12 +69,25 @@ saved_at() {
   [ -n "$hex" ] && echo $((0x$hex))
 }
 
+# Whether the snapshot, which was saved at $1, is still the one that the server has loaded. Redis 6 does not count its saves.
+is_as_loaded() {
+  [ "$1" -ge $(($(date +%s) - $(field uptime_in_seconds "$info") - 2)) ] || return 0
+  case $stats in *cmdstat_save:* | *cmdstat_flushall:*) return 1 ;; esac
+  [ "$(field rdb_last_bgsave_time_sec "$info")$(field rdb_bgsave_in_progress "$info")" = -10 ]
+}
+
+# A master with replicas stores its replication offset in each snapshot, and since Redis 7 reports the one that it has loaded.
+continues_stream() {
+  former=$(cat "$1/replication" 2>/dev/null) && [ "$(field master_replid2 "$info")" = "$(field master_replid "$former")" ] &&
+    [ "$(field second_repl_offset "$info")" -gt "$(field master_repl_offset "$former")" ]
+}
+
 # Prints "kept" if the server has loaded the files of the copy or their successors, "other" if it has not, and nothing
 # if its files no longer tell. Prints "evicted" if its new settings have made it drop keys.
 compare() {
-  info=$(ask INFO) || exit 1
   loaded=$(field rdb_last_load_keys_loaded "$info")$(field rdb_last_load_keys_expired "$info")
   if has_evicted "$1"; then echo evicted
+  elif [ -e "$proof" ]; then echo kept
   elif [ "$appends" = yes ]; then
     for now in "$source" "$source".*; do
       for former in "$1"/*.* "$1"/appendonlydir/*; do
@@ -63,11 +101,23 @@ compare() {
     # A later base file is the result of a rewrite, and may be empty because clients have deleted every key.
     [ -d "$1" ] && [ -e "$source.1.incr.aof" ] || return 0
     [ "$loaded$(field aof_rewrites "$info")" != 000 ] || echo other
-  elif [ "$(field rdb_saves "$info")" = 0 ] && now=$(saved_at "$source") &&
+  elif [ -n "$saved" ] && is_as_loaded "$saved" &&
     former=$(saved_at "$1/dump.rdb" || grep . "$1/kept-at" 2>/dev/null); then
-    if [ "$now" -lt "$former" ]; then echo other; else echo kept; fi
+    if [ "$saved" -lt "$former" ]; then echo other; else echo kept; fi
   elif [ "$loaded" = 00 ] || [ ! -e "$source" ]; then echo other
+  elif continues_stream "$1"; then echo kept
   fi
+}
+
+# The server's next save or rewrite replaces the files that it has loaded, so a match is recorded for this process.
+data_source() {
+  # Read first, so that the statistics include any save that has written this snapshot.
+  saved=$(saved_at "$source")
+  info=$(ask INFO) && stats=$(ask INFO commandstats) || exit 1
+  proof=$1/loaded-by-$(field run_id "$info")
+  found=$(compare "$1")
+  [ "$found" != kept ] || touch "$proof" 2>/dev/null
+  printf '%s\n' "$source" "$found"
 }
 
 # Turns the copy's append-only files into a snapshot, which a server can load whatever its settings.
@@ -117,7 +167,7 @@ return_files() {
   copy=$1
   # A server that cannot reach the copy has not overwritten its files either.
   [ -d "$copy" ] || exit 0
-  check_not_appended
+  remove_evictions
   set_aside
   cli REPLICAOF NO ONE >/dev/null 2>&1
   [ "$(cli CONFIG SET save '')$(cli CONFIG SET appendonly no)" = OKOK ] || give_up 'it cannot be kept from saving'
@@ -137,7 +187,7 @@ put_back() {
   copy=$1 staged=$directory/perdure-staged aof=$directory/${folder:-$log}
   [ -d "$copy" ] || fail "it cannot reach $copy"
   [ "$(cli ROLE | sed -n 1p)" = master ] || fail 'its settings make it a replica'
-  check_not_appended
+  remove_evictions
   [ -e "$copy/dump.rdb" ] || convert || exit 1
   stage || { rm -rf "$staged"; fail "$directory is not on the volume of the copy, or has no room"; }
   set_aside
@@ -153,7 +203,7 @@ put_back() {
 
 case $1 in
   keep-copy) keep "$2" ;;
-  data-source) printf '%s\n' "$source"; compare "$2" ;;
+  data-source) data_source "$2" ;;
   return-files) return_files "$2" "$3" ;;
   put-back) put_back "$2" ;;
 esac
