@@ -24,8 +24,9 @@ const LANES = Number(process.env.PERDURE_AT_ONCE ?? 5);
 const FAULT_MS = 60_000;
 const LOGIN =
   'host=db-0.db user=postgres password=test connect_timeout=2 tcp_user_timeout=3000 keepalives_idle=2 keepalives_interval=1';
+/** A server that hangs on its disk keeps its connections open, so each has a limited life, as in a pool. */
 const WRITE = `while :; do printf '%s\\n' 'insert into times values (1000 * extract(epoch from clock_timestamp())) returning ms \\watch 0.5' |
-  psql -XAtq '${LOGIN}' 2>/dev/null; sleep 1; done`;
+  timeout 30 psql -XAtq '${LOGIN}' 2>/dev/null; [ $? = 124 ] || sleep 1; done`;
 
 const step = (name) => [name, [`step ${name}$`]];
 const [STOP, EVICT, REBIND] = [
