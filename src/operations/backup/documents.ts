@@ -29,6 +29,7 @@ function readsAs(text: string, objects: readonly object[]): boolean {
   try {
     return isDeepStrictEqual(parseDocuments(text), objects);
   } catch {
+    // Text that cannot be parsed does not read as the objects.
     return false;
   }
 }

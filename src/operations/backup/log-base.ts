@@ -19,6 +19,7 @@ export const endsOf = (backups: readonly Backup[]): readonly (LogSpan & StoredEn
 export const spansIn =
   (store: BackupStore): ReadSpan =>
   async (name) =>
+    // A piece that cannot be read has no known span.
     (await describedIn(store, name).catch(() => undefined))?.status.log;
 
 /** The ends of a workload's backups, newest first, and then those of its pieces. Write-only credentials see none. */

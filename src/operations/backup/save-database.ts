@@ -153,6 +153,7 @@ export async function saveDatabase(context: Context, given: Source, order: SaveO
     let counting: Promise<Contents> | undefined;
     const count = (): Promise<Contents> => (counting ??= finishContents());
     ahead.manifests(manifests);
+    // A count that starts early is awaited below, which throws its error.
     const {
       data,
       messages = '',

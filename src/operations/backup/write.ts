@@ -190,6 +190,7 @@ export async function writeBackup(
     return stored;
   };
   let early: Promise<Measured> | undefined;
+  // These only start work early. Its errors are thrown where it is awaited.
   const ahead: Ahead = {
     readBack: () => void readFiles().catch(() => {}),
     manifests(manifests) {
@@ -220,6 +221,7 @@ export async function writeBackup(
   } catch (error) {
     stop.abort();
     await Promise.allSettled([allRead, early]);
+    // A draft that stays is never listed as a backup, and the first error is the one to report.
     await draft.discard().catch(() => {});
     throw error;
   }

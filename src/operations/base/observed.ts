@@ -32,6 +32,7 @@ export type {
 } from '../../api/generated/types/admissionregistration.ts';
 export type { ControllerRevision, Deployment, StatefulSet } from '../../api/generated/types/apps.ts';
 export type {
+  ConfigMap,
   Container,
   ContainerStatus,
   Event,
@@ -41,6 +42,8 @@ export type {
   PersistentVolumeClaim,
   Pod,
   Probe,
+  ResourceQuota,
+  Secret,
   Service,
 } from '../../api/generated/types/core.ts';
 export type { EndpointSlice } from '../../api/generated/types/discovery.ts';

@@ -2,10 +2,10 @@ import type { Timer } from '../../base/clock.ts';
 import { nameSuffix } from '../../base/random.ts';
 import type { Target } from '../../client/client.ts';
 import { CONFIG_MAPS } from '../../client/resources.ts';
-import type { KubeObject } from '../../schema/object.ts';
 import { isStatus, StatusError } from '../../schema/status.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
 import { SILENCE_MS } from '../base/facts/operations.ts';
+import type { ConfigMap } from '../base/observed.ts';
 import { JOURNAL_LABEL, phaseIn, withPhaseStored } from '../base/operation-record.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { relatedSets } from '../workload/database.ts';
@@ -29,7 +29,7 @@ const RENEWALS = 2;
 export const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
 
 export interface FoundJournal<State> {
-  readonly object: KubeObject;
+  readonly object: ConfigMap;
   readonly state: State;
   readonly updatedAt: number;
   /** Identifies the run that holds the journal. It is empty if the operation released the journal when it ended. */
@@ -39,10 +39,10 @@ export interface FoundJournal<State> {
 export async function findJournal<State>({ client }: Context, key: JournalKey): Promise<FoundJournal<State> | null> {
   const { operation, namespace } = key;
   const object = await client
-    .get<KubeObject>({ ...CONFIG_MAPS, namespace }, journalName(key))
+    .get<ConfigMap>({ ...CONFIG_MAPS, namespace }, journalName(key))
     .catch((error: unknown) => (isStatus(error, 'Forbidden') ? null : nullIfMissing(error)));
   if (object === null) return null;
-  const { state, holder = '', updatedAt } = (object.data ?? {}) as Record<string, string | undefined>;
+  const { state, holder = '', updatedAt } = object.data ?? {};
   if (state === undefined)
     throw new OperationError(
       `ConfigMap ${namespace}/${journalName(key)} already exists and is not a ${operation} journal. Rename it`,
@@ -247,8 +247,8 @@ export class Journal<State extends JournalState> {
 
   /** Deletes the journal, unless another run has taken it over. A late heartbeat can cause one conflict. */
   async #delete(retries = 1): Promise<void> {
-    const found = await this.#context.client.get<KubeObject>(this.#target, this.#name).catch(nullIfMissing);
-    if (found === null || (found.data as { holder?: string } | undefined)?.holder !== this.#holder) return this.#lose();
+    const found = await this.#context.client.get<ConfigMap>(this.#target, this.#name).catch(nullIfMissing);
+    if (found === null || found.data?.holder !== this.#holder) return this.#lose();
     await deleteUnchanged(this.#context, this.#target, found, ownObject(this.#target, this.#name)).catch(
       (error: unknown) =>
         retries > 0 && isStatus(error, 'Conflict') ? this.#delete(retries - 1) : Promise.reject(error),

@@ -8,6 +8,7 @@ import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
 import type { Context } from '../base/context.ts';
 import type { KnownData } from '../base/member-facts.ts';
+import type { ConfigMap } from '../base/observed.ts';
 import type { Loss } from '../base/recorded-loss.ts';
 import { ledgerName } from '../base/recorded-loss.ts';
 import { deleteUnchanged } from './effects.ts';
@@ -82,7 +83,7 @@ function parse(record: KubeObject | null): Ledger {
 
 const read = ({ client }: Context, place: Place): Promise<KubeObject | null> =>
   client
-    .get<KubeObject>(targetOf(place), ledgerName(place))
+    .get<ConfigMap>(targetOf(place), ledgerName(place))
     .catch((error: unknown) => (isStatus(error, 'NotFound') ? null : Promise.reject(error)));
 
 export const readLedger = async (context: Context, place: Place): Promise<Ledger> => parse(await read(context, place));

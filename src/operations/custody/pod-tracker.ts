@@ -51,7 +51,7 @@ export async function trackPod(
   }
 
   async function look(): Promise<Sighting> {
-    const { items, resourceVersion } = await client.list<KubeObject>(target, { fieldSelector });
+    const { items, resourceVersion } = await client.list<Pod>(target, { fieldSelector });
     const live = items.find(({ metadata }) => metadata.uid === uid);
     const since = seenAt;
     seenAt = live && resourceVersion;

@@ -3,6 +3,7 @@ import { formatQuantity, quantityMilli, quantityOf, quantityValue } from '../../
 import { CONFIG_MAPS, RESOURCE_QUOTAS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import type { Context } from '../base/context.ts';
+import type { ResourceQuota } from '../base/observed.ts';
 import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
 import { ledgerName } from '../base/recorded-loss.ts';
 import type { Place } from './ledger.ts';
@@ -34,8 +35,8 @@ export const demandOf = ({ spec }: KubeObject): Demand => ({
   claims: 1,
 });
 
-export const quotasIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
-  (await client.list<KubeObject>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden))?.items ?? [];
+export const quotasIn = async ({ client }: Context, namespace: string): Promise<readonly ResourceQuota[]> =>
+  (await client.list<ResourceQuota>({ ...RESOURCE_QUOTAS, namespace }).catch(unlessForbidden))?.items ?? [];
 
 const POD_RESOURCE = /^(?:(?:count\/)?pods|(?:requests\.|limits\.)?(?:cpu|memory))$/;
 

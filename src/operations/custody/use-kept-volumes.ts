@@ -3,6 +3,7 @@
 import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { type Context, contextOf, lending, type OperationContext, OperationError } from '../base/context.ts';
+import type { Deployment, StatefulSet } from '../base/observed.ts';
 import { nullIfMissing } from '../base/reads.ts';
 import { shellQuote } from '../base/text.ts';
 import { workloadOf } from '../workload/database.ts';
@@ -124,8 +125,8 @@ export async function useWorkloadVolumes(options: UseVolumesOptions, given: Oper
   const { namespace } = lock;
   const manifest =
     set?.workload ??
-    (await context.client.get<KubeObject>({ ...STATEFUL_SETS, namespace }, lock.workload).catch(nullIfMissing)) ??
-    (await context.client.get<KubeObject>({ ...DEPLOYMENTS, namespace }, lock.workload));
+    (await context.client.get<StatefulSet>({ ...STATEFUL_SETS, namespace }, lock.workload).catch(nullIfMissing)) ??
+    (await context.client.get<Deployment>({ ...DEPLOYMENTS, namespace }, lock.workload));
   const workload = referenceTo(typed(manifest));
   if (manifest.spec.replicas === 0)
     context.warn(`${workload} is scaled to 0, as it was when these volumes were replaced`);

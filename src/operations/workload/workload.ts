@@ -3,7 +3,7 @@
 
 import { controllerOf } from '../../client/meta.ts';
 import { DEPLOYMENTS, STATEFUL_SETS } from '../../client/resources.ts';
-import type { KubeObject, ResourceId } from '../../schema/object.ts';
+import type { ResourceId } from '../../schema/object.ts';
 import { labelSelectorMatcher } from '../../schema/selectors.ts';
 import { isOwnedBy } from '../base/facts/owner.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
@@ -33,7 +33,7 @@ export function podsOfDeployment(workload: StatefulSet, pods: readonly Pod[]): r
   const selector = labelSelectorMatcher(workload.spec.selector);
   return pods.filter((pod) => {
     const { labels } = pod.metadata;
-    const owner = controllerOf(pod as unknown as KubeObject);
+    const owner = controllerOf(pod);
     const isOwned =
       owner?.kind === 'ReplicaSet' && owner.name === `${workload.metadata.name}-${labels?.[TEMPLATE_HASH]}`;
     return isOwned && selector.matches(labels);

@@ -245,6 +245,7 @@ async function saveApplication(context: Context, application: Application, order
       .map(manifestOf);
     return await writeBackup(context, destination, name, async () => ({ backup, manifests }));
   } catch (error) {
+    // The first error is the one to report.
     await removeParts(destination.store, name).catch(() => {});
     throw error;
   }

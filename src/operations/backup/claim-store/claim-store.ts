@@ -151,6 +151,7 @@ export class ClaimStore implements BackupStore {
 
   async begin(name: string): Promise<Draft> {
     const part = `${name}${DRAFT_SUFFIX}`;
+    // Clean-up must not block a backup, and the next one tries again.
     await this.#removeAbandonedDrafts().catch(() => {});
     await this.#run(['begin', part]);
     const write: Draft['write'] = (file, input) => this.#run(['write', `${part}/${file}`], { input });

@@ -39,6 +39,7 @@ async function checkRejected(context: Context, agent: Agent, inputs: readonly In
   if (input === undefined) return;
   context.report({ kind: 'waiting', reason: 'the data was rejected; checking whether the backup is damaged' });
   agent.showProgress(context, input.file.bytes);
+  // Without a digest, the command's own error stands.
   const found = await agent.call('digest', { index, bytes: input.file.bytes }).catch(() => null);
   const wrong = found && mismatch(input.file, found);
   if (wrong) throw new CorruptBackup(input.of.address, `${nameOf(input)}: ${wrong}`);

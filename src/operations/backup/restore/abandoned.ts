@@ -58,7 +58,7 @@ async function loadedData(context: Context, target: Target, journal: Earlier): P
   if (test) return 'invalid';
   if (current !== null) return 'serving';
   const claims = [...namesOf(commands ? storage.newClaims : []), ...target.volumes.map(({ claim }) => claim)];
-  const holders = await Promise.all(claims.map((name) => claimIn(context, namespace, name)));
+  const holders: (KubeObject | null)[] = await Promise.all(claims.map((name) => claimIn(context, namespace, name)));
   if (commands && storage.loadsInMember)
     holders.push(await context.client.get({ ...PODS, namespace }, loaderPodName(target)).catch(nullIfMissing));
   const own = holders.filter((each) => isMarked(each, token) && !each?.metadata.deletionTimestamp);

@@ -31,7 +31,7 @@ import type { Target } from './target.ts';
 
 export const workloadsOf = ({ set, namespace }: Target) => ({ ...resourceOf(set), namespace });
 
-export const placeOf = ({ set, namespace }: Target) => ({ namespace, workload: set as unknown as KubeObject });
+export const placeOf = ({ set, namespace }: Target) => ({ namespace, workload: set });
 
 export async function currentOf({ client }: Context, target: Target): Promise<StatefulSet | null> {
   const found = await client.get<KubeObject>(workloadsOf(target), target.set.metadata.name ?? '').catch(nullIfMissing);
@@ -157,7 +157,7 @@ async function checkOverwritable(
   const pods = await podsIn(context, namespace);
   const own = current === null ? [] : podsOf(typed(current), pods);
   for (const claim of claims) {
-    const other = usersOf(claim, pods).find((pod) => !own.includes(pod) && !isLeftOver(pod as unknown as KubeObject));
+    const other = usersOf(claim, pods).find((pod) => !own.includes(pod) && !isLeftOver(pod));
     if (other !== undefined)
       throw new OperationError(
         `pod ${other.metadata.name} also uses claim ${claim}. Stop it first. Nothing was changed`,
@@ -187,7 +187,7 @@ export async function checkInPlace(
     throw new OperationError(
       'the backup does not record which claims hold its data, so it cannot be restored in place',
     );
-  const current = (await currentOf(context, target)) as unknown as KubeObject | null;
+  const current = await currentOf(context, target);
   const claims = await replacedClaims(context, target, backup);
   const { partial } = backup.status;
   if (partial !== undefined && (current !== null || claims.length > 0))

@@ -80,7 +80,7 @@ async function takeOffline({ context, target, stored }: Run, profile: DataProfil
   const configuration = [...objects, ...(await otherConfiguration(context, target))];
   const { set, changed, keepsDns } = offline(alone.set, configuration, profile, from);
   const services = target.peers.filter(({ kind }) => kind === 'Service');
-  const strays = sourceAddresses([set as unknown as KubeObject, ...configuration, ...services], {
+  const strays = sourceAddresses([set, ...configuration, ...services], {
     from,
     to: namespace,
   });

@@ -84,7 +84,7 @@ export function offline(
       .replace(shortName, (whole, at) => (isAllowed(whole, at - 1) ? whole : NOWHERE))
       .replace(SERVICE_DOMAIN, (whole, namespace, at) => (isAllowed(namespace, at) ? whole : `.${NOWHERE}`));
   };
-  const set = withTexts(given as unknown as KubeObject, edit) as unknown as StatefulSet;
+  const set = withTexts(given, edit) as unknown as StatefulSet;
   const changed = objects.flatMap((object) => {
     const edited = withTexts(object, edit);
     return JSON.stringify(edited.data) === JSON.stringify(object.data) ? [] : edited;

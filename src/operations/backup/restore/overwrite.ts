@@ -79,7 +79,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
   const current = await currentOf(context, target);
   const claims = await boundClaims(context, target, stored.backup);
   if (current === null && claims.length === 0) return;
-  if (current !== null) await checkCanStop(context, current as unknown as KubeObject);
+  if (current !== null) await checkCanStop(context, current);
   await journal.lock();
   if (current !== null) await recordReplaced(run, current);
   else if (journal.state.replaced === undefined) await recordReplacing(context, placeOf(target), []);
@@ -96,9 +96,7 @@ export async function stopAndCopy(run: Run): Promise<void> {
         `no claim was changed${earlier ? ' since the interrupted run' : ''}, because ${why}`,
       )(error);
     };
-  const scaled =
-    current &&
-    (await stopWorkload(context, namespace, current as unknown as KubeObject).catch(startAgain('the stop failed')));
+  const scaled = current && (await stopWorkload(context, namespace, current).catch(startAgain('the stop failed')));
   try {
     const areUnused = async (): Promise<boolean> => {
       const pods = await podsIn(context, namespace);

@@ -146,7 +146,7 @@ export async function checkAccepted(context: Context, target: Target): Promise<v
   const { client } = context;
   const { namespace, set } = target;
   await changedObjects(context, target);
-  const workload = set as unknown as KubeObject;
+  const workload = set;
   await client.create({ ...resourceOf(set), namespace }, workload, { dryRun: true }).catch((error: Error) => {
     // The old workload still exists, so the dry run may conflict with its name or exceed a quota. The API server checks
     // names and quotas last, so either error means that the manifest passed validation, and can be ignored.

@@ -22,7 +22,7 @@ export async function releaseFields({ client, warn }: Context, target: Target, t
     ['DataProfile', DATA_PROFILES],
     ['DataPolicy', { ...DATA_POLICIES, namespace }],
   ]);
-  for (const object of [...objects, ...storage.newClaims, ...storage.otherClaims, set as unknown as KubeObject]) {
+  for (const object of [...objects, ...storage.newClaims, ...storage.otherClaims, set]) {
     const {
       kind = '',
       metadata: { name = '' },

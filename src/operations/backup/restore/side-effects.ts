@@ -1,7 +1,6 @@
 // What a restore in place changes or endangers, besides the data that the user asked to replace.
 
 import { deepEqual } from '../../../base/json.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import { listed, namesOf } from '../../base/text.ts';
 import { flagFor } from '../../custody/risks.ts';
@@ -62,7 +61,7 @@ export async function warnOfSideEffects(context: Context, target: Target, backup
     : '. That undoes any password change since the backup';
   const passwords = changed.some(({ kind }) => kind === 'Secret') ? effect : '';
   if (names.length > 0) context.warn(`the backup's versions replace ${listed(names, 8)}${passwords}`);
-  const { template } = manifestOf(set as unknown as KubeObject).spec;
+  const { template } = manifestOf(set).spec;
   if (replayed && source === replaced && !deepEqual(template.spec, target.set.spec.template.spec))
     context.warn(
       `${replaced} gets the backup's pod template, although its data is replayed to ${replayed.until}. Apply later changes to the template again`,

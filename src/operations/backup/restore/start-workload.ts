@@ -3,7 +3,6 @@
 import { isReady } from '../../../api/shared/pod-state.ts';
 import { parseTime } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { pause } from '../../base/context.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
@@ -48,7 +47,7 @@ export async function createWorkload(run: Run): Promise<void> {
   if ((await context.client.get(sets, set.metadata.name ?? '').catch(nullIfMissing)) === null) {
     await provideOtherClaims(run);
     if (isMetadataStore(run.stored.backup)) await createEmptyClaims(run);
-    await create(run, sets, set as unknown as KubeObject);
+    await create(run, sets, set);
   }
   await journal.save({ phase: 'committed' });
 }
@@ -61,7 +60,7 @@ function memberNames(set: StatefulSet, pods: readonly Pod[]): readonly string[] 
   return own.slice(0, replicas).map(({ metadata }) => metadata.name ?? '');
 }
 
-const ready = (pod: Pod): boolean => isReady(pod as unknown as KubeObject);
+const ready = (pod: Pod): boolean => isReady(pod);
 const restarts = (pods: readonly Pod[]): string =>
   JSON.stringify(
     pods.map(({ metadata, status }) => [

@@ -29,7 +29,8 @@ async function siteOf(
   replaced: readonly string[],
   nodes: readonly KubeObject[] | null,
 ): Promise<Site> {
-  const [all, staying]: [NodeTerm[][], NodeTerm[][]] = [[], []];
+  type Terms = readonly NodeTerm[];
+  const [all, staying]: [Terms[], Terms[]] = [[], []];
   let hasVolume = false;
   for (const claim of claims) {
     const isReplaced = replaced.includes(nameOf(claim));

@@ -44,7 +44,7 @@ async function recordSwap(run: Run): Promise<Swap> {
   );
   const current = await currentOf(context, target);
   // Loading may have taken hours.
-  if (current !== null) await checkCanStop(context, current as unknown as KubeObject);
+  if (current !== null) await checkCanStop(context, current);
   const volatile = await saveVolatileData(run);
   const swap = { ...journal.state.swap!, volatilePod: volatile?.pod };
   if (volatile?.address !== undefined) await journal.save({ swap, safetyCopy: volatile.address });
@@ -54,7 +54,7 @@ async function recordSwap(run: Run): Promise<Swap> {
     id,
     createdAt: rfc3339Micro(context.clock.now()),
     reason: `loaded from ${stored.backup.metadata.name}`,
-    workload: { ...set, metadata: { ...set.metadata, managedFields } } as unknown as KubeObject,
+    workload: { ...set, metadata: { ...set.metadata, managedFields } } as KubeObject,
     isUnused: true,
     bindings,
     templates,

@@ -33,6 +33,7 @@ export const releaseDraft = (path: string): Promise<void> => rm(join(path, WRITE
 async function isAbandoned(path: string): Promise<boolean> {
   const files = await readdir(path);
   if (!files.every(isOwnFile)) return false;
+  // Without a known writer, the age of the files decides.
   const text = await readFile(join(path, WRITER), 'utf8').catch(() => '');
   const writer: { readonly scope?: string; readonly pid?: number } = JSON.parse(text || '{}');
   // Perdure before 0.3.0 wrote `scope` with a line break after the boot ID. Ignore it when comparing.

@@ -76,6 +76,7 @@ export async function beginUpload(
       isStored = true;
       onStored();
       const head = bucket.call(Key, (client) => client.send(new HeadObjectCommand({ Bucket: bucket.name, Key })));
+      // Write-only credentials cannot read the object, which then stays unconfirmed.
       return consistsOf(await head.catch(() => ({})), parts);
     },
     close: async () => (isStored ? undefined : upload.abort()),

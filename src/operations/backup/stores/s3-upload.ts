@@ -84,6 +84,7 @@ export async function uploadObject(
       upload ??= await MultipartUpload.begin(bucket, Key);
       await sending;
       sending = upload.add(bytes);
+      // The next `await sending` throws the error.
       sending.catch(() => {});
     }
     await sending;
@@ -140,6 +141,7 @@ export class MultipartUpload {
   async abort(): Promise<void> {
     this.#stop.abort();
     const options = { abortSignal: AbortSignal.timeout(ABORT_MS) };
+    // An upload that stays creates no object, and the error that caused the abort is the one to report.
     await this.#bucket
       .call(this.id.Key, (client) => client.send(new AbortMultipartUploadCommand(this.id), options))
       .catch(() => {});

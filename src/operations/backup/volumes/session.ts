@@ -76,8 +76,10 @@ export async function inSession<T>(
   const context = { ...given, signal: AbortSignal.any([given.signal, journal.lost.signal]) };
   const movers = new Movers({ context, journal }, set, options, (await store.repository?.moverAccess()) ?? null);
   const cleanUp = async (): Promise<void> => {
+    // `deleteCreated` also deletes any mover that stays.
     await movers.stopAll().catch(() => {});
     await deleteCreated(uncancellable(context), journal.state);
+    // A journal that still lists deleted objects does no harm.
     await journal.save({ created: [] }).catch(() => {});
   };
   const abandoned = await abandonedJournal<SessionState>(context, key);
@@ -154,6 +156,7 @@ export async function betweenHooks(
   try {
     try {
       isQuiesced = pre !== undefined && (await run('pre', pre, context));
+      // The lease ends by itself, and the first error is the one to report.
       await work();
     } catch (error) {
       await endLease?.().catch(() => {});

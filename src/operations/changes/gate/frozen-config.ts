@@ -50,7 +50,7 @@ export function frozenValues(
 export async function byConfigMaps(run: Run, { snapshot }: View, set: StatefulSet, pod: Pod): Promise<SideEffects> {
   const { client, clock } = run.context;
   const { namespace = '', name: member } = pod.metadata;
-  const references = referencesOf(set as unknown as KubeObject).filter(({ kind }) => kind === 'ConfigMap');
+  const references = referencesOf(set).filter(({ kind }) => kind === 'ConfigMap');
   const newer: KubeObject[] = [];
   for (const name of new Set(references.map((each) => each.name))) {
     const read = client.get<KubeObject>({ ...CONFIG_MAPS, namespace }, name);

@@ -26,7 +26,7 @@ export async function missingReference(
   { context, options: { namespace } }: Run,
   set: StatefulSet,
 ): Promise<string | undefined> {
-  for (const { kind, name, key } of referencesOf(set as unknown as KubeObject).filter(({ optional }) => !optional)) {
+  for (const { kind, name, key } of referencesOf(set).filter(({ optional }) => !optional)) {
     const found = await context.client
       .get<KubeObject>({ ...RESOURCES[kind], namespace }, name)
       .catch((error: unknown) => (isStatus(error, 'Forbidden') ? undefined : nullIfMissing(error)));

@@ -36,7 +36,7 @@ export async function hostsOf(
       ),
     ]);
     // A loopback address is the database only for its own pods, which may read more of the Secret than the password.
-    const readsMore = referencesOf(set as unknown as KubeObject).some(
+    const readsMore = referencesOf(set).some(
       ({ kind, name, key }) => kind === 'Secret' && name === secret.name && key !== secret.key,
     );
     return [

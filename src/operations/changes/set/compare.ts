@@ -71,7 +71,7 @@ export const lacksClaims = (pod: Pod, set: KubeObject): boolean =>
   templateNames(typed(set)).some((template) => !claimNames(pod).includes(`${template}-${pod.metadata.name}`));
 
 export const hasOtherService = (pod: Pod, { spec }: KubeObject): boolean =>
-  ((pod as unknown as KubeObject).spec.subdomain ?? '') !== (spec.serviceName ?? '');
+  (pod.spec.subdomain ?? '') !== (spec.serviceName ?? '');
 
 /** Directories that by convention hold only sockets, caches, logs, or files that are written at each start. */
 const TRANSIENT =

@@ -28,7 +28,7 @@ export async function whyReaderWaits(
   ]);
   const whyExceeded = (stopped: readonly KubeObject[]): string | undefined =>
     quotas.flatMap((quota) => whyPodsExceed(quota, pair, [...jobs, ...stopped]) ?? [])[0];
-  const whyNever = whyExceeded(pod === null ? [] : [pod as unknown as KubeObject]);
+  const whyNever = whyExceeded(pod === null ? [] : [pod]);
   if (whyNever !== undefined)
     refuse(`the copy needs two mover pods, which do not fit even while ${name} is down: ${whyNever}. Raise the quota`);
   return whyExceeded([]);

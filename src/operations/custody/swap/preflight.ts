@@ -8,6 +8,7 @@ import {
 } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import type { StorageClass } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { addressOf, nameOf, typed } from '../../workload/objects.ts';
 import { deniedAmong, permissions } from '../../workload/permissions.ts';
@@ -28,8 +29,8 @@ export const missingPermission = (context: Context, namespace: string): Promise<
     ...permissions({ ...CONFIG_MAPS, namespace }, ...ALL, 'update'),
   ]);
 
-export const classOf = async ({ client }: Context, { spec }: KubeObject): Promise<KubeObject | null> =>
-  spec.storageClassName ? client.get<KubeObject>(STORAGE_CLASSES, spec.storageClassName).catch(nullIfMissing) : null;
+export const classOf = async ({ client }: Context, { spec }: KubeObject): Promise<StorageClass | null> =>
+  spec.storageClassName ? client.get<StorageClass>(STORAGE_CLASSES, spec.storageClassName).catch(nullIfMissing) : null;
 
 type ClassParameters = Readonly<Record<string, string>>;
 
@@ -49,10 +50,10 @@ export async function whyNoNewVolumes(context: Context, namespace: string, claim
   const missing = await missingPermission(context, namespace);
   if (missing !== undefined) return missing;
   for (const claim of claims) {
-    const { provisioner, parameters } = (await classOf(context, claim)) ?? ({} as KubeObject);
+    const { provisioner, parameters } = (await classOf(context, claim)) ?? ({} as Partial<StorageClass>);
     if (provisioner === undefined || provisioner === 'kubernetes.io/no-provisioner' || claim.spec.selector)
       return `claim ${nameOf(claim)} has no provisioner`;
-    if (namesPaths((parameters ?? {}) as ClassParameters))
+    if (namesPaths(parameters ?? {}))
       return `the class of claim ${nameOf(claim)} could give two volumes the same directory`;
     const volume = await volumeOf(context, claim);
     if (volume !== null && volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] === undefined)
@@ -98,9 +99,7 @@ export async function checkSwappable(
     claims.filter((each) => !names.includes(nameOf(each))),
   );
   const own = workload === null ? [] : podsOf(typed(workload), pods);
-  const others = pods.filter(
-    (pod) => !own.includes(pod) && !pod.metadata.deletionTimestamp && !isLeftOver(pod as unknown as KubeObject),
-  );
+  const others = pods.filter((pod) => !own.includes(pod) && !pod.metadata.deletionTimestamp && !isLeftOver(pod));
   const refuse = (reason: string): never => {
     throw new OperationError(`${reason}. Nothing was changed`);
   };

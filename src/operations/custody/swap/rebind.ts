@@ -3,6 +3,7 @@
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
+import type { PersistentVolume, PersistentVolumeClaim } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { listed } from '../../base/text.ts';
 import { nameOf, restoreManagers } from '../../workload/objects.ts';
@@ -15,17 +16,17 @@ import { type Binding, parkedName, type VolumeSet } from './volume-set.ts';
 
 const REBIND_MS = 90_000;
 
-export const claimsIn = async ({ client }: Context, namespace: string): Promise<readonly KubeObject[]> =>
-  (await client.list<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace })).items;
+export const claimsIn = async ({ client }: Context, namespace: string): Promise<readonly PersistentVolumeClaim[]> =>
+  (await client.list<PersistentVolumeClaim>({ ...PERSISTENT_VOLUME_CLAIMS, namespace })).items;
 
-export const volumeNamed = async ({ client }: Context, name: string | undefined): Promise<KubeObject | null> =>
-  name ? client.get<KubeObject>(PERSISTENT_VOLUMES, name).catch(nullIfMissing) : null;
+export const volumeNamed = async ({ client }: Context, name: string | undefined): Promise<PersistentVolume | null> =>
+  name ? client.get<PersistentVolume>(PERSISTENT_VOLUMES, name).catch(nullIfMissing) : null;
 
-const areBound = (claim: KubeObject | null | undefined, volume: KubeObject | null): boolean =>
+const areBound = (claim: KubeObject | null | undefined, volume: PersistentVolume | null): boolean =>
   !!claim && !!volume && claim.spec.volumeName === nameOf(volume) && volume.spec.claimRef?.uid === claim.metadata.uid;
 
 /** A claim's PersistentVolume. Null if the claim is pending, or has lost its volume. */
-export async function volumeOf(context: Context, claim: KubeObject): Promise<KubeObject | null> {
+export async function volumeOf(context: Context, claim: KubeObject): Promise<PersistentVolume | null> {
   const volume = await volumeNamed(context, claim.spec.volumeName);
   return areBound(claim, volume) ? volume : null;
 }
@@ -42,7 +43,8 @@ export async function whyLost(context: Context, { namespace, id }: VolumeSet, { 
   const { claimRef: holder, persistentVolumeReclaimPolicy: policy } = live.spec;
   if (live.metadata.deletionTimestamp || (policy !== 'Retain' && live.status?.phase !== 'Bound'))
     return 'is being deleted';
-  const isOwn = holder?.namespace === namespace && [nameOf(claim), parkedName(nameOf(claim), id)].includes(holder.name);
+  const isOwn =
+    holder?.namespace === namespace && [nameOf(claim), parkedName(nameOf(claim), id)].includes(holder.name!);
   return isOwn ? null : 'was given to another claim';
 }
 
@@ -50,7 +52,7 @@ export async function whyLost(context: Context, { namespace, id }: VolumeSet, { 
 export async function retain(context: Context, bindings: readonly Binding[]): Promise<void> {
   for (const { name, reclaimPolicy } of bindings.flatMap(({ volume }) => volume ?? [])) {
     if ((await volumeNamed(context, name))?.spec.persistentVolumeReclaimPolicy === 'Retain') continue;
-    const { spec } = await context.client.patch<KubeObject>(PERSISTENT_VOLUMES, name, 'merge', {
+    const { spec } = await context.client.patch<PersistentVolume>(PERSISTENT_VOLUMES, name, 'merge', {
       metadata: { annotations: { [POLICY_ANNOTATION]: reclaimPolicy } },
       spec: { persistentVolumeReclaimPolicy: 'Retain' },
     });
@@ -85,7 +87,7 @@ export async function restorePolicies(
  */
 async function reserve(context: Context, namespace: string, bindings: readonly Binding[]) {
   const claims = await claimsIn(context, namespace);
-  const obsolete = new Set<KubeObject>();
+  const obsolete = new Set<PersistentVolumeClaim>();
   for (const { claim, volume } of bindings) {
     const name = nameOf(claim);
     const holder = claims.find((each) => nameOf(each) === name);
@@ -111,12 +113,12 @@ async function bind(context: Context, namespace: string, { claim, volume }: Bind
   const { client } = context;
   const holder =
     (await claimIn(context, namespace, nameOf(claim))) ??
-    (await client.create<KubeObject>(
+    (await client.create<PersistentVolumeClaim>(
       { ...PERSISTENT_VOLUME_CLAIMS, namespace },
       { ...claim, spec: { ...claim.spec, volumeName: volume?.name } },
     ));
   if (volume === undefined) return true;
-  const live = await client.get<KubeObject>(PERSISTENT_VOLUMES, volume.name);
+  const live = await client.get<PersistentVolume>(PERSISTENT_VOLUMES, volume.name);
   // Recover from a race. `reserve` reserves the volume by claim name, while an old claim with that name may still
   // exist. Kubernetes can then bind the volume to the old claim again. Clear that stale UID, so that the new claim can
   // bind.

@@ -2,7 +2,6 @@
 // would keep serving the data that it had. So they stop with the primary, and start again on empty volumes, as its own
 // replicas do.
 import { parseTime, rfc3339Micro } from '../../../base/time.ts';
-import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
 import { ordinalIn } from '../../base/facts/owner.ts';
 import type { MemberFacts, SetDataFacts } from '../../base/member-facts.ts';
@@ -106,7 +105,7 @@ async function emptySetFor(context: Context, set: StatefulSet, primary: Stateful
     createdAt: rfc3339Micro(context.clock.now()),
     reason: EMPTY,
     primary: nameOf(primary),
-    workload: detached(set as unknown as KubeObject),
+    workload: detached(set),
     workloadUid: uid,
     isUnused: true,
     bindings: claims
@@ -154,7 +153,7 @@ export async function stopReplicaSets(context: Context, primary: StatefulSet): P
       reason: `stopping ${referenceTo(set)} until its primary has the other data`,
     });
     await retain(context, outgoing.bindings);
-    await stopWorkload(context, namespace, set as unknown as KubeObject);
+    await stopWorkload(context, namespace, set);
   }
 }
 
@@ -226,6 +225,6 @@ export async function recordRefilled(context: Context, sets: readonly StatefulSe
     const { namespace = '' } = set.metadata;
     const isKept = ({ reason, workload }: VolumeSet): boolean => reason === REASON && nameOf(workload) === nameOf(set);
     if ((await setsIn(context, namespace)).some(isKept))
-      await recordReplaced(context, { namespace, workload: set as unknown as KubeObject }, { endsLosses: true });
+      await recordReplaced(context, { namespace, workload: set }, { endsLosses: true });
   }
 }

@@ -7,6 +7,7 @@ import { rfc3339Micro } from '../../../base/time.ts';
 import { PERSISTENT_VOLUME_CLAIMS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, failedTo, OperationError } from '../../base/context.ts';
+import type { PersistentVolumeClaim } from '../../base/observed.ts';
 import {
   addressOf,
   detached,
@@ -147,7 +148,9 @@ async function deleteClaims(
   permit: Permit<'erase'> | undefined,
 ): Promise<readonly string[]> {
   const claims = { ...PERSISTENT_VOLUME_CLAIMS, namespace };
-  const { items } = await context.client.list<KubeObject>(claims, { labelSelector: `${VOLUME_SET_LABEL}=${id}` });
+  const { items } = await context.client.list<PersistentVolumeClaim>(claims, {
+    labelSelector: `${VOLUME_SET_LABEL}=${id}`,
+  });
   for (const claim of items) await (permit ? deleteClaim(context, claim, permit) : deleteRetained(context, claim));
   for (const claim of items) await untilCleanedUp(context, claims, nameOf(claim));
   return items.map(nameOf);
@@ -274,7 +277,7 @@ export async function useSet(
     await beforeStop?.();
     outgoing = await swapVolumes(context, { outgoing, incoming }, { isUndo: isUndo && unfinished === undefined });
     const adapted = withPresentFields(typed(workload), typed(keepsFields ? outgoing.workload : workload));
-    const started = starts ? [adapted as unknown as KubeObject] : [];
+    const started = starts ? [adapted] : [];
     for (const each of [...objects, ...(incoming.leaderRecords ?? []), ...started])
       await putObject(context, namespace, each).catch(
         failedTo(

@@ -7,6 +7,7 @@ import { CONFIG_MAPS, SECRETS } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { type Context, OperationError } from '../../base/context.ts';
 import type { KnownData } from '../../base/member-facts.ts';
+import type { ConfigMap, Secret } from '../../base/observed.ts';
 import { nameOf } from '../../workload/objects.ts';
 import { deleteOwn } from '../effects.ts';
 
@@ -136,7 +137,7 @@ export async function createSet({ client }: Context, set: VolumeSet): Promise<vo
 /** Changes some fields of a volume set's record. The write checks the record's version. */
 export async function updateSet({ client }: Context, set: VolumeSet, fields: Partial<VolumeSet>): Promise<VolumeSet> {
   const target = { ...CONFIG_MAPS, namespace: set.namespace };
-  const record = await client.get<KubeObject>(target, recordName(set));
+  const record = await client.get<ConfigMap>(target, recordName(set));
   const { data } = recordOf({ ...setIn(record), ...fields });
   const { resourceVersion } = record.metadata;
   await client.patch(target, recordName(set), 'merge', { metadata: { resourceVersion }, data });
@@ -152,13 +153,13 @@ export async function forgetSet(context: Context, set: VolumeSet): Promise<void>
 /** The volume set's `objects`, with the content of Secrets. */
 export async function objectsOf({ client }: Context, set: VolumeSet): Promise<readonly KubeObject[]> {
   if (!set.objects.some(isSecret)) return set.objects;
-  const { data } = await client.get<KubeObject>({ ...SECRETS, namespace: set.namespace }, recordName(set));
+  const { data } = await client.get<Secret>({ ...SECRETS, namespace: set.namespace }, recordName(set));
   const secrets = JSON.parse(Buffer.from((data as { secrets: string }).secrets, 'base64').toString());
   return [...set.objects.filter((each) => !isSecret(each)), ...secrets];
 }
 
-function setIn({ metadata, data }: KubeObject): VolumeSet {
-  const set = parsedObject<VolumeSet & { format: number }>((data as { set?: string } | undefined)?.set ?? '');
+function setIn({ metadata, data }: ConfigMap): VolumeSet {
+  const set = parsedObject<VolumeSet & { format: number }>(data?.set ?? '');
   if (set?.format !== FORMAT)
     throw new OperationError(
       `ConfigMap ${metadata.namespace}/${metadata.name} is damaged, or was written by a later version of Perdure`,
@@ -169,7 +170,7 @@ function setIn({ metadata, data }: KubeObject): VolumeSet {
 /** Lists volume sets, oldest first, in one namespace or in all. */
 export async function setsIn({ client }: Context, namespace?: string): Promise<readonly VolumeSet[]> {
   const where = { ...CONFIG_MAPS, ...(namespace !== undefined && { namespace }) };
-  const { items } = await client.list<KubeObject>(where, { labelSelector: VOLUME_SET_LABEL });
+  const { items } = await client.list<ConfigMap>(where, { labelSelector: VOLUME_SET_LABEL });
   return items.map(setIn).sort((a, b) => a.createdAt.localeCompare(b.createdAt));
 }
 

@@ -1,7 +1,7 @@
 import { PERSISTENT_VOLUME_CLAIMS, PERSISTENT_VOLUMES, STORAGE_CLASSES } from '../../../client/resources.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context } from '../../base/context.ts';
-import type { Pod } from '../../base/observed.ts';
+import type { PersistentVolumeClaim, Pod } from '../../base/observed.ts';
 import { nullIfMissing, readAll } from '../../base/reads.ts';
 
 /**
@@ -10,8 +10,8 @@ import { nullIfMissing, readAll } from '../../base/reads.ts';
  */
 export const MOVER_LABEL = 'perdure.dev/mover';
 
-export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<KubeObject | null> =>
-  client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name).catch(nullIfMissing);
+export const claimIn = ({ client }: Context, namespace: string, name = ''): Promise<PersistentVolumeClaim | null> =>
+  client.get<PersistentVolumeClaim>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name).catch(nullIfMissing);
 
 export const podsIn = ({ client }: Context, namespace: string): Promise<readonly Pod[]> =>
   readAll(client, 'Pod', namespace);

@@ -86,6 +86,7 @@ export async function* overlapped<T, R>(
   const running: Promise<R>[] = [];
   for await (const item of items) {
     running.push(work(item));
+    // The error is thrown when its result is due.
     running.at(-1)!.catch(() => {});
     if (running.length === atOnce) yield await running.shift()!;
   }

@@ -124,7 +124,7 @@ export async function cutOver(
       id,
       createdAt: rfc3339Micro(context.clock.now()),
       reason: `converted to ${conversion.product} ${conversion.to}`,
-      workload: upgraded(typed(detached(set))) as unknown as KubeObject,
+      workload: upgraded(typed(detached(set))),
       templates: conversion.volumes,
       objects: [],
       isUnused: true,
