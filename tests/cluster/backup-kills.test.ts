@@ -134,7 +134,9 @@ async function killAndRepeat(source: Source, command: Command, signal: string, f
   const first = await done;
   clearTimeout(timer);
   try {
-    if (first.code === 0) {
+    // A signal can also end the process between its result and its exit.
+    const hasReportedSuccess = first.signal !== null && first.output.includes('(RTO)');
+    if (first.code === 0 || hasReportedSuccess) {
       durations[command] = first.ms;
       await source.expectClean({ isRestored });
       return null;
