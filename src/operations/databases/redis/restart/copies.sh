@@ -19,11 +19,11 @@ record_sizes() { find "$copy" -name '*.aof' -exec ls -ln {} + >"$copy/sizes"; }
 # Prints the append-only file $1 as the former server left it. It had $2 bytes shortly before that server stopped.
 # Every server begins its writes with SELECT, so if only one follows, that is where the former server's writes end.
 until_the_stop() {
-  lines=$(tail -c "+$(($2 + 1))" "$1" | tr -c 'A-Z\n' . | grep -n -x -B5 'SELECT.') || return
+  lines=$(tail -c "+$(($2 + 1))" "$1" | tr -c 'A-Z0-9*\n' . | grep -n -x -B5 'SELECT.') || return
   [ "$(printf '%s\n' "$lines" | grep -c :)" = 1 ] || return
   last=$(($(printf '%s\n' "$lines" | sed -n 's/:.*//p') - 3))
   # In a transaction, SELECT may come second.
-  if printf '%s\n' "$lines" | grep -qx "$last-MULTI."; then last=$((last - 3)); fi
+  case $lines in "$((last - 2))-*1."*"$last-MULTI."?"$((last + 1))-"*) last=$((last - 3)) ;; esac
   [ "$last" -ge 0 ] && head -c "$2" "$1" && tail -c "+$(($2 + 1))" "$1" | head -n "$last"
 }
 
