@@ -86,7 +86,7 @@ const MACHINE = [
 ];
 /** Tests that mock modules or profiles, or change the output or the environment of their process. The others share workers. */
 const OWN_PROCESS = [
-  'src/operations/{backup/restore/safety-copy,protect/undo}.test.ts',
+  'src/operations/{backup/restore/check-members,backup/restore/safety-copy,protect/undo}.test.ts',
   'src/cli/**/*.test.ts',
   'src/store/backends/leave.test.ts',
   'tests/{docs/manual,packaging/assemble-image,promise/backup-format-3,promise/records}.test.ts',

@@ -144,7 +144,11 @@ describe.skipIf(!has('redis-server'))("the copy of Redis's data", () => {
     await server.start();
     server.ask('SET b 1\nCONFIG SET maxmemory 1 maxmemory-policy allkeys-lru\n');
     expect(String(server.run(copies.source(path)))).toBe(`${source}\n${verdict}\n`);
-    if (verdict === 'evicted') expect(() => server.run(copies.returnFiles(path, source))).toThrow('logged evictions');
+    if (verdict !== 'evicted') return;
+    server.run(copies.returnFiles(path, source));
+    await server.stop();
+    await server.start();
+    expect(server.ask('KEYS *\n')).toBe('a\n');
   });
 
   it.each([
