@@ -73,7 +73,7 @@ export async function readManifests(
 ) {
   context.report({ kind: 'step', step: 'inventory', description: 'list volumes and manifests' });
   const { withSecrets = false } = order.options;
-  const wanted = { set: set, pods, profile: profile?.name ?? '', withSecrets };
+  const wanted = { set, pods, profile: profile?.name ?? '', withSecrets };
   const found = await manifestsFor(context.client, wanted);
   if (found.unread.length > 0)
     context.warn(`no permission to read ${found.unread.join(', ')}, so the backup does not include them`);

@@ -8,7 +8,7 @@ import { justCreated } from '../../custody/permits.ts';
 import { quotasIn } from '../../custody/quota.ts';
 import { VOLUME_SET_LABEL } from '../../custody/swap/volume-set.ts';
 import { type MoverOptions, PENDING_MS } from '../../movers/mover.ts';
-import { firstAdmitted } from '../../workload/pods/admit.ts';
+import { firstAdmitted, onceQuotaAllows } from '../../workload/pods/admit.ts';
 import { claimIn, podsIn } from '../../workload/pods/claims.ts';
 import { type Found, labelOfUsers } from '../../workload/pods/selinux.ts';
 import { leavingRoom } from '../../workload/pods/sizes.ts';
@@ -26,6 +26,8 @@ export interface StoreOptions extends MoverOptions {
 
 const RENEW_MS = 20_000;
 const START_MS = 60 * 60_000;
+/** How long a quota may go on counting a pod that has ended. */
+const QUOTA_MS = 10_000;
 
 async function workloadsOf({ client }: Context, namespace: string): Promise<readonly StatefulSet[]> {
   const lists = await Promise.all([STATEFUL_SETS, DEPLOYMENTS].map((each) => client.list({ ...each, namespace })));
@@ -64,7 +66,9 @@ async function createJob(context: Context, place: ClaimPlace, options: StoreOpti
   const { metadata, spec } = job.spec.template;
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { ...metadata, ...job.metadata }, spec };
   // This pod starts first. With the default limits of a LimitRange, it would take the room of a database being restored.
-  const accepted = await firstAdmitted(context, namespace, leavingRoom(pod, await quotasIn(context, namespace)));
+  const accepted = await onceQuotaAllows(context, namespace, { patienceMs: QUOTA_MS }, async () =>
+    firstAdmitted(context, namespace, leavingRoom(pod, await quotasIn(context, namespace))),
+  );
   // A platform that assigns the user also assigns an fsGroup, so even a reader could change a workload's files.
   if (!writes && accepted.spec.securityContext.runAsUser === undefined) await checkIsStore();
   const { name: _, ...marks } = accepted.metadata;

@@ -23,7 +23,7 @@ export async function manifestsOfPiece(context: Context, source: Source, base: B
   const { set, leader, profile } = source;
   const withSecrets = base.status.inventory?.saved.some((each) => each.startsWith('Secret ')) === true;
   try {
-    const wanted = { set: set, pods: leader.pods, profile: profile.name, withSecrets };
+    const wanted = { set, pods: leader.pods, profile: profile.name, withSecrets };
     const { manifests, claimSizes } = await manifestsFor(context.client, wanted);
     return { manifests: manifests.filter((each) => !isWorkload(each) || runsTemplate(source)), claimSizes };
   } catch (error) {

@@ -36,7 +36,7 @@ remove_evictions() {
     while [ -e "$uncut" ]; do uncut=$uncut+; done
     # shellcheck disable=SC3013
     [ "$part" -ef "${source%/*}/${part##*/}" ] && until_the_stop "$part" "$former_size" >"$copy/cut" &&
-      ln "$part" "$uncut" && mv "$copy/cut" "$part" && continue
+      sync "$copy/cut" && ln "$part" "$uncut" && mv "$copy/cut" "$part" && continue
     rm -f "$copy/cut"
     fail "it has logged evictions in the copy's append-only file. Its former size is in $copy/sizes"
   done <"$copy/sizes"
