@@ -51,22 +51,24 @@ export class S3Store implements BackupStore {
     return `${this.#prefix}${name}/${file}`;
   }
 
-  async list(prefix: string): Promise<ReadonlyMap<string, readonly string[]>> {
+  async list(prefix: string, most?: number): Promise<ReadonlyMap<string, readonly string[]>> {
     const found = new Map<string, string[]>();
     const query = { Bucket: this.#bucket.name, Prefix: `${this.#prefix}${prefix}` };
     let ContinuationToken: string | undefined;
+    let MaxKeys = most;
     do {
       const page = await this.#bucket.call(this.#prefix, (client) =>
-        client.send(new ListObjectsV2Command({ ...query, ContinuationToken })),
+        client.send(new ListObjectsV2Command({ ...query, ContinuationToken, MaxKeys })),
       );
       for (const { Key = '' } of page.Contents ?? []) {
         const [name = '', ...file] = Key.slice(this.#prefix.length).split('/');
         if (file.length > 0) found.set(name, [...(found.get(name) ?? []), file.join('/')]);
       }
+      if (MaxKeys !== undefined) MaxKeys -= page.Contents?.length ?? 0;
       ContinuationToken = page.NextContinuationToken;
       if (page.IsTruncated && !ContinuationToken)
         throw this.#bucket.failure(this.#prefix, new Error('the listing is truncated, and has no continuation token'));
-    } while (ContinuationToken);
+    } while (ContinuationToken && (MaxKeys ?? 1) > 0);
     return found;
   }
 

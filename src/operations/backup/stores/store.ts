@@ -29,8 +29,11 @@ export class AccessDenied extends Error {}
 export interface BackupStore {
   /** Returns the address by which a user refers to a backup on the command line. */
   address(name: string): string;
-  /** The files under each name with this prefix, including incomplete backups. */
-  list(prefix: string): Promise<Listing>;
+  /**
+   * The files under each name with this prefix, including incomplete backups. With `most`, a store may return only that
+   * many files, which must be the first in ascending order of `NAME/FILE`. The last name may then lack some files.
+   */
+  list(prefix: string, most?: number): Promise<Listing>;
   /** `list` can succeed but miss entries. If that may have happened, this method returns the reason. */
   listingError?(): string | undefined;
   read(name: string, file: string): AsyncIterable<Buffer>;
