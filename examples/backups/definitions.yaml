@@ -268,7 +268,7 @@ spec:
                       type: string
                   maxProperties: 1
                 store:
-                  description: s3://BUCKET/PREFIX, restic:REPOSITORY, or a directory under /backups with storeClaim.
+                  description: s3://BUCKET/PREFIX, az://CONTAINER/PREFIX, gs://BUCKET/PREFIX, restic:REPOSITORY, or a directory under /backups with storeClaim.
                   type: string
                   minLength: 1
                 storeClaim:
@@ -277,6 +277,32 @@ spec:
                 credentialsSecret:
                   description: A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID or RESTIC_PASSWORD.
                   type: string
+                credentialFiles:
+                  description: Keys of credentialsSecret that hold a file, such as GOOGLE_APPLICATION_CREDENTIALS. Each is mounted, and its variable gets the path.
+                  type: array
+                  items:
+                    type: string
+                storeSettings:
+                  description: Variables for the store that are not secret, such as AZURE_STORAGE_ACCOUNT. They override those of credentialsSecret.
+                  type: object
+                  additionalProperties:
+                    type: string
+                storeCA:
+                  description: The PEM certificates of the CAs that sign the store's endpoint.
+                  type: object
+                  properties:
+                    secret:
+                      description: The name of a Secret.
+                      type: string
+                    configMap:
+                      description: The name of a ConfigMap.
+                      type: string
+                    key:
+                      description: "Its key. Default: ca.crt."
+                      type: string
+                  x-kubernetes-validations:
+                    - rule: has(self.secret) != has(self.configMap)
+                      message: set either secret or configMap
                 encryptionKey:
                   description: The age key that encrypts the backups. Restore tests need the secret key.
                   type: object
@@ -297,6 +323,9 @@ spec:
                   type: string
                 moverImage:
                   description: "The image of the mover pods. Default: that of the Jobs."
+                  type: string
+                resticImage:
+                  description: "For a restic store: the image that lends the Jobs its static restic, and that the movers run. Default: restic's official image if the operator runs a stock Node.js image, else none."
                   type: string
                 imagePullSecrets:
                   description: The names of Secrets for pulling the image of the Jobs.
@@ -419,8 +448,10 @@ spec:
                 - serviceAccountName
                 - backup
               x-kubernetes-validations:
-                - rule: "has(self.storeClaim) ? self.store.matches('^(restic:)?/backups(/|$)') : self.store.matches('^(s3://|restic:[a-z0-9]+:)') && !self.store.startsWith('restic:local:')"
-                  message: store must be s3://BUCKET, a remote restic repository, or a directory under /backups with storeClaim
+                - rule: "has(self.storeClaim) ? self.store.matches('^(restic:)?/backups(/|$)') : self.store.matches('^((s3|az|gs)://|restic:[a-z0-9]+:)') && !self.store.startsWith('restic:local:')"
+                  message: store must be s3://BUCKET, az://CONTAINER, gs://BUCKET, a remote restic repository, or a directory under /backups with storeClaim
+                - rule: "!has(self.credentialFiles) || has(self.credentialsSecret)"
+                  message: credentialFiles needs credentialsSecret
             status:
               description: What has run, and whether the objectives are met.
               type: object

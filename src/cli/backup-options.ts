@@ -51,8 +51,20 @@ export const withInCluster = (command: Command): Command =>
     ).conflicts(['protect', 'path', 'reportFile']),
   );
 
+/** `--in-cluster` for a command that uses a store. */
+export const withStoreInCluster = (command: Command): Command =>
+  withInCluster(command)
+    .option(
+      '--credentials-from <schedule>',
+      "with --in-cluster: reach the store with this BackupSchedule's identity, Secret and CA",
+    )
+    .hook('preAction', () => {
+      const { credentialsFrom, inCluster } = command.opts();
+      if (credentialsFrom !== undefined && !inCluster) throw new UserError('--credentials-from needs --in-cluster.');
+    });
+
 export const withSharedOptions = (command: Command): Command =>
-  withInCluster(withMoverOptions(command, 'node:22-slim, debian:12-slim or restic/restic'))
+  withStoreInCluster(withMoverOptions(command, 'node:22-slim, debian:12-slim or restic/restic'))
     .option('-y, --yes', 'with --in-cluster, do not ask for confirmation on a terminal')
     .option(
       '--report-file <file>',

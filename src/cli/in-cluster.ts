@@ -3,8 +3,10 @@ import { readFileSync } from 'node:fs';
 import type { Command } from 'commander';
 import { packageDirectory } from '../cluster/package-directory.ts';
 import { packageArchive } from '../node/images/assemble/index.ts';
+import { cloudOf } from '../operations/backup/stores/clouds.ts';
 import { isClaimAddress } from '../operations/backup/stores/index.ts';
-import { expire, storeVariables } from '../operations/backup/stores/job-variables.ts';
+import { isRestic } from '../operations/backup/stores/job-settings.ts';
+import { expires, type StoreAccess, storeAccess } from '../operations/backup/stores/job-variables.ts';
 import type { OperationContext } from '../operations/index.ts';
 import { inCluster, type Terminal } from '../operations/jobs/in-cluster.ts';
 import { JOB_FILES } from '../operations/jobs/objects.ts';
@@ -30,37 +32,37 @@ const LOCAL_OPTIONS = [
   'passwordFile',
 ];
 
-async function variablesFor(request: JobRequest, { onProgress }: OperationContext) {
+const NO_ACCESS: StoreAccess = { variables: {}, files: {} };
+const TO_BORROW = "To use a BackupSchedule's instead, pass --credentials-from";
+
+async function accessFor(request: JobRequest, { onProgress }: OperationContext): Promise<StoreAccess> {
   const store = storeOf(request);
-  if (store === undefined || isClaimAddress(store)) return {};
-  if (!/^(s3:\/\/|restic:)/.test(store))
+  if (store === undefined || isClaimAddress(store)) return NO_ACCESS;
+  if (cloudOf(store) === undefined && !isRestic(store))
     throw new UserError(
-      `a Job cannot reach the directory ${store}. With --in-cluster, use an s3://, pvc: or restic: store.`,
+      `a Job cannot reach the directory ${store}. With --in-cluster, use a bucket, or a pvc: or restic: store.`,
     );
-  if (store.startsWith('restic:') && request.options.moverImage === undefined)
-    throw new UserError(
-      'with a restic store, --in-cluster needs --mover-image: an image with both Node.js and restic.',
-    );
-  const variables = await storeVariables(store);
-  if (expire(variables))
+  if (request.options.credentialsFrom !== undefined) return NO_ACCESS;
+  const access = await storeAccess(store);
+  if (access === null)
+    throw new UserError(`this command has no credentials for the store that a Job can use. ${TO_BORROW}.`);
+  if (expires(access))
     onProgress?.({
       kind: 'warning',
-      message: "the Job gets this command's temporary credentials for the store, and fails if they expire",
+      message: `the Job gets this command's temporary credentials for the store, and fails if they expire. ${TO_BORROW}`,
     });
-  return variables;
+  return access;
 }
 
 async function inputsFor(request: JobRequest, context: OperationContext): ReturnType<Terminal['inputs']> {
-  const variables = await variablesFor(request, context);
+  const { variables, files: storeFiles } = await accessFor(request, context);
   const { keyFile } = request.options;
-  const bundle = 'AWS_REGION' in variables && process.env.AWS_CA_BUNDLE;
   return {
     archive: packageArchive(packageDirectory()),
-    variables: { ...variables, ...(bundle && { AWS_CA_BUNDLE: `${JOB_FILES}/ca` }) },
-    files: {
-      ...(keyFile && { key: readFileSync(keyFile, 'utf8') }),
-      ...(bundle && { ca: readFileSync(bundle, 'utf8') }),
-    },
+    variables,
+    storeFiles,
+    files: keyFile ? { key: readFileSync(keyFile, 'utf8') } : {},
+    resticImage: process.env.PERDURE_RESTIC_IMAGE || undefined,
     options: { keyFile: keyFile && `${JOB_FILES}/key` },
   };
 }

@@ -5,6 +5,12 @@ import { bullets } from './operator-text.ts';
 
 const SHORT = { StatefulSet: 'sts', Deployment: 'deploy' };
 
+const grantLines = (grants: readonly string[] = []): readonly string[] =>
+  bullets(
+    'To reach the store without keys:',
+    grants.map((message) => ({ message })),
+  );
+
 /** The lines that summarize the result, without the manifests. */
 export const summaryLines = ({
   kind,
@@ -13,6 +19,7 @@ export const summaryLines = ({
   profile,
   loggedIn,
   keep,
+  grants,
   unprotected,
 }: ProtectPlan): readonly string[] => [
   `${SHORT[kind]}/${name} in namespace ${namespace}: ${profile === null ? 'no profile' : `profile ${profile}`}${loggedIn.length === 0 ? '' : `, logged in to ${listed(loggedIn)}`}`,
@@ -20,6 +27,7 @@ export const summaryLines = ({
     'These exist, and stay as they are:',
     keep.map((message) => ({ message })),
   ),
+  ...grantLines(grants),
   ...bullets('Unprotected even so:', unprotected),
 ];
 
@@ -60,5 +68,6 @@ export function resultLines(result: ProtectResult): readonly string[] {
       ? [`  log        shipped and replayed; point-in-time recovery, with runs at "${backup.logSchedule}"`]
       : []),
     ...bullets('Still unprotected:', unprotected),
+    ...(backup?.path === undefined || backup.state === 'failed' ? grantLines(result.grants) : []),
   ];
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import type { ProtectOptions } from '../operations/protect/options.ts';
 import { hasSucceeded } from '../operations/protect/verdict.ts';
 import { durationOf } from './backup-options.ts';
@@ -15,7 +16,17 @@ interface Options extends ReachOptions, Omit<ProtectOptions, 'namespace' | 'name
   readonly timeout?: number;
 }
 
-const NEED_STORE = ['storeSize', 'credentialsSecret', 'encryptionSecret', 'schedule', 'testSchedule', 'logSchedule'];
+const NEED_STORE = [
+  'storeSize',
+  'credentialsSecret',
+  'identity',
+  'storeCa',
+  'resticImage',
+  'encryptionSecret',
+  'schedule',
+  'testSchedule',
+  'logSchedule',
+];
 
 export function registerProtect(program: Command): void {
   const command = withCommon(
@@ -26,9 +37,18 @@ export function registerProtect(program: Command): void {
       )
       .argument(`<${SET}>`, 'the StatefulSet; or deploy/NAME, which gets only backups'),
   )
-    .option('--store <store>', 's3://BUCKET/PREFIX, restic:REPOSITORY or pvc:NAME; default: no backups')
+    .option('--store <store>', `${BUCKET_FORMS}, restic:REPOSITORY or pvc:NAME; default: no backups`)
     .option('--store-size <size>', "the size of a new claim for pvc:NAME; default: twice a member's claims")
     .option('--credentials-secret <name>', 'a Secret with variables for the store, such as AWS_ACCESS_KEY_ID')
+    .option(
+      '--identity <identity>',
+      'use no keys, but an IAM role ARN, an Azure client ID, a Google service account, or "pod"; the plan says what to grant',
+    )
+    .option('--store-ca <object>', "the store's CA: secret/NAME[/KEY] or configmap/NAME[/KEY]; default key: ca.crt")
+    .option(
+      '--restic-image <image>',
+      "the image from which Jobs and movers get restic; default: the operator's, or restic's own",
+    )
     .option('--encryption-secret <name>', 'a Secret whose entry "key" is the age key for the backups')
     .option('--schedule <cron>', 'when to back up, in UTC; default: "0 2 * * *"')
     .option('--test-schedule <cron>', 'when to test a restore; default: "0 4 * * 0"')

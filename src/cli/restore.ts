@@ -60,6 +60,11 @@ export function registerRestore(program: Command): void {
     )
     .option('--protect-store <store>', 'with --protect: back up to this store instead, as in a rehearsal')
     .option('--credentials-secret <name>', "with --protect: an existing Secret with the Jobs' variables for the store")
+    .option('--identity <identity>', "with --protect: the Jobs' cloud identity, as for protect")
+    .option(
+      '--store-ca <object>',
+      "with --protect: the store's CA, as for protect; default: the one that this command trusts",
+    )
     .option('--test', 'restore into a temporary namespace, check it, and delete it')
     .option('--test-in <namespace>', 'like --test, in an existing namespace reserved for tests')
     .addOption(
@@ -165,8 +170,11 @@ async function restoreInCluster(backup: string, options: Options, command: Comma
 
 async function run(backup: string, options: Options, command: Command): Promise<void> {
   const [{ planRecover, planRestore, restore }, { printResult }, text] = await modules();
-  if (!options.protect && (options.protectStore ?? options.credentialsSecret) !== undefined)
-    throw new UserError('--protect-store and --credentials-secret need --protect.');
+  if (
+    !options.protect &&
+    (options.protectStore ?? options.credentialsSecret ?? options.identity ?? options.storeCa) !== undefined
+  )
+    throw new UserError('--protect-store, --credentials-secret, --identity and --store-ca need --protect.');
   if (options.dryRun) {
     const plan = await withRequest(backup, options, command, options.protect ? planRecover : planRestore);
     return printResult(options, plan, text.planLines(plan));

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { UpgradeResult } from '../operations/index.ts';
-import { withInCluster } from './backup-options.ts';
+import { withStoreInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
 import { copying, SET, setName } from './change-options.ts';
 
@@ -35,7 +35,7 @@ async function upgrade(argument: string, options: UpgradeFlags, command: Command
 
 export function registerUpgrade(program: Command): void {
   copying(
-    withInCluster(program.command('upgrade'))
+    withStoreInCluster(program.command('upgrade'))
       .description('upgrade a database to a new image, after a backup and a rehearsal on a copy')
       .argument('<set>', SET)
       .requiredOption('--image <image>', 'the new image')

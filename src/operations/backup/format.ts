@@ -213,6 +213,8 @@ export interface Inventory {
   readonly locations?: readonly Location[];
   /** The user and group that the database ran as, in the form `UID:GID`. Absent if its profile does not report them. */
   readonly owner?: string;
+  /** The server's settings that a restore needs. Absent if its profile does not report any. */
+  readonly settings?: Readonly<Record<string, string>>;
   /** The paths of the files in which start scripts record that they have set the database up. */
   readonly markers?: readonly string[];
   /** The size of the largest claim that any member had, keyed by volumeClaimTemplate. */

@@ -15,6 +15,9 @@ export const SCHEDULE_LABEL = 'perdure.dev/backup-schedule';
 export const TASKS = ['backup', 'log', 'test'] as const;
 export type Task = (typeof TASKS)[number];
 
+/** The ServiceAccount that `protect` creates for a workload's backups. */
+export const backupAccountOf = (workload: string): string => `perdure-backup-${workload}`;
+
 export interface ScheduleSpec {
   readonly target?: {
     readonly statefulSet?: string;
@@ -25,10 +28,14 @@ export interface ScheduleSpec {
   readonly store: string;
   readonly storeClaim?: string;
   readonly credentialsSecret?: string;
+  readonly credentialFiles?: readonly string[];
+  readonly storeSettings?: Readonly<Record<string, string>>;
+  readonly storeCA?: { readonly secret?: string; readonly configMap?: string; readonly key?: string };
   readonly encryptionKey?: { readonly secret: string; readonly key?: string };
   readonly serviceAccountName: string;
   readonly image?: string;
   readonly moverImage?: string;
+  readonly resticImage?: string;
   readonly imagePullSecrets?: readonly string[];
   readonly resources?: object;
   readonly podLabels?: Readonly<Record<string, string>>;

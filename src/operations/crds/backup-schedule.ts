@@ -34,12 +34,35 @@ const spec = object(
       },
       { maxProperties: 1 },
     ),
-    store: text('s3://BUCKET/PREFIX, restic:REPOSITORY, or a directory under /backups with storeClaim.', {
-      minLength: 1,
-    }),
+    store: text(
+      's3://BUCKET/PREFIX, az://CONTAINER/PREFIX, gs://BUCKET/PREFIX, restic:REPOSITORY, or a directory under /backups with storeClaim.',
+      {
+        minLength: 1,
+      },
+    ),
     storeClaim: text('A PersistentVolumeClaim to mount at /backups.'),
     credentialsSecret: text(
       'A Secret whose keys become environment variables, such as AWS_ACCESS_KEY_ID or RESTIC_PASSWORD.',
+    ),
+    credentialFiles: strings(
+      'Keys of credentialsSecret that hold a file, such as GOOGLE_APPLICATION_CREDENTIALS. Each is mounted, and its variable gets the path.',
+    ),
+    storeSettings: mapOf(
+      'Variables for the store that are not secret, such as AZURE_STORAGE_ACCOUNT. They override those of credentialsSecret.',
+      STRING,
+    ),
+    storeCA: object(
+      "The PEM certificates of the CAs that sign the store's endpoint.",
+      {
+        secret: text('The name of a Secret.'),
+        configMap: text('The name of a ConfigMap.'),
+        key: text('Its key. Default: ca.crt.'),
+      },
+      {
+        'x-kubernetes-validations': [
+          { rule: 'has(self.secret) != has(self.configMap)', message: 'set either secret or configMap' },
+        ],
+      },
     ),
     encryptionKey: object(
       'The age key that encrypts the backups. Restore tests need the secret key.',
@@ -49,6 +72,9 @@ const spec = object(
     serviceAccountName: text('The ServiceAccount of the Jobs. It needs the permissions of perdure backup and restore.'),
     image: text("The image of the Jobs. Default: the operator's."),
     moverImage: text('The image of the mover pods. Default: that of the Jobs.'),
+    resticImage: text(
+      "For a restic store: the image that lends the Jobs its static restic, and that the movers run. Default: restic's official image if the operator runs a stock Node.js image, else none.",
+    ),
     imagePullSecrets: strings('The names of Secrets for pulling the image of the Jobs.'),
     resources: freeForm(
       "The resource requests and limits of the Jobs. Default: small requests, and the workload's limits with at least 512Mi of memory.",
@@ -100,8 +126,13 @@ const spec = object(
     required: ['store', 'serviceAccountName', 'backup'],
     'x-kubernetes-validations': [
       {
-        rule: "has(self.storeClaim) ? self.store.matches('^(restic:)?/backups(/|$)') : self.store.matches('^(s3://|restic:[a-z0-9]+:)') && !self.store.startsWith('restic:local:')",
-        message: 'store must be s3://BUCKET, a remote restic repository, or a directory under /backups with storeClaim',
+        rule: "has(self.storeClaim) ? self.store.matches('^(restic:)?/backups(/|$)') : self.store.matches('^((s3|az|gs)://|restic:[a-z0-9]+:)') && !self.store.startsWith('restic:local:')",
+        message:
+          'store must be s3://BUCKET, az://CONTAINER, gs://BUCKET, a remote restic repository, or a directory under /backups with storeClaim',
+      },
+      {
+        rule: '!has(self.credentialFiles) || has(self.credentialsSecret)',
+        message: 'credentialFiles needs credentialsSecret',
       },
     ],
   },

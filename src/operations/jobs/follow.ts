@@ -77,7 +77,7 @@ export async function follow(context: Context, place: JobPlace, patienceMs: numb
     throw new OperationError(
       outcome?.error ??
         (record.attempt === 0
-          ? `the Job did not start, and nothing was changed: ${blocked}. --mover-image chooses its image`
+          ? `the Job did not start, and nothing was changed: ${blocked}. --mover-image chooses its image, and PERDURE_RESTIC_IMAGE that of restic`
           : 'the Job ended before the operation had finished. Run the command again to resume it'),
     );
   };

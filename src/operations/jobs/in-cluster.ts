@@ -5,10 +5,12 @@ import { type Context, contextOf, failedTo, type OperationContext, OperationErro
 import { unlessForbidden } from '../base/reads.ts';
 import type { ChangePlan } from '../changes/change.ts';
 import { PENDING_MS } from '../movers/mover.ts';
+import { JOBS_NAMESPACE } from './account.ts';
 import { follow, observeJob, remove } from './follow.ts';
 import { cancelCommand, type JobPlace, type JobRecord, readRecord } from './record.ts';
 import { actsAgain, isBackup, type JobRequest, type Work, workOf } from './request.ts';
-import { JOBS_NAMESPACE, type JobInputs, mayDoEverything, submit } from './submit.ts';
+import { mayDoEverything } from './rights.ts';
+import { type JobInputs, submit } from './submit.ts';
 
 /** An older result must not pass for the work of the command that reads it. */
 const FRESH_MS = 15 * 60_000;

@@ -38,6 +38,8 @@ export interface JobRequest {
     readonly store?: string | false;
     readonly backup?: unknown;
     readonly keyFile?: string | undefined;
+    /** The BackupSchedule whose access to the store the Job uses. */
+    readonly credentialsFrom?: string | undefined;
     readonly dryRun?: boolean;
   };
 }

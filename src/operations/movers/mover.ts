@@ -2,7 +2,9 @@ import type { Timer } from '../../base/clock.ts';
 import { nameSuffix } from '../../base/random.ts';
 import { PODS, SERVICE_ACCOUNTS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
+import { backupAccountOf } from '../base/backup-schedule.ts';
 import { OperationError, type TransferOptions } from '../base/context.ts';
+import { IMAGES } from '../base/images.ts';
 import type { Pod, StatefulSet } from '../base/observed.ts';
 import { isMissing } from '../base/reads.ts';
 import { create, type Recorded } from '../custody/created.ts';
@@ -15,9 +17,8 @@ import { containerAt, type Member } from '../workload/transfer/member.ts';
 import { CommandFailed, type Secrets } from '../workload/transfer/transfer.ts';
 import { ALIVE_FILE, MOVER, type MoverSpec, moverPods, SCRATCH } from './mover-pod.ts';
 
-const IMAGES = { tar: 'debian:12-slim', restic: 'restic/restic:0.18.1' };
 /** Debian with Node.js, for direct transfers. A pod that needs it is optional, so it gets less time to start. */
-export const AGENT_IMAGE = 'node:22-slim';
+export const AGENT_IMAGE: string = IMAGES.node;
 export const AGENT_START_MS = 120_000;
 const START_MS = 60 * 60_000;
 const HEARTBEAT_MS = 60_000;
@@ -57,7 +58,10 @@ export interface Mover extends Member {
  */
 export async function secretsOf(access: MoverAccess | null): Promise<Secrets> {
   if (access === null) return {};
-  const files = Object.entries(access.files).map(([name, content]) => [`PERDURE_FILE_${name}`, content]);
+  const files = Object.entries(access.renewFiles?.() ?? access.files).map(([name, content]) => [
+    `PERDURE_FILE_${name}`,
+    content,
+  ]);
   return {
     ...access.variables,
     ...(await access.renew?.()),
@@ -99,21 +103,31 @@ export class Movers {
 
   /**
    * Returns the workload from which the mover pods inherit their settings. During a restore, the workload's
-   * ServiceAccount may not exist yet, in which case the result omits `serviceAccountName`.
+   * ServiceAccount may not exist yet, in which case the result omits `serviceAccountName`. A mover that takes
+   * its credentials from the cloud gets the backup's account, so that the database needs no access to its own backups.
    */
   async #workload(): Promise<StatefulSet> {
     const { metadata, spec } = this.#set;
     const { serviceAccountName: account, ...pod } = spec.template.spec;
     const accounts = { ...SERVICE_ACCOUNTS, namespace: metadata.namespace ?? '' };
-    const isAbsent = account && (await this.#run.context.client.get(accounts, account).then(() => false, isMissing));
-    return isAbsent ? { ...this.#set, spec: { ...spec, template: { ...spec.template, spec: pod } } } : this.#set;
+    const isAbsent = (name: string): Promise<boolean> =>
+      this.#run.context.client.get(accounts, name).then(() => false, isMissing);
+    const withPod = (own: typeof spec.template.spec): StatefulSet => ({
+      ...this.#set,
+      spec: { ...spec, template: { ...spec.template, spec: own } },
+    });
+    if (this.access?.identity === undefined) return account && (await isAbsent(account)) ? withPod(pod) : this.#set;
+    const { account: name = backupAccountOf(metadata.name ?? '') } = this.access.identity;
+    const own = { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name } };
+    if (await isAbsent(name)) await create(this.#run, accounts, own);
+    return withPod({ ...pod, serviceAccountName: name });
   }
 
   /** @throws MoverUnavailable */
   async #pod(
     wanted: Omit<MoverSpec, 'set' | 'name' | 'token' | 'image'>,
     label: Found = 'none',
-    image = this.#options.moverImage ?? IMAGES[this.access === null ? 'tar' : 'restic'],
+    image = this.access?.image ?? this.#options.moverImage ?? IMAGES[this.access === null ? 'tar' : 'restic'],
     isSmallest = false,
   ): Promise<KubeObject> {
     const { context, journal } = this.#run;
@@ -216,7 +230,7 @@ export class Movers {
     } catch (error) {
       context.signal.throwIfAborted();
       if (error instanceof HelperLost) throw error;
-      const hint = `The mover's image is ${pod.spec.containers[0].image}; --mover-image chooses another.`;
+      const hint = `The mover's image is ${pod.spec.containers[0].image}; ${this.access?.image ? "PERDURE_RESTIC_IMAGE or a schedule's resticImage" : '--mover-image'} chooses another.`;
       throw new MoverUnavailable(`${(error as Error).message}\n${hint}`);
     }
     if (isRunning) return name;
@@ -287,4 +301,10 @@ export interface MoverAccess {
   readonly files: Readonly<Record<string, string>>;
   /** Fetches new values for the variables that may expire. */
   readonly renew?: () => Promise<Readonly<Record<string, string>>>;
+  /** Reads the files again, because the platform replaces a token before it expires. */
+  readonly renewFiles?: () => Readonly<Record<string, string>>;
+  /** The image with restic. It takes precedence over `moverImage`. */
+  readonly image?: string;
+  /** Set if restic asks the cloud for the identity of its pod. Default account: the one that `protect` creates. */
+  readonly identity?: { readonly account: string | undefined };
 }

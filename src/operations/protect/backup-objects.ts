@@ -9,17 +9,19 @@ import type { KubeObject } from '../../schema/object.ts';
 import { claimAddress, claimPlaceOf } from '../backup/claim-store/address.ts';
 import { STORE_MOUNT } from '../backup/claim-store/store-job.ts';
 import { parseDocuments } from '../backup/documents.ts';
-import type { BackupSchedule, ScheduleSpec } from '../base/backup-schedule.ts';
+import { BUCKET_FORMS } from '../backup/stores/clouds.ts';
+import { type BackupSchedule, backupAccountOf, type ScheduleSpec } from '../base/backup-schedule.ts';
 import { OperationError } from '../base/context.ts';
 import { binding, role, serviceAccount } from '../operator/install/rbac.ts';
 import { specError } from '../schedules/times.ts';
 import { isDeployment } from '../workload/workload.ts';
+import { bindingOf, moversNeedAccount } from './identity.ts';
 import { FIRST_RUN } from './manifests.ts';
 import type { Order, ProtectOptions } from './options.ts';
 import type { ProtectFacts } from './plan.ts';
 
 export const TEST_LABEL = 'perdure.dev/restore-test';
-const REMOTE = /^(s3:\/\/[a-z0-9]|restic:(?!local:)[a-z0-9]+:)/;
+const REMOTE = /^((s3|az|gs):\/\/[a-z0-9]|restic:(?!local:)[a-z0-9]+:)/;
 
 const rulesOf = (manifests: string, kind: string): readonly { readonly resources: readonly string[] }[] =>
   parseDocuments(manifests).find((each) => each.kind === kind)?.rules;
@@ -45,7 +47,7 @@ export function jobStoreOf(store: string, namespace: string): JobStore {
     );
   if (REMOTE.test(store)) return { store };
   throw new OperationError(
-    'backups run in the cluster, so the store must be s3://BUCKET/PREFIX, a remote restic:REPOSITORY, or pvc:NAME',
+    `backups run in the cluster, so the store must be ${BUCKET_FORMS}, a remote restic:REPOSITORY, or pvc:NAME`,
   );
 }
 
@@ -75,7 +77,8 @@ function settingsOf({
 }: Order): Omit<ScheduleSpec, 'store' | 'serviceAccountName'> {
   if (saved !== undefined) {
     const { storeClaim: _, credentialsSecret: __, encryptionKey: ___, suspend: ____, ...settings } = saved.spec;
-    return settings;
+    const { credentialFiles: _files, storeSettings: _variables, storeCA: _ca, ...portable } = settings;
+    return portable;
   }
   return {
     backup: { schedule, withSecrets: true },
@@ -93,7 +96,7 @@ export function backupObjects(
   const { set, podSecurity } = facts;
   const { namespace, name, credentialsSecret, encryptionSecret, saved, testStorageClass: storageClass } = options;
   const [account, tests, store] = [
-    `perdure-backup-${name}`,
+    backupAccountOf(name),
     testNamespaceOf(options),
     jobStoreOf(options.store, namespace),
   ];
@@ -106,6 +109,7 @@ export function backupObjects(
       ...settingsOf(options),
       target: isDeployment(set) ? { deployment: name } : { statefulSet: name },
       ...store,
+      ...options.access,
       serviceAccountName: account,
       ...(credentialsSecret !== undefined && { credentialsSecret }),
       ...(encryptionSecret !== undefined && { encryptionKey: { secret: encryptionSecret } }),
@@ -129,13 +133,19 @@ export function backupObjects(
     role(account, needed(CLUSTER_ACCESS), tests),
     role(`perdure-backup:${namespace}:${name}`, rulesOf(CLUSTER_ACCESS, 'ClusterRole')),
   ];
+  const { annotations } = bindingOf(store.store, options.identity);
+  const homes = moversNeedAccount(store.store) ? [namespace, tests] : [namespace];
   return [
     {
       apiVersion: 'v1',
       kind: 'Namespace',
       metadata: { name: tests, labels: { ...podSecurity, [TEST_LABEL]: 'true' } },
     },
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: account, namespace } },
+    ...homes.map((home) => ({
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
+      metadata: { name: account, namespace: home, ...(annotations && { annotations }) },
+    })),
     ...roles.flatMap((each) => [each, binding(each, serviceAccount(namespace, account))]),
     ...(store.storeClaim === undefined ? [] : [claimFor(facts, store.storeClaim, options.storeSize)]),
     schedule,
@@ -153,9 +163,9 @@ export function objectsAround(
   options: ProtectOptions,
 ): readonly KubeObject[] {
   const { storeClaim, serviceAccountName, test } = schedule.spec;
-  const { namespace, name, storeSize } = options;
-  const store = storeClaim === undefined ? 's3://unused' : `pvc:${storeClaim}`;
-  const all = backupObjects(facts, '', { namespace, name, storeSize, store });
+  const { namespace, name, storeSize, identity } = options;
+  const store = storeClaim === undefined ? schedule.spec.store.replace(/\/\/.*@/, '//') : `pvc:${storeClaim}`;
+  const all = backupObjects(facts, '', { namespace, name, storeSize, store, identity });
   const usual = (all.at(-1) as BackupSchedule).spec;
   const isUnchanged = serviceAccountName === usual.serviceAccountName && test?.namespace === usual.test?.namespace;
   return [...all.slice(0, -1).filter(({ kind }) => isUnchanged || kind === 'PersistentVolumeClaim'), schedule];

@@ -36,6 +36,8 @@ export async function fittedToQuota(
       ...spec,
       // The schedule's ServiceAccount does not exist yet.
       serviceAccountName: undefined,
+      // An init container gets the same resources, so it adds nothing.
+      initContainers: undefined,
       containers: [{ ...container, resources: { ...usual, limits: { ...usual.limits, ...limits } } }],
     },
   }));

@@ -2,10 +2,15 @@
 import type { KubeObject } from '../../schema/object.ts';
 import { keyText, parseKeys } from '../backup/age/keys.ts';
 import type { SavedSchedule } from '../backup/saved-schedules.ts';
-import { jobVariables } from '../backup/stores/job-variables.ts';
+import { caVariableOf, isRestic, type Variables } from '../backup/stores/job-settings.ts';
+import { expires, storeAccess, storeCa, storeSettings } from '../backup/stores/job-variables.ts';
+import { passwordIn } from '../backup/stores/restic-access.ts';
 import { type Context, OperationError } from '../base/context.ts';
+import { caSourceOf } from '../schedules/job-store.ts';
+import { readCa, readEntries } from '../schedules/store-entries.ts';
 import { marked } from './manifests.ts';
 import { readExisting } from './read.ts';
+import { accessFields, caOf, caText, isSavedStore } from './store-access.ts';
 
 interface Wanted {
   readonly namespace: string;
@@ -14,6 +19,8 @@ interface Wanted {
   readonly saved: SavedSchedule | undefined;
   readonly credentialsSecret: string | undefined;
   readonly keyFile: string | undefined;
+  readonly identity: string | undefined;
+  readonly storeCa: string | undefined;
 }
 
 interface JobSecret {
@@ -25,16 +32,27 @@ interface JobSecret {
 const secretOf = (namespace: string, name: string, stringData: object = {}): KubeObject =>
   marked({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
 
-export async function credentialsSecretFor(context: Context, wanted: Wanted): Promise<JobSecret | undefined> {
+/** @throws OperationError if this command's credentials would not work in a pod, or not for long */
+async function ownEntries({ store, identity }: Wanted): Promise<Variables> {
+  if (identity !== undefined) return { RESTIC_PASSWORD: await passwordIn() };
+  const access = await storeAccess(store);
+  if (access !== null && !expires(access)) return { ...access.variables, ...access.files };
+  throw new OperationError(
+    `this command's credentials for the store ${access ? 'expire, and the backups would then stop' : 'cannot be copied'}. Pass --identity, or create a Secret with the Jobs' credentials and pass --credentials-secret`,
+  );
+}
+
+async function credentialsSecretFor(context: Context, wanted: Wanted): Promise<JobSecret | undefined> {
   const { namespace, store, saved, credentialsSecret: given } = wanted;
-  if (given === undefined && store.startsWith('pvc:')) return undefined;
+  const needsNone = store.startsWith('pvc:') || (wanted.identity !== undefined && !isRestic(store));
+  if (given === undefined && needsNone) return undefined;
   const name = given ?? saved?.spec.credentialsSecret ?? `perdure-backup-${wanted.name}-store`;
   if ((await readExisting(context, secretOf(namespace, name))) !== null) return { name };
   if (given !== undefined) throw new OperationError(`Secret ${name} not found in namespace ${namespace}`);
-  return { name, create: secretOf(namespace, name, await jobVariables(store)) };
+  return { name, create: secretOf(namespace, name, await ownEntries(wanted)) };
 }
 
-export async function keySecretFor(context: Context, wanted: Wanted): Promise<JobSecret | undefined> {
+async function keySecretFor(context: Context, wanted: Wanted): Promise<JobSecret | undefined> {
   const { namespace, store, saved, keyFile } = wanted;
   if (store.startsWith('restic:')) return undefined;
   const { encryptionKey, credentialsSecret } = saved?.spec ?? {};
@@ -56,4 +74,57 @@ export async function keySecretFor(context: Context, wanted: Wanted): Promise<Jo
   throw new OperationError(
     `Secret ${name} has another key, so ${keyFile} could not read the new backups. Correct the Secret`,
   );
+}
+
+/** Prefers the CA that the user names, then the schedule's own if it exists, then the one that this command trusts. */
+async function caFor(
+  context: Context,
+  wanted: Wanted,
+  entries: Variables,
+): Promise<{ readonly reference?: string; readonly create?: KubeObject }> {
+  const { namespace, store, saved, credentialsSecret } = wanted;
+  const checked = (reference: string) => readCa(context, namespace, caOf(reference)).then(() => ({ reference }));
+  if (wanted.storeCa !== undefined) return checked(wanted.storeCa);
+  // Another store with its own Secret may have another endpoint too.
+  const isForeign = saved !== undefined && credentialsSecret !== undefined && !isSavedStore(wanted);
+  if (store.startsWith('pvc:') || isForeign) return {};
+  const earlier = isSavedStore(wanted) ? saved?.spec.storeCA : undefined;
+  const own = storeCa(store);
+  const hasEntry = caVariableOf(store) in entries;
+  if (earlier !== undefined) {
+    const { kind, name } = caSourceOf(earlier);
+    const live = await readExisting(context, { apiVersion: 'v1', kind, metadata: { namespace, name } });
+    if (live !== null) return checked(caText(earlier));
+    if (own === undefined && !hasEntry)
+      throw new OperationError(
+        `the schedule trusts the CA in ${kind} ${name}, which is not in namespace ${namespace}. Create it, set ${caVariableOf(store)}, or pass --store-ca`,
+      );
+  }
+  if (own === undefined || hasEntry) return {};
+  const name = `perdure-backup-${wanted.name}-ca`;
+  return { reference: `secret/${name}`, create: secretOf(namespace, name, { 'ca.crt': own }) };
+}
+
+/**
+ * The Secrets to create, and the options of `protect` that name them.
+ * @throws OperationError if `protect` would refuse those options
+ */
+export async function jobSecretsFor(context: Context, wanted: Wanted) {
+  const [credentials, key] = [await credentialsSecretFor(context, wanted), await keySecretFor(context, wanted)];
+  const entries =
+    credentials === undefined
+      ? {}
+      : ((credentials.create?.stringData as Variables | undefined) ??
+        (await readEntries(context, wanted.namespace, credentials.name)));
+  accessFields(wanted, entries, storeSettings(wanted.store));
+  const ca = await caFor(context, wanted, entries);
+  return {
+    names: {
+      credentialsSecret: credentials?.name,
+      encryptionSecret: key?.name,
+      storeCa: ca.reference,
+      identity: wanted.identity,
+    },
+    secrets: [credentials, key, ca].flatMap((each) => each?.create ?? []),
+  };
 }

@@ -1,5 +1,7 @@
 import type { KubeObject } from '../../schema/object.ts';
+import { pick } from '../backup/stores/job-settings.ts';
 import { RUN_NOW_ANNOTATION } from '../base/backup-schedule.ts';
+import { IDENTITY_ANNOTATIONS } from './identity.ts';
 
 const [LABEL, CREATOR] = ['app.kubernetes.io/created-by', 'perdure-protect'];
 
@@ -23,6 +25,9 @@ export const isMarked = ({ metadata }: KubeObject): boolean => metadata.labels?.
 export function manifestOf(wanted: KubeObject, live: KubeObject): KubeObject {
   const { apiVersion, kind, metadata } = wanted;
   if (kind === 'PersistentVolumeClaim') return { ...wanted, spec: { ...wanted.spec, resources: live.spec.resources } };
+  const identity = pick(live.metadata.annotations ?? {}, IDENTITY_ANNOTATIONS);
+  if (kind === 'ServiceAccount' && Object.keys(identity).length > 0)
+    return { ...wanted, metadata: { ...metadata, annotations: identity } };
   if (!['DataPolicy', 'PodDisruptionBudget', 'BackupSchedule'].includes(kind)) return wanted;
   const { name = '', namespace = '' } = metadata;
   const annotations = kind === 'BackupSchedule' && { annotations: FIRST_RUN };

@@ -1,5 +1,6 @@
 import type { KubeObject } from '../../schema/object.ts';
 import type { SavedSchedule } from '../backup/saved-schedules.ts';
+import type { ScheduleSpec } from '../base/backup-schedule.ts';
 import type { Reason } from '../base/reason.ts';
 import type { WorkloadKind } from '../workload/workload.ts';
 
@@ -9,12 +10,21 @@ export interface ProtectOptions {
   readonly name: string;
   /** Default: StatefulSet. A Deployment must have one replica, and gets only backups. */
   readonly kind?: WorkloadKind | undefined;
-  /** `s3://BUCKET/PREFIX`, `restic:REPOSITORY`, or `pvc:NAME` for a claim, which is created if it is missing. Default: no backups. */
+  /** A bucket (`s3://`, `az://` or `gs://`), `restic:REPOSITORY`, or `pvc:NAME` for a claim, which is created if it is missing. Default: no backups. */
   readonly store?: string | undefined;
   /** The size of the store's claim, if one is created. Default: twice the size of a member's claims. */
   readonly storeSize?: string | undefined;
   /** A Secret whose keys become environment variables of the Jobs. */
   readonly credentialsSecret?: string | undefined;
+  /**
+   * The cloud identity of the Jobs, instead of keys: the ARN of an IAM role, the client ID of an Azure managed identity,
+   * the address of a Google service account, or `pod` if the cloud knows the ServiceAccount by its name.
+   */
+  readonly identity?: string | undefined;
+  /** The CA of the store's endpoint: `secret/NAME[/KEY]` or `configmap/NAME[/KEY]`. Default key: `ca.crt`. */
+  readonly storeCa?: string | undefined;
+  /** The image from which the Jobs and movers get restic. */
+  readonly resticImage?: string | undefined;
   /** A Secret with an age key under `key`. */
   readonly encryptionSecret?: string | undefined;
   /** In cron syntax. Default: backups every night, a restore test every Sunday, and the log every three minutes. */
@@ -36,10 +46,16 @@ export interface ProtectOptions {
   readonly timeoutMs?: number | undefined;
 }
 
+export type AccessFields = Pick<
+  ScheduleSpec,
+  'credentialFiles' | 'storeSettings' | 'storeCA' | 'podLabels' | 'resticImage'
+>;
+
 /** The options, with what `recover` and the check of the log add to them. */
 export interface Order extends ProtectOptions {
   /** The schedule to bring back. Its store, Secrets, ServiceAccount and test namespace are replaced. */
   readonly saved?: SavedSchedule | undefined;
+  readonly access?: AccessFields | undefined;
   /** The new schedule gets no retention. */
   readonly keepsAll?: boolean | undefined;
   readonly testStorageClass?: string | undefined;
@@ -70,6 +86,8 @@ export interface ProtectPlan {
   readonly addsProfile?: string;
   /** The image has no shell, so pods get an ephemeral container that lends them one. */
   readonly lendsShell?: boolean;
+  /** What to grant in the cloud, if the Jobs have no keys. */
+  readonly grants?: readonly string[];
   /** What is unprotected even with these objects. */
   readonly unprotected: readonly Reason[];
 }

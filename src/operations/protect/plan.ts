@@ -20,10 +20,12 @@ import { isDeployment, referenceTo } from '../workload/workload.ts';
 import { withoutShellAdvice } from './backup-method.ts';
 import { addressOf, backupObjects, jobStoreOf, objectsAround } from './backup-objects.ts';
 import { drainGaps } from './drains.ts';
+import { grantsFor } from './identity.ts';
 import { TO_SHIP } from './log.ts';
 import { isMarked } from './manifests.ts';
 import type { Order, ProtectOptions, ProtectPlan } from './options.ts';
 import { gap } from './reasons.ts';
+import { caOf, caText } from './store-access.ts';
 
 /** The facts that a plan is based on. The lists hold the objects in the StatefulSet's namespace. */
 export interface ProtectFacts {
@@ -126,6 +128,8 @@ function refuseOtherSettings(options: ProtectOptions, { metadata, spec }: Backup
     ['store', isSame ? undefined : addressOf(jobStoreOf(store, namespace), namespace), addressOf(spec, namespace)],
     ['credentials-secret', options.credentialsSecret, spec.credentialsSecret],
     ['encryption-secret', options.encryptionSecret, spec.encryptionKey?.secret],
+    ['store-ca', options.storeCa && caText(caOf(options.storeCa)), spec.storeCA && caText(spec.storeCA)],
+    ['restic-image', options.resticImage, spec.resticImage],
     ['schedule', options.schedule, spec.backup.schedule],
     ['test-schedule', options.testSchedule, spec.test?.schedule],
     ['log-schedule', options.logSchedule, spec.log?.schedule],
@@ -207,7 +211,10 @@ export function planProtection(options: Order, facts: ProtectFacts): Protection 
     ...drainGaps(facts, facts.awaitsShell ? undefined : policy),
     ...scheduleGaps(schedule, profile, options.whyNoLog),
   ].flatMap((each) => each || []);
+  const lacksKeys = options.identity !== undefined || (existing ?? options.credentialsSecret) === undefined;
+  const grants = schedule && lacksKeys ? grantsFor(schedule, options.identity) : [];
   return {
+    ...(grants.length > 0 && { grants }),
     ...(addsLog && { addsLog }),
     ...((facts.awaitsShell || (facts.lacksShell && schedule)) && { lendsShell: true }),
     ...(recognized && profile && { addsProfile: profile.name }),

@@ -1,4 +1,5 @@
 // What must hold before `protect` creates anything.
+
 import { SECRETS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { parseKeys } from '../backup/age/keys.ts';
@@ -10,6 +11,7 @@ import { isMissing, unlessForbidden } from '../base/reads.ts';
 import type { Reason } from '../base/reason.ts';
 import { readInstallation } from '../operator/install/installation.ts';
 import { type OperatorStatus, statusOf } from '../operator/install/status.ts';
+import { readCa } from '../schedules/store-entries.ts';
 import { podsIn } from '../workload/pods/claims.ts';
 import type { ProtectOptions } from './options.ts';
 import { gap } from './reasons.ts';
@@ -73,7 +75,7 @@ async function checkSecrets({ client }: Context, { metadata, spec }: BackupSched
 }
 
 /**
- * Checks the Secrets, the store claim and the image that a schedule's Jobs will use. Returns the checks that could not
+ * Checks the Secrets, the store claim and the CA that a schedule's Jobs will use. Returns the checks that could not
  * be made.
  * @throws OperationError if a check fails
  */
@@ -82,15 +84,10 @@ export async function checkJobs(
   set: StatefulSet,
   schedule: BackupSchedule,
 ): Promise<readonly Reason[]> {
-  const { storeClaim, store, image } = schedule.spec;
+  const { storeClaim, storeCA } = schedule.spec;
   const unchecked = await checkSecrets(context, schedule);
   const why = storeClaim && whyNoStore(storeClaim, await podsIn(context, set.metadata.namespace ?? ''), [set]);
   if (why) throw new OperationError(why);
-  const operator = await readInstallation(context.client).catch(unlessForbidden);
-  const source = operator?.by === 'perdure' && image === undefined ? operator.source : {};
-  if (store.startsWith('restic:') && source.baseImage !== undefined && source.resticImage === undefined)
-    throw new OperationError(
-      'the operator\'s image has no restic. Use another store, or "perdure operator upgrade" with --push and --restic-image',
-    );
-  return unchecked;
+  const ca = storeCA && (await readCa(context, set.metadata.namespace ?? '', storeCA).catch(unlessForbidden));
+  return ca === null ? [...unchecked, gap.NotChecked({ what: "the store's CA, which you may not read" })] : unchecked;
 }

@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../../schema/object.ts';
+import { backsUp } from '../backup/saved-schedules.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import {
   type Context,
@@ -30,6 +31,7 @@ import { checkJobs, checkOperator } from './preflight.ts';
 import { proveSchedule } from './prove.ts';
 import { readExisting, readFacts, readNamespace, targetFor } from './read.ts';
 import { gap } from './reasons.ts';
+import { checkAccepted, checkIdentity, readAccess } from './store-access.ts';
 import { undo } from './undo.ts';
 import { isSuspect } from './verdict.ts';
 
@@ -39,7 +41,9 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prot
   const ofOperator = await checkOperator(context, options);
   const facts = await readFacts(context, options);
   const log = isLogOpen(options, facts) ? await defaultLog(context, facts.set, options) : {};
-  const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log }, facts);
+  const addsSchedule = options.store !== undefined && !facts.schedules.some((each) => backsUp(each, facts.set));
+  const access = addsSchedule ? await readAccess(context, options) : undefined;
+  const { wanted: unmarked, unprotected, ...plan } = planProtection({ ...options, ...log, access }, facts);
   const policy = unmarked.find(({ kind }) => kind === 'DataPolicy');
   const isNew = (object: KubeObject): boolean =>
     isSchedule(object) && !facts.schedules.some(({ metadata }) => metadata.name === object.metadata.name);
@@ -55,6 +59,8 @@ async function makePlan(context: Context, options: ProtectOptions): Promise<Prot
       `${describeObject(leaving)} is being deleted, and its backups go with it once the schedule's Jobs are deleted. To keep them, set its volume's persistentVolumeReclaimPolicy to Retain now`,
     );
   if (leaving) throw new OperationError(`${describeObject(leaving)} is being deleted. Run this again once it is gone`);
+  for (const [index, live] of found.entries())
+    if (live && wanted[index]!.kind === 'ServiceAccount') checkIdentity(wanted[index]!, live);
   const tests = found[wanted.findIndex(({ kind }) => kind === 'Namespace')];
   if (tests && tests.metadata.labels?.[TEST_LABEL] !== 'true')
     throw new OperationError(`namespace ${tests.metadata.name} exists, and lacks the label ${TEST_LABEL}=true`);
@@ -101,7 +107,10 @@ async function agreedPlan(context: Context, options: ProtectOptions, earlier?: P
   const independent = plan.create.filter(
     ({ roleRef, metadata: { namespace = plan.namespace } }) => !roleRef && namespace === plan.namespace,
   );
-  for (const object of independent) await createOne(context, object, true);
+  for (const object of independent) {
+    const accepted = await createOne(context, object, true);
+    if (isSchedule(object)) checkAccepted(object, accepted);
+  }
   const hasEffect =
     plan.create.length > 0 || plan.schedule !== null || plan.addsProfile !== undefined || plan.lendsShell;
   if (hasEffect && options.confirm !== undefined && !(await options.confirm(plan)))

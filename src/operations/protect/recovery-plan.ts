@@ -16,12 +16,12 @@ import { journalName } from '../custody/journal.ts';
 import { RESTORE_ANNOTATION } from '../workload/claims.ts';
 import { isWorkload, resourceOf, type WorkloadKind } from '../workload/workload.ts';
 import { addressOf, jobStoreOf } from './backup-objects.ts';
-import { credentialsSecretFor, keySecretFor } from './job-secrets.ts';
+import { jobSecretsFor } from './job-secrets.ts';
 import type { Order } from './options.ts';
 import { checkOperator } from './preflight.ts';
 import { type LastWrite, lastWriteOf, nextWriteBy, TO_REHEARSE } from './source-silence.ts';
 
-export interface RecoverOptions extends RestoreOptions {
+export interface RecoverOptions extends RestoreOptions, Pick<Order, 'identity' | 'storeCa'> {
   /** Where the new backups go. Default: the store that is restored from, once its source is known to be gone. */
   readonly protectStore?: string | undefined;
   /** An existing Secret with the Jobs' variables for the store. Default: one with this process's credentials. */
@@ -106,9 +106,12 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   await checkOperator(context, subject).catch(advising('To restore the data first, omit --protect'));
   const { items } = await client.list<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace });
   const existing = items.find((each) => backsUp(each, workload))?.metadata.name;
-  if (existing !== undefined && (protectStore ?? credentialsSecret) !== undefined)
+  if (
+    existing !== undefined &&
+    (protectStore ?? credentialsSecret ?? options.identity ?? options.storeCa) !== undefined
+  )
     throw new OperationError(
-      `BackupSchedule ${existing} exists, and would keep its own store and credentials. Delete it, or omit --protect-store and --credentials-secret`,
+      `BackupSchedule ${existing} exists, and would keep its own store and credentials. Delete it, or omit --protect-store, --credentials-secret, --identity and --store-ca`,
     );
   if (existing !== undefined) return { stored, order: subject, secrets: [], isRestored: false };
 
@@ -120,20 +123,27 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
   const saved = chooseSchedule(all, source, namespace);
   for (const { name } of all.filter((each) => each !== saved))
     warn(`BackupSchedule ${name} is not restored. Apply it again`);
-  const wanted = { ...subject, store, saved, credentialsSecret, keyFile };
-  const [credentials, key] = [await credentialsSecretFor(context, wanted), await keySecretFor(context, wanted)];
+  const wanted = {
+    ...subject,
+    store,
+    saved,
+    credentialsSecret,
+    keyFile,
+    identity: options.identity,
+    storeCa: options.storeCa,
+  };
+  const { names, secrets } = await jobSecretsFor(context, wanted);
   // The earlier retention rules are unknown, and the default ones could delete what those kept.
   const keepsAll = saved === undefined && store === source;
   if (saved === undefined)
     warn(
       `the backup records no schedule, so the new one has the default times${keepsAll ? ', and deletes nothing until you add spec.retention' : ''}`,
     );
-  const names = { credentialsSecret: credentials?.name, encryptionSecret: key?.name };
   const restoredAt = await restoreTimeOf(context, stored, subject);
   const plan = {
     stored,
     order: { ...subject, ...names, store, saved, keepsAll, testStorageClass: storageClass },
-    secrets: [credentials, key].flatMap((each) => each?.create ?? []),
+    secrets,
     isRestored: restoredAt !== null,
   };
   // A claim is in this cluster, where the restore itself finds out whether the source exists.

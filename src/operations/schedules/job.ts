@@ -2,6 +2,7 @@ import { fnv32a } from '../../base/hash.ts';
 import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { scheduleOwner } from '../backup/retention/owner.ts';
+import { cloudOf } from '../backup/stores/clouds.ts';
 import { partSizes } from '../backup/stores/s3-parts.ts';
 import {
   type ActiveRun,
@@ -21,6 +22,8 @@ import {
   RESTRICTED,
   type Resources,
 } from '../workload/pods/helper-pod.ts';
+import { lentResticEnv, resticLender } from '../workload/pods/lent-restic.ts';
+import { resticImageOf, storeEnv, storeVolumes } from './job-store.ts';
 import { containerCommand } from './loaded-package.ts';
 import type { Subject } from './subject.ts';
 
@@ -47,7 +50,7 @@ function uploadMemory({ spec }: StatefulSet): string {
  */
 function resourcesLike(workload: StatefulSet, store = ''): Resources {
   const { cpu, memory } = memberResources(workload).limits;
-  const upload = store.startsWith('s3://') ? uploadMemory(workload) : undefined;
+  const upload = cloudOf(store) ? uploadMemory(workload) : undefined;
   const limits = { ...(cpu && { cpu }), ...(memory && { memory: largest([memory, LEAST_MEMORY_LIMIT, upload])! }) };
   return { requests: REQUESTS, limits };
 }
@@ -133,8 +136,12 @@ export function jobFor(
     secretName: encryptionKey.secret,
     items: [{ key: encryptionKey.key ?? 'key', path: 'key' }],
   };
+  const scratch = { name: 'tmp', mountPath: SCRATCH };
+  const isStockImage = packageReference !== undefined;
+  const resticImage = resticImageOf(spec, isStockImage);
   const volumes = [
-    { name: 'tmp', mountPath: SCRATCH, source: { emptyDir: {} } },
+    { ...scratch, source: { emptyDir: {} } },
+    ...storeVolumes(spec),
     ...(storeClaim
       ? [{ name: 'store', mountPath: '/backups', source: { persistentVolumeClaim: { claimName: storeClaim } } }]
       : []),
@@ -156,6 +163,8 @@ export function jobFor(
       ...(task === 'test' ? sourceVariables(schedule) : []),
       ...(task === 'test' && spec.log ? [{ name: 'PERDURE_MEASURE', value: 'true' }] : []),
       ...(keepsUnowned ? [{ name: 'PERDURE_KEEP_UNOWNED', value: 'true' }] : []),
+      ...(resticImage ? lentResticEnv(scratch) : []),
+      ...storeEnv(spec, isStockImage),
     ],
     envFrom: credentialsSecret && [{ secretRef: { name: credentialsSecret } }],
     volumeMounts: volumes.map(({ name, mountPath }) => ({ name, mountPath })),
@@ -164,6 +173,7 @@ export function jobFor(
   const pod = {
     serviceAccountName,
     restartPolicy: 'Never',
+    initContainers: resticImage && [resticLender(resticImage, scratch, resources)],
     containers: [container],
     imagePullSecrets: imagePullSecrets?.map((name) => ({ name })) ?? subject?.pullSecrets,
     // If the store is a claim, do not inherit the workload's node constraints. The claim's volume may be on a node that

@@ -28,6 +28,8 @@ export interface Survey {
   readonly identity: string | undefined;
   /** The server's user and group, as `UID:GID`. */
   readonly owner?: string | undefined;
+  /** The server's settings that a restore needs. */
+  readonly settings?: Readonly<Record<string, string>> | undefined;
   /** State that is passed to the profile's `count` command. */
   readonly state: string;
   /** The estimated size of the backup. */
@@ -86,6 +88,9 @@ export async function surveyOf(member: Member, command: readonly string[], conta
     isConsistent: all('inconsistent').length === 0,
     identity: all('identity')[0]?.[1],
     owner: /^\d+:\d+$/.exec(all('owner')[0]?.[1] ?? '')?.[0],
+    ...(all('setting').length > 0 && {
+      settings: Object.fromEntries(all('setting').map(([, name, value = '']) => [name, value])),
+    }),
     state: all('state')[0]?.[1] ?? '',
     bytes: Number(all('bytes')[0]?.[1]) || undefined,
   };

@@ -1,5 +1,7 @@
 // The Job whose pod mounts a claim, so that a command outside the cluster can use it as a store.
+
 import type { KubeObject } from '../../../schema/object.ts';
+import { IMAGES } from '../../base/images.ts';
 import type { Pod, StatefulSet } from '../../base/observed.ts';
 import { isClaimOf } from '../../workload/claims.ts';
 import { usersOf } from '../../workload/pods/claims.ts';
@@ -54,7 +56,7 @@ export function storeJob({ name, claim, pods, label, image, writes }: Wanted): K
   const onNode = { matchFields: [{ key: 'metadata.name', operator: 'In', values: [holder?.spec.nodeName] }] };
   const container = {
     name: STORE_CONTAINER,
-    image: image ?? usual?.image ?? 'debian:12-slim',
+    image: image ?? usual?.image ?? IMAGES.tar,
     imagePullPolicy: 'IfNotPresent',
     command: ['sh', '-c', 'trap "exit 0" TERM; while :; do sleep 3600 & wait $!; done'],
     resources: usual?.resources ?? { requests: { cpu: '10m', memory: '32Mi' } },

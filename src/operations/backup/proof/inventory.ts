@@ -121,6 +121,7 @@ export function inventoryOf(source: Source): Inventory {
       more <= 0 ? notSaved : [...notSaved.slice(0, MAX_OMISSIONS), { name: `${more} more`, reason: 'not listed' }],
     ...(survey && { locations: survey.data.map(({ name, path, volume = '' }) => ({ role: name, path, volume })) }),
     ...(survey?.owner && { owner: survey.owner }),
+    ...(survey?.settings && { settings: survey.settings }),
     ...(markers.length > 0 && { markers }),
   };
 }

@@ -37,6 +37,9 @@ export const loaderOf = ({ context, target }: DatabaseRun): Member =>
 export const locationsOf = ({ stored }: DatabaseRun) => ({
   locations: locationsIn(stored.backup),
   owner: stored.backup.status.inventory?.owner ?? '',
+  settings: Object.entries(stored.backup.status.inventory?.settings ?? {})
+    .map((row) => row.join('\t'))
+    .join('\n'),
 });
 
 /**

@@ -5,8 +5,8 @@ import { promisify } from 'node:util';
 import type { Environment } from '../../../client/http-proxy-url.ts';
 import { OperationError } from '../../base/context.ts';
 import type { MoverAccess } from '../../movers/mover.ts';
-
-type Variables = Readonly<Record<string, string>>;
+import { INSTANCE_CREDENTIALS } from './clouds.ts';
+import { pick, type Variables } from './job-settings.ts';
 
 /**
  * For each restic backend that a pod can reach, this matches the environment variables that are passed on to the pod.
@@ -15,13 +15,17 @@ type Variables = Readonly<Record<string, string>>;
 const BACKENDS: Readonly<Record<string, RegExp>> = {
   s3: /^AWS_(DEFAULT_REGION|ACCESS_KEY_ID|SECRET_ACCESS_KEY|SESSION_TOKEN)$|^RESTIC_AWS_/,
   rest: /^RESTIC_REST_/,
-  azure: /^AZURE_(ACCOUNT_|ENDPOINT_|CLIENT_ID|CLIENT_SECRET|TENANT_ID)/,
+  azure: /^AZURE_(ACCOUNT_|ENDPOINT_|AUTHORITY_HOST|CLIENT_ID|CLIENT_SECRET|TENANT_ID)/,
   gs: /^GOOGLE_(PROJECT_ID|ACCESS_TOKEN)$/,
   b2: /^B2_/,
   swift: /^(OS|ST)_/,
 };
 const GENERAL = /^RESTIC_(COMPRESSION|PACK_SIZE|KEY_HINT|READ_CONCURRENCY)$/;
-const FILES = ['RESTIC_CACERT', 'RESTIC_TLS_CLIENT_CERT', 'GOOGLE_APPLICATION_CREDENTIALS'];
+const FILES = ['RESTIC_CACERT', 'RESTIC_TLS_CLIENT_CERT'];
+const CREDENTIAL_FILES: Readonly<Record<string, readonly string[]>> = {
+  gs: ['GOOGLE_APPLICATION_CREDENTIALS'],
+  azure: ['AZURE_FEDERATED_TOKEN_FILE'],
+};
 /**
  * The variables that supply credentials for a backend. If none of them is set, the backend's SDK requests credentials
  * from the cloud's metadata service.
@@ -30,10 +34,30 @@ const EXPLICIT_CREDENTIALS: Readonly<Record<string, readonly string[]>> = {
   gs: ['GOOGLE_APPLICATION_CREDENTIALS', 'GOOGLE_ACCESS_TOKEN'],
   azure: ['AZURE_ACCOUNT_KEY', 'AZURE_ACCOUNT_SAS', 'AZURE_CLIENT_SECRET'],
 };
-const INSTANCE_CREDENTIALS = 'PERDURE_INSTANCE_CREDENTIALS';
 const LOOPBACK = /^\w+:(https?:\/\/)?(localhost|127\.[\d.]+|\[::1\])([:/]|$)/;
 
 const backendOf = (repository: string): string => /^(\w+):/.exec(repository)?.[1] ?? 'local';
+
+/** With only some of these, Azure's SDK goes on to the metadata service. */
+const AZURE_WORKLOAD_IDENTITY = ['AZURE_FEDERATED_TOKEN_FILE', 'AZURE_CLIENT_ID', 'AZURE_TENANT_ID'];
+
+function needsMetadata(backend: string, env: Environment): boolean {
+  if (backend === 'azure' && AZURE_WORKLOAD_IDENTITY.every((name) => env[name])) return false;
+  return EXPLICIT_CREDENTIALS[backend]?.every((name) => !env[name]) ?? false;
+}
+
+/** The contents of the files that these variables name. @throws OperationError */
+export const filesIn = (env: Environment, names: readonly string[]): Variables =>
+  Object.fromEntries(
+    Object.entries(pick(env, names)).map(([name, path]) => {
+      try {
+        return [name, readFileSync(path, 'utf8')];
+      } catch (error) {
+        // The value is not shown, because it may be a key that was meant to be in a file.
+        throw new OperationError(`${name} must name a readable file (${(error as NodeJS.ErrnoException).code})`);
+      }
+    }),
+  );
 
 /**
  * Checks that restic will neither prompt for a password nor contact a metadata service unasked. Also rejects a
@@ -50,7 +74,7 @@ export function checkSettings(repository: string, env: Environment): void {
       'a restic repository needs a password. Set RESTIC_PASSWORD, RESTIC_PASSWORD_FILE or RESTIC_PASSWORD_COMMAND',
     );
   const names = EXPLICIT_CREDENTIALS[backendOf(repository)];
-  if (names !== undefined && !names.some((name) => env[name]) && env[INSTANCE_CREDENTIALS] !== 'true')
+  if (names !== undefined && needsMetadata(backendOf(repository), env) && env[INSTANCE_CREDENTIALS] !== 'true')
     throw new OperationError(
       `${repository} needs credentials. Set ${names.join(' or ')}; or ${INSTANCE_CREDENTIALS}=true to let restic use the cloud's metadata service`,
     );
@@ -80,7 +104,7 @@ export async function credentialsFor(repository: string, env: Environment): Prom
 }
 
 /** Reads the repository password, using restic's own order of precedence. */
-async function passwordIn(env: Environment): Promise<string> {
+export async function passwordIn(env: Environment = process.env): Promise<string> {
   const { RESTIC_PASSWORD_COMMAND: command, RESTIC_PASSWORD_FILE: file } = env;
   if (command) return (await promisify(exec)(command, { env })).stdout.trim();
   if (!file) return env.RESTIC_PASSWORD ?? '';
@@ -102,16 +126,17 @@ export async function moverAccessTo(repository: string, env: Environment): Promi
   const given = Object.entries({ ...env, ...(await credentialsFor(address, env)) }).filter(
     (entry): entry is [string, string] => Boolean(entry[1]) && /^\w+$/.test(entry[0]),
   );
-  const isFile = (name: string): boolean => FILES.includes(name) && (backend === 'gs' || name.startsWith('RESTIC_'));
+  const readFiles = (): Variables => filesIn(env, [...FILES, ...(CREDENTIAL_FILES[backend] ?? [])]);
   return {
     variables: {
       ...Object.fromEntries(given.filter(([name]) => own.test(name) || GENERAL.test(name))),
       RESTIC_REPOSITORY: address,
       RESTIC_PASSWORD: await passwordIn(env),
     },
-    files: Object.fromEntries(
-      given.filter(([name]) => isFile(name)).map(([name, path]) => [name, readFileSync(path, 'utf8')]),
-    ),
+    files: readFiles(),
+    ...(backend === 'azure' && { renewFiles: readFiles }),
+    ...(env.PERDURE_RESTIC_IMAGE && { image: env.PERDURE_RESTIC_IMAGE }),
+    ...(needsMetadata(backend, env) && { identity: { account: env.PERDURE_MOVER_SERVICE_ACCOUNT || undefined } }),
     ...(backend === 's3' && { renew: () => credentialsFor(address, env) }),
   };
 }

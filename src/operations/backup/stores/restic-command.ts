@@ -57,7 +57,7 @@ export async function* restic(
   onWarnings?: (stderr: string) => void,
 ): AsyncGenerator<Buffer> {
   const { RESTIC_REPOSITORY_FILE: _, ...inherited } = env;
-  const child = spawn('restic', args, {
+  const child = spawn(env.PERDURE_RESTIC || 'restic', args, {
     env: { ...inherited, ...(await credentialsFor(repository, env)), RESTIC_REPOSITORY: repository },
   });
   await once(child, 'spawn').catch((error: Error) => {

@@ -83,6 +83,7 @@ const recovery = (action: 'promote' | 'shutdown'): readonly string[] =>
     ],
     '{term}',
     '{at}',
+    '{settings}',
   );
 
 /** Physical backups of PostgreSQL, with or without Patroni. */

@@ -3,6 +3,8 @@
 # StatefulSet. The new settings go into postgresql.auto.conf, which overrides the other configuration files.
 cd "$PGDATA" || exit 1
 umask 077
+settings=$3
+setting() { printf '%s\n' "$settings" | sed -n "s/^$1$tab//p"; }
 rm -f standby.signal recovery.signal backup_manifest
 touch postgresql.auto.conf
 sed -i -E '/^ *(archive_mode|archive_cleanup_command|primary_conninfo|primary_slot_name|recovery_(target|end|min))/d' postgresql.auto.conf
@@ -45,6 +47,9 @@ for name in wal_level wal_log_hints track_commit_timestamp max_connections max_w
   set -- "$@" -c "${name#*:}=$(control "${name%:*} setting")"
 done
 [ "$major" -lt 18 ] || set -- "$@" -c max_active_replication_origins=10000
+libraries=$(setting shared_preload_libraries)
+[ -z "$libraries" ] || set -- "$@" -c "shared_preload_libraries=$libraries" -c "dynamic_library_path=$(setting dynamic_library_path)"
+set -- "$@" -c "perdure.source_archive_mode=$(setting archive_mode)"
 $as touch recovery.signal
 set -- -D . -c config_file=/dev/null -c restore_command=false -c lc_messages=C -c hot_standby=off \
   -c recovery_target_action="$ACTION" -c max_replication_slots=1000 "$@"

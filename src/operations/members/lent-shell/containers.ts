@@ -1,13 +1,12 @@
 // The containers that lend a static BusyBox to a container without a shell. They put links to it into /dev/shm, which
 // all containers of a pod share, and which is writable even with a read-only root.
+import { IMAGES } from '../../base/images.ts';
 import type { Container, Pod, StatefulSet } from '../../base/observed.ts';
 import { compact } from '../../databases/shell/script.ts';
 import lend from './lend.sh?raw' with { type: 'text' };
 import link from './link.sh?raw' with { type: 'text' };
 
 export const SHELL_IMAGE_ANNOTATION = 'perdure.dev/shell-image';
-/** BusyBox's default variant is linked dynamically, so it does not run in another image. */
-const DEFAULT_IMAGE = 'busybox:1.37.0-musl';
 /** The user `nonroot` of distroless and Chainguard images. */
 export const USUAL_USER = 65532;
 export const LENDER = 'perdure-shell';
@@ -20,7 +19,7 @@ export interface User {
 
 /** @throws Error if the workload has opted out */
 export function shellImageOf(workload: Pick<StatefulSet, 'metadata'> | undefined): string {
-  const image = workload?.metadata.annotations?.[SHELL_IMAGE_ANNOTATION]?.trim() || DEFAULT_IMAGE;
+  const image = workload?.metadata.annotations?.[SHELL_IMAGE_ANNOTATION]?.trim() || IMAGES.shell;
   if (image === 'none') throw new Error(`the annotation ${SHELL_IMAGE_ANNOTATION}=none forbids lending a shell`);
   return image;
 }

@@ -4,6 +4,7 @@ import { targetOf } from '../../../client/target-of.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import { SCHEDULE_LABEL } from '../../base/backup-schedule.ts';
 import { type Context, contextOf, failedTo, type OperationContext, OperationError } from '../../base/context.ts';
+import { qualifiedBase } from '../../base/images.ts';
 import type { Condition } from '../../base/observed.ts';
 import { nullIfMissing } from '../../base/reads.ts';
 import { waitUntil } from '../../changes/wait.ts';
@@ -68,7 +69,7 @@ async function codeFor(context: Context, record: InstallationRecord, supplier?: 
   if (supplier === undefined) throw new OperationError('a source with baseImage needs the option supplier');
   if (push === undefined) {
     step(context, 'pack', 'pack Perdure for ConfigMaps');
-    return { image: baseImage, ...packageObjects(record.namespace, supplier.archive()) };
+    return { image: qualifiedBase(baseImage), ...packageObjects(record.namespace, supplier.archive()) };
   }
   step(context, 'push', `assemble an image from ${baseImage}, and push it to ${push}`);
   return {

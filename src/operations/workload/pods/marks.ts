@@ -14,7 +14,10 @@ const NATIVE_PROXY = {
   'config.alpha.linkerd.io/proxy-enable-native-sidecar': 'true',
   'config.beta.linkerd.io/proxy-enable-native-sidecar': 'true',
 };
-const NO_DISRUPTION = { 'karpenter.sh/do-not-disrupt': 'true' };
+const NO_DISRUPTION = {
+  'karpenter.sh/do-not-disrupt': 'true',
+  'cluster-autoscaler.kubernetes.io/safe-to-evict': 'false',
+};
 const ALL: Labels = { ...NO_PROXY, ...NATIVE_PROXY, ...NO_DISRUPTION };
 
 /**

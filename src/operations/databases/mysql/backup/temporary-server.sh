@@ -37,6 +37,8 @@ start() {
   # Turn off strict table checks, which could reject a table that the source accepted. Copying the source's global
   # settings would not be enough, because the session that created the table may have relaxed the checks for itself.
   set -- "$@" --innodb-strict-mode=OFF --loose-restrict-fk-on-non-standard-key=OFF --loose-innodb-read-only-compressed=OFF
+  # MySQL 8.4 turns this plugin off, and would then stop at the first statement for an account that uses it.
+  case $version in *' Ver 8.4.'*) set -- "$@" --loose-mysql-native-password=ON ;; esac
   # Use a server ID that no member is likely to have, because a replica skips binary log events that carry its own
   # server ID.
   on_files "$server" --skip-networking --loose-mysqlx=OFF --socket="$work/socket" --pid-file="$work/pid" --server-id=4294967294 --event-scheduler=OFF \
