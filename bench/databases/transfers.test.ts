@@ -1,19 +1,15 @@
 // The direct path beside pgBackRest, the databases' own tools and rsync. See "Transfers" in ../README.md.
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3_KEYS } from '../../tests/rig/backups/site.ts';
 import { psql, rows, sh, TransferSite, untilReady, WORKLOADS } from '../../tests/rig/backups/transfers.ts';
+import { cpuSeconds } from './cpu.ts';
 
 const GIGABYTES = (process.env.PERDURE_BENCH_GB ?? '1.5,15').split(',').map(Number);
 const site = new TransferSite();
 beforeAll(() => site.start());
 afterAll(() => site.remove());
-
-/** Of the whole host, without idle time, I/O waits and stolen time. */
-function cpuSeconds(): number {
-  const [user, nice, system, , , irq, softirq] = readFileSync('/proc/stat', 'utf8').match(/\d+/g).map(Number);
-  return (user + nice + system + irq + softirq) / 100;
-}
 
 /** The peak memory of a process, if it is an agent, a Job or the command. */
 function peakMiB(pid: string): number {
