@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { withStore } from '../../src/operations/backup/claim-store/with-store.ts';
+import { moverAccessTo } from '../../src/operations/backup/stores/restic-access.ts';
 import { planVolumes } from '../../src/operations/backup/volumes/plan.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { backup, backupApplication, planRestore, restore } from '../../src/operations/index.ts';
@@ -89,11 +90,11 @@ function requiring(expression: string): object[] {
   ];
 }
 
-async function mover() {
+async function mover(access = null) {
   const set = await get(resources.STATEFUL_SETS, 'db');
   const journal = { state: { token: 'token', created: [] }, save: async () => {} };
   const { name } = await cluster.operate((context) =>
-    new Movers({ context: contextOf(context), journal }, set, {}, null).start({ mounts: [], readOnly: true }),
+    new Movers({ context: contextOf(context), journal }, set, {}, access).start({ mounts: [], readOnly: true }),
   );
   await cluster.advance(5000);
   return get(resources.PODS, name);
@@ -109,6 +110,19 @@ it("gives a mover the pull Secrets of the member's account, and keeps it out of 
   expect((await get(resources.POD_DISRUPTION_BUDGETS, 'all')).status).toMatchObject({
     currentHealthy: 2,
     disruptionsAllowed: 0,
+  });
+});
+
+it.for([
+  [{}, 'perdure-backup-db'],
+  [{ PERDURE_MOVER_SERVICE_ACCOUNT: 'backups' }, 'backups'],
+])("gives a mover that relies on its pod's identity the backup's account: %j", async ([env, serviceAccountName]) => {
+  const keyless = { RESTIC_PASSWORD: 'p', PERDURE_INSTANCE_CREDENTIALS: 'true', PERDURE_RESTIC_IMAGE: 'mirror:1' };
+  const { spec } = await mover(await moverAccessTo('gs:b:/', { ...keyless, ...env }));
+  expect(spec).toMatchObject({
+    serviceAccountName,
+    automountServiceAccountToken: false,
+    containers: [{ image: 'mirror:1' }],
   });
 });
 
@@ -387,11 +401,12 @@ describe('on OpenShift', () => {
   });
 });
 
-it.for(['Istio', 'Linkerd'] as const)("keeps %s's proxy and Karpenter away from a mover", async (mesh) => {
+it.for(['Istio', 'Linkerd'] as const)("keeps %s's proxy and autoscalers away from a mover", async (mesh) => {
   await given(...injection(mesh));
   const { metadata, spec } = await mover();
   expect([spec.containers.length, spec.initContainers]).toEqual([1, undefined]);
   expect(metadata.annotations['karpenter.sh/do-not-disrupt']).toBe('true');
+  expect(metadata.annotations['cluster-autoscaler.kubernetes.io/safe-to-evict']).toBe('false');
 });
 
 it('starts a mover although a policy forbids leaving the mesh', async () => {

@@ -1,9 +1,22 @@
 // The ends of an --in-cluster Job. tests/sequences runs real operations as Jobs.
+import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { CONFIG_MAPS, JOBS, PODS } from '../../src/client/resources.ts';
+import {
+  
+  CONFIG_MAPS,
+  JOBS,
+  PODS,
+  
+  SECRETS,
+  SERVICE_ACCOUNTS,
+} from '../../src/client/resources.ts';
+import { contextOf } from '../../src/operations/base/context.ts';
 import { inCluster } from '../../src/operations/jobs/in-cluster.ts';
+import { readRecord, revoke } from '../../src/operations/jobs/record.ts';
 import { runJob } from '../../src/operations/jobs/run.ts';
+import { submit } from '../../src/operations/jobs/submit.ts';
 import { startCluster, type TestCluster } from '../../src/testing/index.ts';
+import { statefulSet } from '../rig/simulated/scenario.ts';
 
 const jobs = { ...JOBS, namespace: 'perdure-jobs' };
 const TERMINAL = {
@@ -117,4 +130,70 @@ it('gets another pod as soon as its node counts as dead, and reports its result 
   await run();
   await remove();
   expect(await terminal('move')).toMatchObject({ done: true });
+});
+
+it.each([
+  ['perdure-jobs', 'default.backups', 'clusterrolebindings'],
+  ['default', 'backups', 'rolebindings'],
+])("in %s, takes a schedule's identity and the workload's placement, but none of their code", async (namespace, account, bindings) => {
+  const annotations = { 'azure.workload.identity/client-id': 'client' };
+  const podLabels = { 'azure.workload.identity/use': 'true' };
+  const toleration = { key: 'databases', operator: 'Exists' };
+  const ca = '-----BEGIN CERTIFICATE-----';
+  const secret = (name: string, stringData: object) => ({
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { name },
+    stringData,
+  });
+  const store = 'restic:azure:c:/';
+  await cluster.apply(readFileSync(new URL('../../examples/backups/definitions.yaml', import.meta.url), 'utf8'));
+  await cluster.apply([
+    ...statefulSet({ replicas: 0, pod: { tolerations: [toleration], imagePullSecrets: [{ name: 'registry' }] } }),
+    secret('registry', { login: 'a' }),
+    secret('ca', { 'ca.crt': ca }),
+    secret('store', { RESTIC_PASSWORD: 'p', NODE_OPTIONS: '--no-warnings', RESTIC_PASSWORD_COMMAND: 'true' }),
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'backups', annotations } },
+    {
+      apiVersion: 'perdure.dev/v1alpha1',
+      kind: 'BackupSchedule',
+      metadata: { name: 'db' },
+      spec: {
+        store,
+        podLabels,
+        serviceAccountName: 'backups',
+        credentialsSecret: 'store',
+        storeCA: { secret: 'ca' },
+        resticImage: 'other',
+        suspend: true,
+        backup: { schedule: '@daily' },
+      },
+    },
+  ]);
+  const place = { namespace, name: 'job' };
+  const request = { ...requestOf('backup'), options: { store, credentialsFrom: 'db' } };
+  const [known, inputs] = [{ workload: { namespace: 'default', name: 'db' } }, await TERMINAL.inputs()];
+  await cluster.operate((context) => submit(contextOf(context), place, request, known, inputs));
+
+  const get = (resource, name: string) => cluster.client.get({ ...resource, namespace }, name);
+  const grants = async () =>
+    (await cluster.client.list({ group: 'rbac.authorization.k8s.io', version: 'v1', resource: bindings })).items.filter(({ subjects }) => subjects?.[0].name === account);
+  const { metadata, spec } = (await get(JOBS, 'job')).spec.template;
+  expect(metadata.labels).toMatchObject(podLabels);
+  expect(spec).toMatchObject({
+    serviceAccountName: account,
+    initContainers: [{ image: expect.stringContaining('restic/restic') }],
+  });
+  expect(spec.tolerations).toContainEqual(toleration);
+  expect((await get(SECRETS, spec.imagePullSecrets[0].name)).data).toEqual({ login: btoa('a') });
+  expect(spec.containers[0].env).toContainEqual({ name: 'RESTIC_CACERT', value: '/job/RESTIC_CACERT' });
+  const { data } = await get(SECRETS, spec.volumes[1].secret.secretName);
+  expect(data).toMatchObject({ RESTIC_CACERT: btoa(ca), RESTIC_PASSWORD: btoa('p') });
+  expect(Object.keys(data).join()).not.toMatch(/NODE_OPTIONS|COMMAND/);
+  expect(await grants()).toHaveLength(1);
+
+  await cluster.operate(async (context) => revoke(context, (await readRecord(context, place)).state));
+  await cluster.advance(10_000);
+  expect(await grants()).toEqual([]);
+  expect((await get(SERVICE_ACCOUNTS, account)).metadata.annotations).toMatchObject(annotations);
 });

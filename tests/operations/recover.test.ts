@@ -42,7 +42,7 @@ const run = (options = {}, operation = recover) =>
 beforeEach(async () => {
   for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) vi.stubEnv(name, 'mine');
   for (const name of ['AWS_CONFIG_FILE', 'AWS_SHARED_CREDENTIALS_FILE']) vi.stubEnv(name, '/dev/null');
-  vi.stubEnv('AWS_SESSION_TOKEN', '');
+  for (const name of ['AWS_SESSION_TOKEN', 'AWS_CA_BUNDLE']) vi.stubEnv(name, '');
   // Virtual time does not wait for a module to load.
   await import('../../src/operations/backup/stores/aws-credentials.ts');
   [source, target] = [await startCluster({ seed: 1 }), await startCluster({ seed: 2 })];
@@ -98,6 +98,30 @@ it('changes nothing if it is refused or a dry run, and gives a rehearsal its own
   expect([...(await list(resources.STATEFUL_SETS)), ...(await list(resources.SECRETS))]).toEqual([]);
   expect((await run({ protectStore: 's3://other' })).warnings.join()).not.toContain('--protect');
   expect(await list(BACKUP_SCHEDULES)).toMatchObject([{ spec: { store: 's3://other' } }]);
+});
+
+/** This file passes for a CA, because it has the line -----BEGIN CERTIFICATE-----. */
+const trustCa = () => vi.stubEnv('AWS_CA_BUNDLE', import.meta.filename);
+
+it("does not drop the schedule's CA", async () => {
+  const spec = { storeCA: { configMap: 'company' } };
+  await source.client.patch({ ...BACKUP_SCHEDULES, namespace: 'default' }, 'nightly', 'merge', { spec });
+  await save();
+  await expect(run({ sourceIsGone: true })).rejects.toThrow(/nothing was changed.*ConfigMap company/);
+  trustCa();
+  await run({ sourceIsGone: true });
+  expect((await list(BACKUP_SCHEDULES))[0].spec.credentialFiles).toEqual(['AWS_CA_BUNDLE']);
+});
+
+it('gives the schedule an identity in place of temporary keys', async () => {
+  vi.stubEnv('AWS_SESSION_TOKEN', 'a');
+  trustCa();
+  await expect(run({ sourceIsGone: true, identity: 'backups' })).rejects.toThrow(/nothing was changed.*ARN/);
+  const identity = 'arn:aws:iam::000000000000:role/backups';
+  expect((await run({ sourceIsGone: true, identity })).protection.grants[0]).toContain(identity);
+  const [{ spec }] = await list(BACKUP_SCHEDULES);
+  expect([spec.credentialsSecret, spec.storeCA]).toEqual([undefined, { secret: 'perdure-backup-db-ca' }]);
+  expect(JSON.stringify(await list(resources.SERVICE_ACCOUNTS))).toContain(identity);
 });
 
 it('deletes no backup if the earlier retention is unknown', async () => {

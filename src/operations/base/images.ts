@@ -9,4 +9,5 @@ export const IMAGES = {
 };
 
 /** Adds the registry to the official Node.js image. Any other short name is left to the node's own search list. */
-export const qualifiedBase = (image: string): string => image.replace(/^node(?=[:@]|$)/, 'docker.io/library/node');
+export const qualifiedBase = (image: string): string =>
+  image.replace(/^node(?=([:@][^/]*)?$)/, 'docker.io/library/node');

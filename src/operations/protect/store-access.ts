@@ -15,6 +15,8 @@ import type { AccessFields, Order } from './options.ts';
 
 type Ca = NonNullable<ScheduleSpec['storeCA']>;
 
+const PATH = /^(\/[\w.-]+){2,}$/;
+
 /** Parses the value of `--store-ca`. @throws OperationError */
 export function caOf(text: string): Ca {
   const [, kind, name, key] = /^(secret|configmap)\/([a-z0-9.-]+)(?:\/([\w.-]+))?$/.exec(text) ?? [];
@@ -53,7 +55,7 @@ export function accessFields(order: Order, entries: Variables | null, own: Varia
     throw new OperationError(`the Jobs need the name of the storage account. Set ${settingNamesOf(store)[0]}`);
   // A value that is a path names a file in the Jobs' own image.
   const files = Object.entries(entries ?? {}).filter(
-    ([name, value]) => FILE_VARIABLES.has(name) && !value.startsWith('/'),
+    ([name, value]) => FILE_VARIABLES.has(name) && !PATH.test(value),
   );
   return {
     ...(files.length > 0 && { credentialFiles: files.map(([name]) => name) }),

@@ -1,5 +1,8 @@
 import { once } from 'node:events';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { secretsOf } from '../../movers/mover.ts';
@@ -67,9 +70,18 @@ it("gives each of a mover's commands new keys of a web identity, with the chosen
   expect(durations).toEqual(['7200', '7200', '7200']);
 });
 
-it('does not take an Azure workload identity for credentials, because a mover gets no token', async () => {
-  const identity = { ...env, AZURE_CLIENT_ID: 'c', AZURE_TENANT_ID: 't', AZURE_FEDERATED_TOKEN_FILE: '/token' };
-  await expect(moverAccessTo('azure:container:/', identity)).rejects.toThrow('AZURE_ACCOUNT_SAS');
-  const { variables } = await moverAccessTo('azure:container:/', { ...identity, AZURE_ACCOUNT_SAS: 's' });
-  expect(variables.AZURE_ACCOUNT_SAS).toBe('s');
+it("gives each of a mover's commands the present token of an Azure workload identity", async () => {
+  const home = mkdtempSync(join(tmpdir(), 'perdure-token-'));
+  onTestFinished(() => rmSync(home, { recursive: true }));
+  const token = join(home, 'token');
+  const partial = { ...env, AZURE_CLIENT_ID: 'c', AZURE_FEDERATED_TOKEN_FILE: token };
+  await expect(moverAccessTo('azure:container:/', partial)).rejects.toThrow('needs credentials');
+  writeFileSync(token, 'first');
+  const access = await moverAccessTo('azure:container:/', { ...partial, AZURE_TENANT_ID: 't' });
+  writeFileSync(token, 'second');
+  expect(await secretsOf(access)).toMatchObject({
+    AZURE_CLIENT_ID: 'c',
+    PERDURE_FILE_AZURE_FEDERATED_TOKEN_FILE: 'second',
+  });
+  expect(access.identity).toBeUndefined();
 });
