@@ -5,6 +5,7 @@ import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } 
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { buildLibraries, builtLibraries } from './build-libraries.mjs';
 import { sharedShapes } from './shared-shapes.mjs';
 import { SHIM_SOURCES } from './shim-sources.mjs';
 
@@ -32,7 +33,7 @@ const common = {
   platform: 'node',
   target: 'node20',
   packages: 'external',
-  plugins: [sharedShapes, bundlePreact],
+  plugins: [sharedShapes, bundlePreact, builtLibraries],
   legalComments: 'none',
   logLevel: 'warning',
   define: { PERDURE_VERSION: JSON.stringify(JSON.parse(readFileSync('package.json', 'utf8')).version) },
@@ -55,8 +56,10 @@ const {
   supported: { 'dynamic-import': true },
   define: { ...common.define, 'import.meta.url': 'importMetaUrl' },
 });
-const text = script.text.replace(/\bimport\("/g, '$import("');
+// The script imports through bin/compiled.cjs, so a relative path starts there.
+const text = script.text.replace(/\bimport\("/g, '$import("').replaceAll('$import("./', '$import("../dist/');
 writeFileSync('dist/cli.cjs', `(function (require, $import, importMetaUrl) {${text}\n})`);
+await buildLibraries('dist');
 // The agent is sent to helper pods as one script, so it includes its dependencies.
 await build({
   ...common,

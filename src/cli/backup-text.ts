@@ -79,6 +79,10 @@ export function backupLines(result: BackupResult): readonly string[] {
     ...(deletedLogPieces > 0
       ? [`deleted ${counted(deletedLogPieces, 'log piece')} from before the remaining backups`]
       : []),
+    ...[
+      ...(result.locked ?? []),
+      ...(result.lockedLogPieces ? [counted(result.lockedLogPieces, 'log piece')] : []),
+    ].map((each) => `kept ${each}: outdated, but the store does not allow its deletion yet`),
     ...unreplaced.map((each) => `kept ${each}: ${RETENTION_REASONS.Changed}`),
     ...left.map((each) => `left ${each}: ${RETENTION_REASONS.ForeignFiles}`),
   ];

@@ -1,6 +1,7 @@
 import { type Command, Option } from 'commander';
 import { parsedObject } from '../base/json.ts';
 import { retentionWarnings } from '../operations/backup/retention/messages.ts';
+import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import { durationMs, type RunReport } from '../operations/base/backup-schedule.ts';
 import type { BackupOptions, BackupResult, BackupStore, OperationContext } from '../operations/index.ts';
 import { MAX_MESSAGE_LENGTH, reporting, type SharedOptions, withSharedOptions } from './backup-options.ts';
@@ -18,6 +19,7 @@ interface Options
   readonly measure?: boolean;
   readonly keepFor?: number;
   readonly acceptChange?: readonly string[];
+  readonly asOf?: string;
   readonly dryRun?: boolean;
 }
 
@@ -35,10 +37,11 @@ export function registerBackup(program: Command): void {
         'back up the data and manifests of a StatefulSet, Deployment or application, or list the backups in a store',
       )
       .argument('<sts/name>', 'sts/NAME, deploy/NAME, release/NAME for a Helm release, or app/NAME; or "list"')
-      .argument('<store>', 'a directory, s3://BUCKET/PREFIX, restic:REPOSITORY or pvc:CLAIM[@NAMESPACE]'),
+      .argument('<store>', `a directory, ${BUCKET_FORMS}, restic:REPOSITORY or pvc:CLAIM[@NAMESPACE]`),
   )
     .option('-n, --namespace <namespace>', "the workload's namespace; default: that of the context")
     .option('-l, --selector <selector>', 'the labels of app/NAME; default: app.kubernetes.io/instance=NAME')
+    .option('--as-of <time>', 'with "list": read a versioned bucket as it was at this time, such as before a deletion')
     .option('--log', 'copy only the WAL, binary log or oplog written since the last run, for point-in-time recovery')
     .option(
       '--measure',
@@ -118,12 +121,17 @@ async function run(subject: string, store: string, options: Options, command: Co
       return operations.withStore(store, access, context, (opened) => work(opened, context, namespace));
     });
   if (subject === 'list') {
-    const { isClaimAddress } = await import('../operations/backup/stores/index.ts');
     const isShown = ({ namespace }: { namespace: string }): boolean => namespace === (options.namespace ?? namespace);
-    const all = await (isClaimAddress(store) ? inStore(false, operations.listStore) : operations.listStore(store));
+    const { isClaimAddress } = await import('../operations/backup/stores/index.ts');
+    const list = (opened: string | BackupStore) => listWithAdvice(opened, options.asOf);
+    const { advice, ...all } = await (isClaimAddress(store) ? inStore(false, list) : list(store));
     const backups = all.backups.filter(({ metadata }) => isShown(metadata));
     const histories = all.histories.filter(({ source }) => isShown(source));
-    return printResult(options, { backups, histories }, [...listLines(store, backups), ...historyLines(histories)]);
+    return printResult(options, { backups, histories, ...(advice && { advice }) }, [
+      ...listLines(store, backups),
+      ...historyLines(histories),
+      ...(advice ? [advice] : []),
+    ]);
   }
   const [, , deployment, application, name] = SUBJECT.exec(subject) ?? [];
   if (name === undefined)
@@ -190,10 +198,23 @@ async function windowsIn(store: string | BackupStore, { spec }: BackupResult): P
   return history === undefined ? {} : { windows: history.windows.slice(-MAX_WINDOWS) };
 }
 
+async function listWithAdvice(given: string | BackupStore, asOf: string | undefined) {
+  const [{ adviceAfterLoss, storeAsOf }, { listStore }, { openStore }] = await Promise.all([
+    import('../operations/backup/as-of.ts'),
+    import('../operations/backup/list.ts'),
+    import('../operations/backup/stores/index.ts'),
+  ]);
+  const store = storeAsOf(typeof given === 'string' ? await openStore(given) : given, asOf);
+  const all = await listStore(store);
+  const isLost = all.backups.every(({ state }) => state === 'Damaged');
+  return { ...all, advice: isLost ? await adviceAfterLoss(store) : undefined };
+}
+
 function checkCombination(options: Options, application: string | undefined): void {
   const { log, keep, keepFor, withSecrets, selector, preHook, postHook } = options;
   if (log && ((keep ?? keepFor) !== undefined || withSecrets))
     throw new UserError('--keep and --with-secrets apply only to full backups and cannot be combined with --log.');
+  if (options.asOf !== undefined) throw new UserError('--as-of applies only to "backup list" and "restore".');
   if (!log && options.measure !== undefined) throw new UserError('--measure and --no-measure need --log.');
   if (log && options.acceptChange !== undefined) throw new UserError('--accept-change cannot be combined with --log.');
   if (selector !== undefined && application !== 'app') throw new UserError('--selector applies only to app/NAME.');

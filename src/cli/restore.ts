@@ -54,6 +54,7 @@ export function registerRestore(program: Command): void {
       '--at <time>',
       'recover to this point in time, such as 2026-01-15T12:30:00Z; without a log, to the last backup before it',
     )
+    .option('--as-of <time>', 'read a versioned bucket as it was at this time, such as before its objects were deleted')
     .option(
       '--protect',
       "also bring back the schedule of a lost workload, with this command's key and store credentials, and take and test a backup",

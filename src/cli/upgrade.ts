@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { BUCKET_FORMS } from '../operations/backup/stores/clouds.ts';
 import type { UpgradeResult } from '../operations/index.ts';
 import { withStoreInCluster } from './backup-options.ts';
 import type { Options } from './change.ts';
@@ -40,11 +41,7 @@ export function registerUpgrade(program: Command): void {
       .argument('<set>', SET)
       .requiredOption('--image <image>', 'the new image')
       .option('--to-version <version>', "the database's version in that image; default: what its tag says")
-      .option(
-        '--backup-to <store>',
-        'a directory, s3://BUCKET/PREFIX, restic:REPOSITORY or pvc:CLAIM',
-        'perdure-backups',
-      )
+      .option('--backup-to <store>', `a directory, ${BUCKET_FORMS}, restic:REPOSITORY or pvc:CLAIM`, 'perdure-backups')
       .option('--key-file <file>', 'encrypt the backup with this private age key')
       .option('--no-backup', 'neither back up nor rehearse')
       .option('--no-rehearsal', 'do not try the upgrade on a restored copy first')

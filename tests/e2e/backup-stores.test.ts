@@ -1,10 +1,9 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { awsSettings } from '../../src/operations/backup/stores/aws-settings.ts';
 import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
-import { S3Store } from '../../src/operations/backup/stores/s3-store.ts';
+import { openObjectStore } from '../../src/operations/backup/stores/index.ts';
 import type { BackupStore } from '../../src/operations/backup/stores/store.ts';
 import { S3, s3Lacks } from '../rig/servers/s3.ts';
 
@@ -23,14 +22,11 @@ const read = async (store: BackupStore, name: string, file: string): Promise<Buf
   return Buffer.concat(parts);
 };
 
-const settingsOf = (env) =>
-  awsSettings(env, '', (path) => (path === env.AWS_CA_BUNDLE ? readFileSync(path, 'utf8') : null));
-
 const directory = mkdtempSync(join(tmpdir(), 'perdure-store-'));
 let s3: S3;
 const stores: readonly [string, string | null, () => Promise<BackupStore>][] = [
   ['a directory', null, async () => new DirectoryStore(directory)],
-  ['S3', s3Lacks, () => S3Store.open(s3.bucket, 'a b/ü+%', settingsOf({ ...s3.env, PERDURE_S3_PART_MIB: '5' }))],
+  ['S3', s3Lacks, () => openObjectStore(`s3://${s3.bucket}/a b/ü+%`, { ...s3.env, PERDURE_S3_PART_MIB: '5' })],
 ];
 
 beforeAll(async () => {
@@ -76,12 +72,14 @@ it.skipIf(s3Lacks !== null)('S3 takes the keys that a pod gets for its token', a
   const role = { AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/backups', AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile };
   const env = { AWS_ENDPOINT_URL: s3.env.AWS_ENDPOINT_URL, AWS_CA_BUNDLE: s3.env.AWS_CA_BUNDLE, ...role };
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
-  const store = await S3Store.open(s3.bucket, '', settingsOf(env));
+  const store = await openObjectStore(`s3://${s3.bucket}`, env);
   await store.replace('db-3', 'backup.yaml', 'kept');
   expect((await read(store, 'db-3', 'backup.yaml')).toString()).toBe('kept');
 });
 
 it.skipIf(s3Lacks !== null)('S3 is not trusted without its CA', async () => {
-  const settings = settingsOf({ ...s3.env, AWS_CA_BUNDLE: '', AWS_MAX_ATTEMPTS: '1' });
-  await expect(S3Store.open(s3.bucket, '', settings).then((store) => store.list(''))).rejects.toThrow(/certificate/);
+  const env = { ...s3.env, AWS_CA_BUNDLE: '', AWS_MAX_ATTEMPTS: '1' };
+  await expect(openObjectStore(`s3://${s3.bucket}`, env).then((store) => store.list(''))).rejects.toThrow(
+    /certificate/,
+  );
 });

@@ -18,7 +18,7 @@ import { verifiesWhileLoading } from '../../src/operations/backup/restore/checks
 import { dataIn, sendFiles } from '../../src/operations/backup/restore/input.ts';
 import { CorruptBackup, openBackup } from '../../src/operations/backup/stored.ts';
 import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
-import { consistsOf } from '../../src/operations/backup/stores/s3-remote.ts';
+import { consistsOf } from '../../src/operations/backup/stores/s3/bucket.ts';
 import { writeBackup } from '../../src/operations/backup/write.ts';
 import { contextOf } from '../../src/operations/base/context.ts';
 import { sendDirectly } from '../../src/operations/changes/volumes/link.ts';
@@ -235,9 +235,9 @@ describe("a mover's server", () => {
 it('takes an ETag as proof only of exactly the parts that were sent', () => {
   const md5 = (data) => createHash('md5').update(data).digest();
   const [a, b] = ['a', 'b'].map((text) => ({ bytes: 1, md5: md5(text).toString('hex') }));
-  const head = { ContentLength: 2, ETag: `"${md5(Buffer.concat([md5('a'), md5('b')])).toString('hex')}-2"` };
+  const head = { bytes: 2, tag: `"${md5(Buffer.concat([md5('a'), md5('b')])).toString('hex')}-2"` };
   expect([[a, b], [b, a], [a]].map((parts) => consistsOf(head, parts))).toEqual([true, false, false]);
-  expect([{}, { ...head, ContentLength: 1 }].some((each) => consistsOf(each, [a, b]))).toBe(false);
+  expect([{}, { ...head, bytes: 1 }].some((each) => consistsOf(each, [a, b]))).toBe(false);
 });
 
 it('sends only encrypted backups to a store without TLS', () => {

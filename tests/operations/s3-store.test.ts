@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { tmpdir } from 'node:os';
@@ -8,9 +8,8 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { type Clock, systemClock } from '../../src/base/clock.ts';
-import { awsSettings } from '../../src/operations/backup/stores/aws-settings.ts';
-import { S3Store } from '../../src/operations/backup/stores/s3-store.ts';
-import { AccessDenied } from '../../src/operations/backup/stores/store.ts';
+import { openObjectStore } from '../../src/operations/backup/stores/index.ts';
+import { AccessDenied, type BackupStore } from '../../src/operations/backup/stores/store.ts';
 import { certificate, listening, proxyTo } from '../rig/servers/proxies.ts';
 
 const MIB = 1024 * 1024;
@@ -72,10 +71,9 @@ function bucket(interfere: Answer = () => undefined) {
   return { listener, ...seen };
 }
 
-async function open(env: Record<string, string | undefined>, stallMs = 60_000): Promise<S3Store> {
+async function open(env: Record<string, string | undefined>, stallMs = 60_000): Promise<BackupStore> {
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
-  const read = (path: string) => (path === env.AWS_CA_BUNDLE ? readFileSync(path, 'utf8') : null);
-  return S3Store.open('bucket', 'p', awsSettings(process.env, home, read), { clock, stallMs });
+  return openObjectStore('s3://bucket/p', process.env, { clock, stallMs });
 }
 
 const serve = async (listener: Answer): Promise<string> =>
@@ -86,7 +84,7 @@ async function storeWith(interfere?: Answer, stallMs?: number) {
   return { ...seen, store: await open({ ...KEYS, AWS_ENDPOINT_URL: await serve(listener) }, stallMs) };
 }
 
-const upload = async (store: S3Store, content: AsyncIterable<Buffer> = Readable.from([data])) =>
+const upload = async (store: BackupStore, content: AsyncIterable<Buffer> = Readable.from([data])) =>
   (await store.begin('db-1')).write('data', content);
 
 /** Answers the first request that `matches`. */
@@ -145,9 +143,7 @@ it('follows a bucket to its region once', async () => {
 
 it('does not repeat what was denied', async () => {
   const { store, requests } = await storeWith((_, response) => refuse(response, 403, 'AccessDenied'));
-  await expect(store.replace('db-1', 'backup.yaml', 'a')).rejects.toThrow(
-    's3://bucket/p/db-1/backup.yaml: AccessDenied: a & b',
-  );
+  await expect(upload(store)).rejects.toThrow('s3://bucket/p/db-1/data: AccessDenied: a & b');
   await expect(buffer(store.read('db-1', 'data'))).rejects.toBeInstanceOf(AccessDenied);
   await expect(store.sizeOf('db-1', 'data')).rejects.toBeInstanceOf(AccessDenied);
   expect(requests).toHaveLength(3);
@@ -275,4 +271,29 @@ it.each([100, data.length])('recognizes its own object after a lost response (%i
 it('does not take a truncated listing for a complete one', async () => {
   const { store } = await storeWith((_, response) => response.end('<R><IsTruncated>true</IsTruncated></R>'));
   await expect(store.list('')).rejects.toThrow('truncated');
+});
+
+it.each([
+  [{ PERDURE_S3_ENCRYPTION: 'AES256' }, 'AES256 undefined'],
+  [{ PERDURE_S3_KMS_KEY: 'alias/backups' }, 'aws:kms alias/backups'],
+])('satisfies a policy that demands encryption, with %o', async (env, demanded) => {
+  const { store } = await storeWith(({ headers, url }, response) => {
+    const asked = `${headers['x-amz-server-side-encryption']} ${headers['x-amz-server-side-encryption-aws-kms-key-id']}`;
+    // S3 takes these headers only at the start of an upload.
+    return (asked === demanded) === url.includes('uploadId') && refuse(response, 403, 'AccessDenied');
+  });
+  await expect(upload(store)).rejects.toBeInstanceOf(AccessDenied);
+  const draft = await (await open(env)).begin('db-1');
+  for (const content of [data, data.subarray(0, 1)]) await draft.write('data', Readable.from([content]));
+  await draft.upload('data');
+  await draft.finish('a');
+});
+
+it.each([
+  ['https://s3.test', undefined, 'https://s3.test/bucket/p/db-1/data'],
+  ['https://s3.test', 'virtual', 'https://bucket.s3.test/p/db-1/data'],
+])('addresses the endpoint %s in the style %s', async (AWS_ENDPOINT_URL, PERDURE_S3_ADDRESSING, expected) => {
+  const { remote } = await open({ ...KEYS, AWS_ENDPOINT_URL, PERDURE_S3_ADDRESSING });
+  const { sign } = await remote.open([{ name: 'db-1', file: 'data' }]);
+  expect((await sign({ index: 0, offset: 0, bytes: 1 })).url.split('?')[0]).toBe(expected);
 });

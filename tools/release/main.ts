@@ -23,7 +23,7 @@ interface Options {
 
 interface Bom {
   readonly metadata: { readonly component: object };
-  readonly components: readonly { readonly name: string }[];
+  readonly components: readonly { readonly name: string; readonly version: string }[];
 }
 
 const run = (program: string, ...args: string[]): string =>
@@ -56,7 +56,10 @@ function billOfMaterials(): Bom {
   const list = (...flags: string[]): Bom =>
     JSON.parse(run('npm', 'sbom', '--sbom-format=cyclonedx', '--package-lock-only', ...flags));
   const installed = list('--omit=dev');
-  const bundled = list().components.filter(({ name }) => BUNDLED.includes(name));
+  const libraries: readonly string[] = JSON.parse(readFileSync('dist/libraries/packages.json', 'utf8'));
+  const bundled = list().components.filter(
+    ({ name, version }) => BUNDLED.includes(name) || libraries.includes(`${name}@${version}`),
+  );
   // npm names the package after its directory.
   const metadata = { ...installed.metadata, component: { ...installed.metadata.component, name: 'perdure' } };
   return { ...installed, metadata, components: [...installed.components, ...bundled] };

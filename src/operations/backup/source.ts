@@ -20,7 +20,7 @@ import { type BackupStore, openStore } from './stores/index.ts';
 import type { Destination } from './write.ts';
 
 export interface DestinationOptions {
-  /** A directory, `s3://BUCKET/PREFIX`, `restic:REPOSITORY`, or a store of your own. */
+  /** A directory, `s3://BUCKET/PREFIX` (or `az://`, `gs://`), `restic:REPOSITORY`, or a store of your own. */
   readonly store: string | BackupStore;
   /** A file of keys for the `age` encryption tool. The backup is encrypted for these keys. */
   readonly keyFile?: string | undefined;

@@ -31,6 +31,9 @@ export class CorruptBackup extends OperationError {
   }
 }
 
+/** The description is missing or cannot be read. */
+export class NotABackup extends OperationError {}
+
 /** A backup's description without the fields that restore tests add. */
 function asSaved({ status, ...rest }: Backup): Backup {
   const { verifiedAt: _, verifiedBy: __, restoreSeconds: ___, testFailedAt: ____, ...withLogTests } = status;
@@ -131,7 +134,7 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
   const address = store.address(name);
   const readable = await describedIn(store, name).catch((error: Error) => {
     const why = error.message.startsWith('ENOENT') ? 'it does not exist, or has no backup.yaml' : error.message;
-    throw new OperationError(`${address} is not a backup: ${why}`);
+    throw new NotABackup(`${address} is not a backup: ${why}`);
   });
   try {
     if (!isReadable(readable)) throw new Error(`it has format ${formatVersionOf(readable)}: upgrade Perdure`);
@@ -152,7 +155,8 @@ export async function openBackup(store: BackupStore, name: string, keyFile: stri
       data: (file) => decompressed(decrypted(file), compressionOf(readable)),
       async recordTest(status) {
         // Do not recreate the description of a backup that was deleted during the test.
-        if (!(await store.list(name)).has(name)) throw new OperationError(`${address} was deleted during its test`);
+        if (!(await store.list(name)).get(name)?.includes(DESCRIPTION))
+          throw new OperationError(`${address} was deleted during its test`);
         await store.replace(
           name,
           DESCRIPTION,

@@ -3,7 +3,7 @@ import { quantityValue } from '../../base/quantity.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { scheduleOwner } from '../backup/retention/owner.ts';
 import { cloudOf } from '../backup/stores/clouds.ts';
-import { partSizes } from '../backup/stores/s3-parts.ts';
+import { partSizes } from '../backup/stores/parts.ts';
 import {
   type ActiveRun,
   type BackupSchedule,

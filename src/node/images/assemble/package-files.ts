@@ -12,7 +12,7 @@ const NATIVE_DEPENDENCY = 'lmdb';
  * The files of the Perdure package that go into the image. The single-file build is left out, because its V8 code cache
  * works only with the Node.js that built it.
  */
-const OWN_FILES = /^(package\.json|LICENSE|NOTICE|bin\/[^/]+|dist\/[^/]+\.js|dist\/ui\/.+)$/;
+const OWN_FILES = /^(package\.json|LICENSE|NOTICE|bin\/[^/]+|dist\/[^/]+\.js|dist\/(ui|libraries)\/.+)$/;
 const NEVER_LOADED = /\.(d\.[cm]?ts|map)$|(^|\/)(readme|changelog)\.md$/i;
 
 interface Placed {

@@ -10,6 +10,16 @@ export interface SignedRequest {
   readonly ca?: string | undefined;
   /** The one-time key of another agent's server, in hex. */
   readonly key?: string;
+  /** The status and the Range header that mean success. Default: any status below 300. */
+  readonly expects?: { readonly status: number; readonly range?: string };
+}
+
+export const isAccepted = ({ expects }: SignedRequest, status: number, range: string | undefined): boolean =>
+  expects === undefined ? status < 300 : status === expects.status && range === (expects.range ?? range);
+
+export interface Probe extends SignedRequest {
+  readonly method: 'GET' | 'PUT' | 'DELETE';
+  readonly body?: string;
 }
 
 export interface Range {
@@ -22,6 +32,7 @@ export interface Part extends Range {
   readonly number: number;
   /** In hex. Empty unless `Upload.needsMd5` is set. */
   readonly md5: string;
+  readonly isLast?: boolean;
 }
 
 export interface SentPart extends Part {
@@ -31,6 +42,11 @@ export interface SentPart extends Part {
 /** How a stream is cut into parts: all of `partBytes`, or sized for `expectedBytes`. */
 export interface Parting {
   readonly needsMd5: boolean;
+  /** A part may be sent only once the one before it is stored. */
+  readonly isOrdered?: boolean;
+  /** An empty stream has no part, instead of an empty one. */
+  readonly skipsEmpty?: boolean;
+  readonly maxParts?: number;
   readonly partBytes?: number | undefined;
   readonly expectedBytes?: number | undefined;
 }
@@ -65,8 +81,8 @@ export type Direction = 'in' | 'out';
 
 export interface AgentCalls {
   hello(_: null): Promise<{ readonly hasZstd: boolean; readonly memoryLimit: number | undefined }>;
-  /** Sends one request without a body, and does not retry it. */
-  probe(request: SignedRequest & { readonly method: 'GET' | 'PUT' }): Promise<void>;
+  /** Sends one request, and does not retry it. */
+  probe(request: Probe): Promise<void>;
   /** Opens a named pipe, and checks that it holds `token`. */
   attach(pipe: { readonly path: string; readonly token: string; readonly direction: Direction }): Promise<void>;
   /** Compresses, encrypts and uploads what the pipe carries. */

@@ -41,7 +41,11 @@ async function readsBack(agent: Agent, { store, name }: DirectDraft, file: strin
   const files = await store.remote!.open([{ name, file }]).catch(() => null);
   if (files === null) return false;
   agent.handlers.signRange = files.sign;
-  const found = await agent.call('digest', { index: 0, bytes: written.bytes }).catch(() => null);
+  // Sign once here, because the agent would retry a refusal to sign for minutes.
+  const found = await files
+    .sign({ index: 0, offset: 0, bytes: 1 })
+    .then(() => agent.call('digest', { index: 0, bytes: written.bytes }))
+    .catch(() => null);
   files.close();
   const wrong = found && mismatch(written, found);
   if (wrong) throw new Error(`the store does not hold ${file} as it was written: ${wrong}`);
@@ -55,7 +59,7 @@ async function prepare(context: Context, into: DirectDraft, file: string, source
   const upload = await into.draft.upload!(file, source.expectedBytes);
   defer(upload.close);
   await agent
-    .call('probe', { ...(await upload.sign(EMPTY_PART)), method: 'PUT' })
+    .call('probe', (await upload.probe?.()) ?? { ...(await upload.sign(EMPTY_PART)), method: 'PUT' })
     .catch(failedTo(context, 'a pod cannot write to the store'));
   const piped = await connect(context, beside, 'out', source);
   defer(piped.close);

@@ -37,6 +37,8 @@ export async function recordTest(
   stored: StoredBackup,
   status: Parameters<StoredBackup['recordTest']>[0],
 ) {
+  // A test of an earlier version says nothing about what the store holds now.
+  if (stored.store.present !== undefined) return;
   await stored.recordTest(status);
   const patch = Object.fromEntries(Object.entries(status).map(([field, value]) => [field, value ?? null]));
   await new Records(context).update(stored.backup, patch);

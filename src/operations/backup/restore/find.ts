@@ -1,10 +1,11 @@
 import type { Context } from '../../base/context.ts';
+import { adviceAfterLoss, storeAsOf } from '../as-of.ts';
 import { backupsIn } from '../catalog.ts';
 import { hasSameSource, historyIdOf, RECENT_PIECES, readReaches } from '../history/histories.ts';
 import { clusterOf } from '../history/lineage.ts';
 import { Histories } from '../history/rivals.ts';
 import { nameOf, type SourceChoice } from '../select.ts';
-import { openBackup, type StoredBackup } from '../stored.ts';
+import { NotABackup, openBackup, type StoredBackup } from '../stored.ts';
 import { type BackupStore, storeOf } from '../stores/index.ts';
 import { whyMayFollowLoss } from './after-loss.ts';
 import { momentOf } from './moment.ts';
@@ -17,6 +18,8 @@ export interface BackupChoice extends SourceChoice {
   readonly backup: string | { readonly store: BackupStore; readonly name: string };
   /** A time with its time zone. Writes after this time are not restored. */
   readonly at?: string | undefined;
+  /** A time with its time zone. A versioned bucket is read as it was then, such as before its objects were deleted. */
+  readonly asOf?: string | undefined;
   readonly keyFile?: string | undefined;
   /** The full name that a plan has chosen for `backup`, so that a newer backup does not replace it. */
   readonly chosen?: string | undefined;
@@ -30,14 +33,19 @@ export interface FoundBackup {
 }
 
 export async function findBackup(
-  { backup, at: time, keyFile, chosen, ...source }: BackupChoice,
+  { backup, at: time, asOf, keyFile, chosen, ...source }: BackupChoice,
   context?: Context,
 ): Promise<FoundBackup> {
   const at = time === undefined ? undefined : momentOf(time);
-  const { store, name: given } = typeof backup === 'string' ? await storeOf(backup) : backup;
+  const { store: present, name: given } = typeof backup === 'string' ? await storeOf(backup) : backup;
+  const store = storeAsOf(present, asOf);
   const name =
     chosen ?? (await nameOf(store, given, at, source, context && ((namespace) => clusterOf(context, namespace))));
-  return { stored: await openBackup(store, name, keyFile), isNamed: name === given, at };
+  const stored = await openBackup(store, name, keyFile).catch(async (error: Error) => {
+    const advice = error instanceof NotABackup && (await adviceAfterLoss(store, given));
+    throw advice ? new NotABackup(`${error.message}\n${advice}`) : error;
+  });
+  return { stored, isNamed: name === given, at };
 }
 
 /** Reasons why the user may have meant another backup than the one that was chosen for them. */

@@ -20,6 +20,8 @@ import type { Request } from './plan.ts';
 export const SAVE_LOG: PlannedStep = { name: 'save-log', description: 'save the rest of the log from the source' };
 
 async function needsRest({ clock }: Context, { stored: { store, backup }, at, isNamed, options }: Request) {
+  // New pieces would continue a log that the store no longer has.
+  if (store.present !== undefined) return false;
   if (at === undefined) return options.measure === true && !isNamed && backup.spec.method === undefined;
   const base = (await backupsOfSet(store, backup.spec)).find(({ status }) => status.log !== undefined);
   if (base === undefined || (isNamed && backup.status.log === undefined)) return false;

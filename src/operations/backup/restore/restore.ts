@@ -18,6 +18,7 @@ import { isPartner } from '../joint.ts';
 import { Records } from '../records.ts';
 import { whileReading } from '../retention/markers.ts';
 import { CorruptBackup } from '../stored.ts';
+import { presentOf } from '../stores/store.ts';
 import { wayAround } from './checksums.ts';
 import { copySelection } from './copy-label.ts';
 import { CLEAN_UP, Execution, recordTest, testPassed, UNDO } from './execution.ts';
@@ -146,7 +147,7 @@ async function putBack(
   const { keyFile, moverImage, pendingTimeoutMs } = options;
   const name = safetyCopy.replace(/.*[/:\\]/, '');
   // An earlier run may have written the safety copy to another store. In that case, open the copy by its full address.
-  const backup = store.address(name) === safetyCopy ? { store, name } : safetyCopy;
+  const backup = store.address(name) === safetyCopy ? { store: presentOf(store), name } : safetyCopy;
   context.report({ kind: 'step', step: 'put-back', description: `the restore failed: return to ${safetyCopy}` });
   try {
     const request = {

@@ -28,6 +28,7 @@ import { saveClaims } from '../save-claims.ts';
 import { saveDatabase } from '../save-database.ts';
 import { saveOwnBackup } from '../save-workload.ts';
 import { openDestination, openSource } from '../source.ts';
+import { presentOf } from '../stores/store.ts';
 import { currentOf } from './in-place.ts';
 import { recordSafetyCopy, warnOfUnsaved } from './record.ts';
 import type { Run } from './run.ts';
@@ -41,11 +42,11 @@ interface VolatileData extends Pick<VolumeSet, 'staleReplicas'> {
 
 async function saveCopy(run: Run, save: (order: SaveOrder) => Promise<Backup>, isExtra = false) {
   const { context, stored, target, keyFile, moverImage, patienceMs: pendingTimeoutMs } = run;
-  const destination = await openDestination({ store: stored.store, keyFile });
+  const destination = await openDestination({ store: presentOf(stored.store), keyFile });
   const { replaced, safetyCopy } = run.journal.state;
   // Files that are half loaded, or lack some data, must not pass for the newest copy of the replaced data.
   const when = isExtra || (replaced !== undefined && safetyCopy !== undefined) ? 'during' : 'before';
-  const named = await freeName(context, stored.store, `${target.set.metadata.name}-${when}-restore`);
+  const named = await freeName(context, destination.store, `${target.set.metadata.name}-${when}-restore`);
   const withSecrets = target.objects.some(({ kind }) => kind === 'Secret');
   // This backup may become the only copy of the data. `isSafetyCopy` therefore makes the mover pods read all of it
   // back, including data that restic reuses from earlier backups.

@@ -3,19 +3,23 @@
 import { Readable } from 'node:stream';
 import { nameSuffix } from '../../../base/random.ts';
 import type { Context } from '../../base/context.ts';
-import { ENTRY } from '../description.ts';
+import { driverFile, ENTRY } from '../description.ts';
 import type { StoredBackup } from '../stored.ts';
-import type { Draft, Listing } from '../stores/store.ts';
+import { type Draft, isRefusal, type Listing } from '../stores/store.ts';
 
 export const MARKER_PREFIX = 'restoring.';
 const MARKER = /^restoring\.(.+)\.until-(\d+)-\w+(\.part)?$/;
+/** Ends a marker that the store does not allow to be deleted. */
+const ENDED = driverFile('ended');
 const LIFETIME_MS = 30 * 60_000;
 const RENEW_MS = 10 * 60_000;
 
 export const markersIn = (listing: Listing) =>
-  [...listing.keys()].flatMap((name) => {
+  [...listing].flatMap(([name, files]) => {
     const [, subject, seconds] = MARKER.exec(name) ?? [];
-    return subject === undefined ? [] : { name, subject, expiresAt: Number(seconds) * 1000 };
+    return subject === undefined
+      ? []
+      : { name, subject, expiresAt: files.includes(ENDED) ? 0 : Number(seconds) * 1000 };
   });
 
 /**
@@ -52,7 +56,13 @@ export async function whileReading<T>(
   } finally {
     timer.cancel();
     await marking;
-    // A marker that cannot be removed expires by itself.
-    for (const draft of drafts) await draft.discard().catch(() => {});
+    // A marker that can be neither removed nor ended expires by itself.
+    for (const draft of drafts)
+      await draft
+        .discard()
+        .catch((error: unknown) =>
+          isRefusal(error) ? draft.write(ENDED, Readable.from([Buffer.from('\n')])) : undefined,
+        )
+        .catch(() => {});
   }
 }

@@ -1,4 +1,5 @@
-import type { RetentionPlan, RetentionReason } from './decide.ts';
+import type { RetentionReason } from './decide.ts';
+import type { Pruned } from './prune.ts';
 
 export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
   Outdated: 'enough newer good backups replace it',
@@ -15,7 +16,8 @@ export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
 };
 
 /** Explains why backups are kept longer than the retention rules require, and what the user can do. */
-export const retentionWarnings = ({ suspended, backups }: RetentionPlan): readonly string[] => [
+export const retentionWarnings = ({ suspended, denied, backups }: Pruned['retention']): readonly string[] => [
+  ...(denied === undefined ? [] : [`retention may not delete, so the store keeps growing: ${denied}`]),
   ...(suspended === undefined ? [] : [`retention is suspended: ${suspended.message}`]),
   ...backups.flatMap(({ name, change }) =>
     change === undefined

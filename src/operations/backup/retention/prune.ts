@@ -1,7 +1,10 @@
+import { ENTRY } from '../description.ts';
 import type { Backup } from '../format.ts';
-import { ACCEPTED, type BackupStore } from '../stores/store.ts';
+import { piecesIn } from '../log-pieces.ts';
+import { ACCEPTED, type BackupStore, isAddedLater } from '../stores/store.ts';
 import {
   decideRetention,
+  type RetentionFacts,
   type RetentionPlan,
   type RetentionReason,
   type RetentionRules,
@@ -9,6 +12,7 @@ import {
 } from './decide.ts';
 import { candidateOf, readFacts } from './facts.ts';
 import { MARKER_PREFIX } from './markers.ts';
+import { Removals } from './removals.ts';
 
 export interface Pruned {
   readonly deleted: readonly string[];
@@ -17,9 +21,41 @@ export interface Pruned {
   /** Backups that were kept because they have data that the new backup lacks. */
   readonly unreplaced: readonly string[];
   readonly deletedLogPieces: number;
+  /** Outdated backups that the store does not yet allow to be deleted. The next run tries again. */
+  readonly locked?: readonly string[];
+  readonly lockedLogPieces?: number;
   /** What was decided, and why. If a restore started meanwhile, only some of the planned deletions were made. */
-  readonly retention: RetentionPlan;
+  readonly retention: RetentionPlan & {
+    /** The store's error, if the credentials may not delete. */
+    readonly denied?: string;
+  };
 }
+
+/**
+ * Retention finds a former workload's log only through its backups. If all of those are outdated, this returns the log's
+ * last piece. In a bucket, they must stay for as long as it is locked.
+ */
+function lastPieceOnlyKnownBy(
+  name: string,
+  { taken, others, listing }: RetentionFacts,
+  plan: RetentionPlan,
+): string | undefined {
+  const backups = [taken, ...others].map(({ backup }) => backup);
+  const { spec } = backups.find(({ metadata }) => metadata.name === name)!;
+  const isOutdated = ({ metadata }: Backup): boolean =>
+    plan.backups.some((each) => each.name === metadata.name && each.reason === 'Outdated');
+  if (!backups.filter((each) => each.spec.uid === spec.uid).every(isOutdated)) return undefined;
+  const last = piecesIn(listing, spec).at(-1)?.name;
+  return plan.logPieces.find((each) => each === last);
+}
+
+/** Deleted backups of which a file is left, because it was locked for longer than the others. */
+const remnantsIn = ({ taken, listing }: RetentionFacts): readonly string[] =>
+  [...listing].flatMap(([name, files]) =>
+    ENTRY.exec(name)?.[1] === taken.backup.spec.statefulSet && files.length > 0 && files.every(isAddedLater)
+      ? name
+      : [],
+  );
 
 /** Applies retention to the earlier backups of the same workload or application as this backup. */
 export async function prune(
@@ -42,12 +78,25 @@ export async function prune(
   // Mark NAME last. If the loop were interrupted after marking NAME, a rerun would skip the other backups.
   for (const name of plan.accepted.toReversed()) await store.replace(name, ACCEPTED, `${taken.metadata.name}\n`);
   const outdated = named('Outdated').reverse();
-  const removed = new Set<string>();
-  for (const name of [...outdated, ...plan.leftovers, ...plan.logPieces]) {
-    if (!(await mayDelete())) break;
-    await store.remove(name, [...facts.listing.get(name)!, ...(plan.accepted.includes(name) ? [ACCEPTED] : [])]);
-    removed.add(name);
+  const listing = new Map(facts.listing);
+  for (const name of plan.accepted) listing.set(name, [...listing.get(name)!, ACCEPTED]);
+  const removals = new Removals(store, listing, mayDelete);
+  for (const name of outdated) {
+    const lastPiece = store.asOf && lastPieceOnlyKnownBy(name, facts, plan);
+    if (lastPiece !== undefined) await removals.entry(lastPiece);
+    await removals.entry(name, lastPiece);
   }
+  for (const name of [...plan.leftovers, ...remnantsIn(facts)])
+    await removals.entry(
+      name,
+      outdated.find((each) => name.startsWith(`${each}.`)),
+    );
+  await removals.logPieces(plan.logPieces);
+  const { removed, kept, denied } = removals;
+  const [locked, lockedLogPieces] = [
+    outdated.filter((name) => kept.has(name)),
+    plan.logPieces.filter((name) => kept.has(name)).length,
+  ];
   if (removed.size > 0 && (await mayDelete())) await store.repository?.prune();
   const address = (name: string): string => store.address(name);
   return {
@@ -55,6 +104,7 @@ export async function prune(
     left: named('ForeignFiles').map(address),
     unreplaced: named('Changed').map(address),
     deletedLogPieces: plan.logPieces.filter((name) => removed.has(name)).length,
-    retention: { ...plan, ...(suspended && { suspended }) },
+    ...(locked.length + lockedLogPieces > 0 && { locked: locked.map(address), lockedLogPieces }),
+    retention: { ...plan, ...(denied && { denied }), ...(suspended && { suspended }) },
   };
 }

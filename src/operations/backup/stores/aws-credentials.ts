@@ -1,5 +1,6 @@
-import type { S3ClientConfig } from '@aws-sdk/client-s3';
 import { type AwsSettings, integerOf } from './aws-settings.ts';
+import { INSTANCE_CREDENTIALS } from './clouds.ts';
+import type { S3ClientConfig } from './libraries/aws.ts';
 
 type AwsCredentials = NonNullable<S3ClientConfig['credentials']>;
 
@@ -21,7 +22,7 @@ export async function awsCredentials({ env }: AwsSettings, clientConfig: object)
   if (accessKeyId && secretAccessKey)
     return { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) };
   if (env.AWS_ROLE_ARN && env.AWS_WEB_IDENTITY_TOKEN_FILE) {
-    const { fromTokenFile } = await import('@aws-sdk/credential-provider-web-identity');
+    const { fromTokenFile } = await import('./libraries/aws.ts');
     const durationSeconds = integerOf('PERDURE_AWS_SESSION_SECONDS', env.PERDURE_AWS_SESSION_SECONDS, 900, 43_200);
     return fromTokenFile({
       clientConfig,
@@ -32,7 +33,8 @@ export async function awsCredentials({ env }: AwsSettings, clientConfig: object)
   const asksForMetadata =
     env.AWS_CONTAINER_CREDENTIALS_FULL_URI ||
     env.AWS_CONTAINER_CREDENTIALS_RELATIVE_URI ||
-    env.AWS_EC2_METADATA_DISABLED === 'false';
-  if (asksForMetadata) return (await import('@aws-sdk/credential-provider-node')).defaultProvider({ clientConfig });
-  return (await import('@aws-sdk/credential-provider-ini')).fromIni({ clientConfig });
+    env.AWS_EC2_METADATA_DISABLED === 'false' ||
+    env[INSTANCE_CREDENTIALS] === 'true';
+  if (asksForMetadata) return (await import('./libraries/aws.ts')).defaultProvider({ clientConfig });
+  return (await import('./libraries/aws.ts')).fromIni({ clientConfig });
 }

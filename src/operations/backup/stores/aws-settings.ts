@@ -3,6 +3,7 @@ import type { Environment } from '../../../client/http-proxy-url.ts';
 import { OperationError } from '../../base/context.ts';
 
 const MIB = 1024 * 1024;
+const ALGORITHMS = ['AES256', 'aws:kms', 'aws:kms:dsse'] as const;
 
 export interface AwsSettings {
   readonly env: Environment;
@@ -15,6 +16,13 @@ export interface AwsSettings {
   readonly maxAttempts: number | undefined;
   /** The size of every part of an upload, if the user has fixed it. */
   readonly partBytes: number | undefined;
+  /** Whether the bucket is named in the path, rather than in the host name. */
+  readonly isPathStyle: boolean;
+  /** The server-side encryption that uploads ask for, in the SDK's terms. */
+  readonly encryption: {
+    readonly ServerSideEncryption: (typeof ALGORITHMS)[number] | undefined;
+    readonly SSEKMSKeyId: string | undefined;
+  };
 }
 
 type Section = Readonly<Record<string, string>>;
@@ -55,6 +63,7 @@ export function awsSettings(env: Environment, home: string, readIfThere: (path: 
   if (ca === null)
     throw new OperationError(`the CA bundle ${bundle} does not exist; check AWS_CA_BUNDLE and ca_bundle`);
   const partMib = integerOf('PERDURE_S3_PART_MIB', env.PERDURE_S3_PART_MIB, 5, 2047);
+  const addressing = choiceOf(env, 'PERDURE_S3_ADDRESSING', ['path', 'virtual']);
   return {
     env,
     profile,
@@ -63,7 +72,24 @@ export function awsSettings(env: Environment, home: string, readIfThere: (path: 
     ca,
     maxAttempts: integerOf('AWS_MAX_ATTEMPTS', env.AWS_MAX_ATTEMPTS || config.max_attempts, 1, 10_000),
     partBytes: partMib && partMib * MIB,
+    isPathStyle: addressing === undefined ? endpoint !== undefined : addressing === 'path',
+    encryption: encryptionIn(env),
   };
+}
+
+function choiceOf<T extends string>(env: Environment, name: string, choices: readonly T[]): T | undefined {
+  const choice = choices.find((each) => each === env[name]);
+  if (env[name] && choice === undefined)
+    throw new OperationError(`${name} must be ${choices.join(' or ')}, not "${env[name]}"`);
+  return choice;
+}
+
+function encryptionIn(env: Environment): AwsSettings['encryption'] {
+  const key = env.PERDURE_S3_KMS_KEY || undefined;
+  const algorithm = choiceOf(env, 'PERDURE_S3_ENCRYPTION', ALGORITHMS) ?? (key ? 'aws:kms' : undefined);
+  if (key && algorithm === 'AES256')
+    throw new OperationError('PERDURE_S3_KMS_KEY cannot be combined with PERDURE_S3_ENCRYPTION=AES256');
+  return { ServerSideEncryption: algorithm, SSEKMSKeyId: key };
 }
 
 export function integerOf(name: string, text: string | undefined, least: number, most: number): number | undefined {

@@ -14,7 +14,7 @@ export const cloudOf = (address: string): Cloud | undefined =>
 /** If this variable is `true`, credentials may come from the cloud's metadata service. */
 export const INSTANCE_CREDENTIALS = 'PERDURE_INSTANCE_CREDENTIALS';
 
-export interface CloudVariables {
+interface CloudVariables {
   /** Not secret, and needed with any identity. */
   readonly settings: readonly string[];
   /** Keys and tokens, and the IDs that belong to them. */
@@ -58,7 +58,7 @@ export const CLOUD_VARIABLES: Readonly<Record<Cloud, CloudVariables>> = {
     tokenFiles: ['AZURE_FEDERATED_TOKEN_FILE'],
   },
   gcs: {
-    settings: ['PERDURE_GCS_ENDPOINT', INSTANCE_CREDENTIALS],
+    settings: ['PERDURE_GCS_ENDPOINT', 'PERDURE_GCS_STS_ENDPOINT', INSTANCE_CREDENTIALS],
     credentials: ['GOOGLE_ACCESS_TOKEN'],
     caFile: 'PERDURE_CA_BUNDLE',
     credentialFiles: ['GOOGLE_APPLICATION_CREDENTIALS'],

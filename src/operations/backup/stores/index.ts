@@ -1,30 +1,52 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, resolve } from 'node:path';
+import { foregroundClock } from '../../../base/clock.ts';
+import type { Environment } from '../../../client/http-proxy-url.ts';
 import { OperationError } from '../../base/context.ts';
+import type { Bucket, Timing } from './bucket.ts';
+import { BUCKET_FORMS, type Cloud, cloudOf } from './clouds.ts';
 import { DirectoryStore } from './directory-store.ts';
 import type { BackupStore } from './store.ts';
 
 export { type BackupStore, DESCRIPTION } from './store.ts';
 
-const isAddress = (text: string): boolean => /^(\w+:\/\/|s3:)/.test(text);
+const isAddress = (text: string): boolean => /^(\w+:\/\/|(s3|az|gs):)/.test(text);
 
-function partsOfAddress(address: string): readonly string[] {
-  const [bucket = '', ...prefix] = address.slice('s3://'.length).replace(/\/+$/, '').split('/');
-  if (!/^s3:\/\/[a-z0-9]/.test(address) || prefix.some((part) => ['', '.', '..'].includes(part)))
-    throw new OperationError(
-      `${address}: a store must be a directory, s3://BUCKET, s3://BUCKET/PREFIX or restic:REPOSITORY`,
-    );
-  return [bucket, ...prefix];
+interface BucketAddress {
+  readonly cloud: Cloud;
+  readonly bucket: string;
+  readonly path: readonly string[];
 }
 
-async function s3Store([bucket = '', ...prefix]: readonly string[]): Promise<BackupStore> {
-  const [{ S3Store }, { awsSettings }] = await Promise.all([import('./s3-store.ts'), import('./aws-settings.ts')]);
-  return S3Store.open(
-    bucket,
-    prefix.join('/'),
-    awsSettings(process.env, homedir(), (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null)),
-  );
+function parseAddress(address: string): BucketAddress {
+  const cloud = cloudOf(address);
+  const [, , bucket = '', ...path] = address.replace(/\/+$/, '').split('/');
+  if (cloud === undefined || !/^[a-z0-9]/.test(bucket) || path.some((part) => ['', '.', '..'].includes(part)))
+    throw new OperationError(`${address}: a store must be a directory, ${BUCKET_FORMS} or restic:REPOSITORY`);
+  return { cloud, bucket, path };
+}
+
+/** Each cloud's library is loaded on first use. */
+const BUCKETS: Readonly<Record<Cloud, (name: string, env: Environment, timing: Timing) => Promise<Bucket>>> = {
+  async s3(name, env, timing) {
+    const [{ S3Bucket }, { awsSettings }] = await Promise.all([import('./s3/bucket.ts'), import('./aws-settings.ts')]);
+    const settings = awsSettings(env, homedir(), (path) => (existsSync(path) ? readFileSync(path, 'utf8') : null));
+    return S3Bucket.open(name, settings, timing);
+  },
+  azure: async (...args) => (await import('./azure/bucket.ts')).AzureBucket.open(...args),
+  gcs: async (...args) => (await import('./gcs/bucket.ts')).GcsBucket.open(...args),
+};
+
+/** @throws OperationError if the address or a setting is not valid, or there are no credentials */
+export async function openObjectStore(
+  address: string,
+  env: Environment = process.env,
+  timing: Timing = { clock: foregroundClock },
+): Promise<BackupStore> {
+  const { cloud, bucket, path } = parseAddress(address);
+  const { ObjectStore } = await import('./object-store.ts');
+  return new ObjectStore(await BUCKETS[cloud](bucket, env, timing), path.join('/'), timing.clock);
 }
 
 const RESTIC = 'restic:';
@@ -47,11 +69,11 @@ function refuseClaim(address: string): void {
     throw new OperationError(`${address} is a claim, which needs a pod. Open it with withStore or withBackup`);
 }
 
-/** Opens the store at an address, which is a directory, `s3://BUCKET/PREFIX` or `restic:REPOSITORY`. */
+/** Opens the store at an address, which is a directory, a prefix in a bucket, or `restic:REPOSITORY`. */
 export async function openStore(address: string): Promise<BackupStore> {
   refuseClaim(address);
   if (address.startsWith(RESTIC)) return resticStore(address.slice(RESTIC.length));
-  return isAddress(address) ? s3Store(partsOfAddress(address)) : new DirectoryStore(address);
+  return isAddress(address) ? openObjectStore(address) : new DirectoryStore(address);
 }
 
 /** The store that a backup is in, and the name of the backup. */
@@ -67,7 +89,7 @@ export async function storeOf(address: string): Promise<{ readonly store: Backup
     const path = resolve(address);
     return { store: new DirectoryStore(dirname(path)), name: basename(path) };
   }
-  const parts = partsOfAddress(address);
-  if (parts.length === 1) throw new OperationError(`${address} is a bucket: name a backup in it`);
-  return { store: await s3Store(parts.slice(0, -1)), name: parts.at(-1) ?? '' };
+  const name = parseAddress(address).path.at(-1);
+  if (name === undefined) throw new OperationError(`${address} is a bucket: name a backup in it`);
+  return { store: await openObjectStore(address.replace(/[^/]+\/*$/, '')), name };
 }

@@ -1,6 +1,6 @@
 import type { MoverAccess } from '../../movers/mover.ts';
 import type { Measured } from '../../workload/transfer/receipt.ts';
-import type { CommandCalls, Parting, SentPart } from '../direct/protocol.ts';
+import type { CommandCalls, Parting, Probe, SentPart } from '../direct/protocol.ts';
 
 /** The name of the file that describes a backup. A backup counts as complete once it has this file. */
 export const DESCRIPTION = 'backup.yaml';
@@ -10,6 +10,11 @@ export const DESCRIPTION = 'backup.yaml';
  */
 export const ACCEPTED = 'accepted';
 
+/** The number of a file such as `backup.yaml.2`, which replaces a description that is locked. 0 for any other file. */
+export const revisionOf = (file: string): number => Number(/^backup\.yaml\.([1-9]\d*)$/.exec(file)?.[1] ?? 0);
+/** Whether a file was added after its backup was finished. In a locked bucket, it is locked for longer than the rest. */
+export const isAddedLater = (file: string): boolean => file === ACCEPTED || revisionOf(file) > 0;
+
 /** Maps the name of each entry in a store, such as a backup, to the names of its files. */
 export type Listing = ReadonlyMap<string, readonly string[]>;
 
@@ -18,12 +23,21 @@ export type Listing = ReadonlyMap<string, readonly string[]>;
  * killed process leaves behind.
  */
 export const isOwnFile = (file: string): boolean =>
-  /^((data|data\.file\.[A-Za-z0-9.-]+|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|(backup\.yaml|accepted)(\.tmp)?|writer\.json)$/.test(
+  /^((data|data\.file\.[A-Za-z0-9.-]+|manifests\.yaml|volume\.[a-z0-9.-]+\.tar)(\.age)?|snapshot\.[a-z0-9.-]+|(backup\.yaml|accepted)(\.tmp)?|backup\.yaml\.[1-9]\d*|writer\.json)$/.test(
     file,
   );
 
 /** The store refused access: the credentials lack a permission. */
 export class AccessDenied extends Error {}
+/** A retention policy or a hold of the bucket keeps the object from being replaced or deleted. */
+export class ObjectLocked extends Error {}
+export class ObjectMissing extends Error {}
+
+/** GCS reports a lock with the same status as a missing permission. */
+export const LOCKED_IN_GCS = /cannot be deleted(,| or) overwritten/;
+
+export const isRefusal = (error: unknown): error is Error =>
+  error instanceof AccessDenied || error instanceof ObjectLocked;
 
 /** Where backups are kept. A failed read or write throws an Error that names the file. */
 export interface BackupStore {
@@ -54,7 +68,15 @@ export interface BackupStore {
   readonly unmount?: (() => Promise<void>) | undefined;
   /** Measures a file where it is stored. */
   digest?(name: string, file: string): Promise<Measured>;
+  /** The store as it was at this time, in ms. New entries are still written to the present store. */
+  asOf?(time: number): BackupStore;
+  /** Set on a result of `asOf`: the store as it is now. */
+  readonly present?: BackupStore | undefined;
+  /** If entries with these prefixes were deleted or overwritten, returns the first time for `asOf` that shows the last of them. */
+  timeBeforeLoss?(prefixes: readonly string[]): Promise<number | undefined>;
 }
+
+export const presentOf = (store: BackupStore): BackupStore => store.present ?? store;
 
 export interface Remote {
   readonly hasTls: boolean;
@@ -68,6 +90,8 @@ export interface Remote {
 export interface Upload {
   readonly parting: Parting;
   readonly sign: CommandCalls['signPart'];
+  /** A request that shows whether a pod can upload. Default: an empty first part. */
+  readonly probe?: (() => Promise<Probe>) | undefined;
   /** Returns whether the store's own checksums prove that it holds these parts. */
   complete(parts: readonly SentPart[]): Promise<boolean>;
   /** Cancels the upload unless it is complete. Never rejects. */
@@ -111,8 +135,10 @@ export interface Draft {
   discard(): Promise<void>;
 }
 
+const rankOf = (file: string): number => (file === DESCRIPTION ? 0 : isAddedLater(file) ? 2 : 1);
+
 export const descriptionFirst = (files: readonly string[]): readonly string[] =>
-  [...files].sort((a, b) => Number(b === DESCRIPTION) - Number(a === DESCRIPTION));
+  [...files].sort((a, b) => rankOf(a) - rankOf(b));
 
 /** What file systems, S3 servers and restic say when a store is full. A ResourceQuota says "exceeded quota". */
 const FULL = /ENOSPC|EDQUOT|no space left|quota.?exceeded|insufficient.?storage|storage.?full|free drive threshold/i;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { awsSettings } from './aws-settings.ts';
 import { storeOf } from './index.ts';
-import { MAX_PARTS, partSizes } from './s3-parts.ts';
+import { MAX_PARTS, partSizes } from './parts.ts';
 
 const files = {
   '/home/.aws/config': `[default]
@@ -31,7 +31,16 @@ it('reads the settings of a profile, unless a variable overrides them', () => {
 });
 
 it('takes no address for a directory', async () => {
-  for (const address of ['s3:bucket/db-1', 's3:///db-1', 's3://b/../db-1', 's3://b//db-1', 'gs://b/db-1', 's3://b'])
+  for (const address of [
+    's3:bucket/db-1',
+    's3:///db-1',
+    's3://b/../db-1',
+    's3://b//db-1',
+    'ftp://b/db-1',
+    'gs:b/db-1',
+    'az://c',
+    's3://b',
+  ])
     await expect(storeOf(address), address).rejects.toThrow(/BUCKET|is a bucket/);
   expect((await storeOf('/backups/db-1/')).store.address('db-1')).toBe('/backups/db-1');
 });

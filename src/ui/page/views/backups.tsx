@@ -119,7 +119,7 @@ function OfSet({ data }: { readonly data: SetBackups }) {
       <>
         {errors}
         <Empty title="No backup of this StatefulSet is recorded">
-          <p>Backups by other tools are not shown. To take one, where STORE is a directory or s3://BUCKET/PREFIX:</p>
+          <p>Backups by other tools are not shown. To take one, where STORE is a directory or a bucket:</p>
           <Command text={commands.backup} />
         </Empty>
       </>

@@ -87,8 +87,10 @@ export function callsFor(command: Command, program: string): AgentCalls {
   let pipe: Pipe;
   return {
     hello: async () => greeting,
-    async probe({ method, ...request }) {
-      const { status } = await send(method, request, undefined, PROBE_MS);
+    async probe({ method, body, ...request }) {
+      const content =
+        body === undefined ? undefined : { bytes: Buffer.byteLength(body), read: () => [Buffer.from(body)] };
+      const { status } = await send(method, request, content, PROBE_MS);
       if (method === 'GET' && status !== 206) throw new Error('the store does not serve ranges');
     },
     async attach({ path, token, direction }) {

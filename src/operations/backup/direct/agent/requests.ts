@@ -2,16 +2,16 @@ import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest
 import { Agent, request as secureRequest } from 'node:https';
 import { pipeline } from 'node:stream/promises';
 import { foregroundClock } from '../../../../base/clock.ts';
-import { pauseAfter } from '../../stores/s3-retries.ts';
-import type { SignedRequest } from '../protocol.ts';
+import { isTransientStatus, pauseAfter } from '../../stores/retries.ts';
+import { isAccepted, type SignedRequest } from '../protocol.ts';
 import { clientOptions } from './one-time-key.ts';
 
 const STALL_MS = 60_000;
 /** The pauses between this many attempts add up to between 2.5 and 5 minutes. */
 const ATTEMPTS = 21;
 const MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
-/** S3 reports these with status 400 or 403, but another attempt can succeed. */
-const TRANSIENT = ['BadDigest', 'ExpiredToken', 'IncompleteBody', 'RequestTimeout'];
+/** S3 and Azure report these with status 400 or 403, but another attempt can succeed. */
+const TRANSIENT = ['BadDigest', 'ExpiredToken', 'IncompleteBody', 'Md5Mismatch', 'RequestTimeout'];
 
 /** The data could not be sent or fetched. This says nothing about the data itself. */
 export class RequestFailed extends Error {}
@@ -36,7 +36,7 @@ function agentFor({ key, ca }: SignedRequest): Agent {
   return agents.get(key ?? ca)!;
 }
 
-async function responseOf(incoming: IncomingMessage): Promise<Response> {
+async function responseOf(signed: SignedRequest, incoming: IncomingMessage): Promise<Response> {
   const { statusCode: status = 0, headers } = incoming;
   const chunks: Buffer[] = [];
   let bytes = 0;
@@ -45,10 +45,17 @@ async function responseOf(incoming: IncomingMessage): Promise<Response> {
     if (bytes > MAX_RESPONSE_BYTES) throw new Refused('the store does not serve ranges');
     chunks.push(chunk);
   }
-  if (status < 300) return { status, headers, chunks };
+  if (isAccepted(signed, status, headers.range)) return { status, headers, chunks };
   const field = (name: string): string => new RegExp(`<${name}>([^<]{0,300})`).exec(String(chunks[0]))?.[1] ?? '';
-  const isTransient = [408, 429, 500, 502, 503, 504].includes(status) || TRANSIENT.includes(field('Code'));
-  const message = [`HTTP ${status}`, field('Code'), field('Message')].filter(Boolean).join(': ');
+  // GCS answers 308 with a shorter range if it has kept only some of a part.
+  const isTransient = status === 308 || isTransientStatus(status) || TRANSIENT.includes(field('Code'));
+  const message = [
+    `HTTP ${status}`,
+    field('Code'),
+    field('Message') || /"message": *"([^"]{0,300})/.exec(String(chunks[0]))?.[1],
+  ]
+    .filter(Boolean)
+    .join(': ');
   throw isTransient ? new Error(message) : new Refused(message);
 }
 
@@ -60,7 +67,7 @@ export function send(method: string, signed: SignedRequest, body?: Body, timeout
       ? secureRequest(url, { ...options, agent: agentFor(signed) })
       : plainRequest(url, options);
     request.on('timeout', () => request.destroy(new Error(`no response for ${timeout / 1000} s`)));
-    request.on('response', (incoming) => resolve(responseOf(incoming))).on('error', reject);
+    request.on('response', (incoming) => resolve(responseOf(signed, incoming))).on('error', reject);
     if (body === undefined) request.end();
     else pipeline(body.read(), request).catch(reject);
   });

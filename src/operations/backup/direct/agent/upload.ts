@@ -3,7 +3,7 @@ import { open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { noteStreamed } from '../../../../base/streamed-bytes.ts';
-import { MAX_PARTS, partSizes } from '../../stores/s3-parts.ts';
+import { partSizes } from '../../stores/parts.ts';
 import type { CommandCalls, Part, Parting, SentPart } from '../protocol.ts';
 import { BLOCK_BYTES } from './pipe-thread.ts';
 import { type Body, overlapped, retrying, send } from './requests.ts';
@@ -37,13 +37,13 @@ async function spoolFor(bytes: number): Promise<Spool> {
   return { add: (chunk) => file.appendFile(chunk), read, release: () => file.close() };
 }
 
-/** An empty stream yields one empty part. */
-async function* spooledParts(content: AsyncIterable<Buffer>, { needsMd5, partBytes, expectedBytes }: Parting) {
+async function* spooledParts(content: AsyncIterable<Buffer>, parting: Parting) {
+  const { needsMd5, partBytes, expectedBytes, skipsEmpty, maxParts = Number.POSITIVE_INFINITY } = parting;
   const chunks = content[Symbol.asyncIterator]();
   let rest: Buffer | undefined = Buffer.alloc(0);
   for (let number = 1, offset = 0; rest !== undefined; number++) {
-    if (needsMd5 && number > MAX_PARTS)
-      throw new Error(`it needs more than ${MAX_PARTS} parts; set PERDURE_S3_PART_MIB to a larger size`);
+    if (number > maxParts)
+      throw new Error(`it needs more than ${maxParts} parts; set PERDURE_S3_PART_MIB to a larger size`);
     const size = partBytes ?? partSizes(expectedBytes)(number - 1);
     const [spool, hash] = [await spoolFor(size), needsMd5 ? createHash('md5') : undefined];
     let bytes = 0;
@@ -54,19 +54,28 @@ async function* spooledParts(content: AsyncIterable<Buffer>, { needsMd5, partByt
       bytes += taken.length;
       rest = taken.length < rest.length ? rest.subarray(taken.length) : (await chunks.next()).value;
     }
-    yield { spool, part: { number, offset, bytes, md5: hash?.digest('hex') ?? '' } satisfies Part };
+    if (bytes === 0 && skipsEmpty) await spool.release();
+    else
+      yield {
+        spool,
+        part: { number, offset, bytes, md5: hash?.digest('hex') ?? '', isLast: rest === undefined } satisfies Part,
+      };
     offset += bytes;
   }
 }
 
 /** Sends a stream in parts, several at a time. A broken connection costs only its part. */
-export const upload = (
+export function upload(
   content: AsyncIterable<Buffer>,
   parting: Parting,
   sign: CommandCalls['signPart'],
-): AsyncIterable<SentPart> =>
-  overlapped(spooledParts(content, parting), PARTS_AT_ONCE, async ({ spool, part }) => {
+): AsyncIterable<SentPart> {
+  let previous: Promise<unknown> = Promise.resolve();
+  return overlapped(spooledParts(content, parting), PARTS_AT_ONCE, async ({ spool, part }) => {
     const body = { bytes: part.bytes, read: spool.read };
-    const { headers } = await retrying(async () => send('PUT', await sign(part), body)).finally(spool.release);
+    const sending = previous.then(() => retrying(async () => send('PUT', await sign(part), body)));
+    if (parting.isOrdered) previous = sending;
+    const { headers } = await sending.finally(spool.release);
     return { ...part, etag: headers.etag };
   });
+}

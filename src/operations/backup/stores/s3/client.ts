@@ -1,22 +1,28 @@
-import { S3Client, type S3ClientConfig } from '@aws-sdk/client-s3';
-import type { Clock } from '../../../base/clock.ts';
-import { createEnvironmentAgent } from '../../../client/http-agent.ts';
-import { OperationError } from '../../base/context.ts';
-import { awsCredentials } from './aws-credentials.ts';
-import type { AwsSettings } from './aws-settings.ts';
-import { retryStrategy } from './s3-retries.ts';
-import { AccessDenied } from './store.ts';
+import { createEnvironmentAgent } from '../../../../client/http-agent.ts';
+import { OperationError } from '../../../base/context.ts';
+import { awsCredentials } from '../aws-credentials.ts';
+import type { AwsSettings } from '../aws-settings.ts';
+import { ObjectExists, type Timing } from '../bucket.ts';
+import { STALL_MS } from '../connection.ts';
+import { S3Client, type S3ClientConfig } from '../libraries/aws.ts';
+import { AccessDenied, LOCKED_IN_GCS, ObjectLocked, ObjectMissing } from '../store.ts';
+import { isNotImplemented, retryStrategy } from './retries.ts';
 
 const CONNECT_MS = 30_000;
-const STALL_MS = 60_000;
 const QUIET = 'AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED';
 
-export interface S3Timing {
-  /** The clock that is used for the pauses between attempts. */
-  readonly clock: Clock;
-  /** The idle timeout: the longest time that a connection may go without transferring data. */
-  readonly stallMs?: number;
-}
+/** By S3's error code, or by the status of a response that has none. */
+const KINDS: Readonly<Record<string, typeof AccessDenied>> = {
+  AccessDenied,
+  403: AccessDenied,
+  NoSuchKey: ObjectMissing,
+  NoSuchUpload: ObjectMissing,
+  404: ObjectMissing,
+  PreconditionFailed: ObjectExists,
+  412: ObjectExists,
+};
+/** Amazon S3 locks only versions, but some compatible stores refuse to replace or delete a locked name. */
+const LOCKED = /ObjectLocked|RetentionPolicyNotMet|WORM protected|protected by object lock/i;
 
 interface SdkError extends Error {
   readonly code?: string;
@@ -28,27 +34,25 @@ interface SdkError extends Error {
  * Wraps the SDK's client for one bucket. It switches region if S3 reports that the bucket is in another region, and it
  * adds the object's address to errors.
  */
-export class Bucket {
+export class S3Connection {
   readonly name: string;
   readonly ca: string | undefined;
-  readonly hasTls: boolean;
   /** True until the store rejects a conditional write. Some S3-compatible stores do not support them. */
-  hasConditionalWrites = true;
+  #hasConditionalWrites = true;
   readonly #config: S3ClientConfig;
   #region: string;
   #client: S3Client;
 
-  private constructor(name: string, { region, ca, endpoint }: AwsSettings, config: S3ClientConfig) {
+  private constructor(name: string, { region, ca }: AwsSettings, config: S3ClientConfig) {
     this.name = name;
     this.ca = ca;
-    this.hasTls = !endpoint?.startsWith('http:');
     this.#config = config;
     this.#region = region;
     this.#client = quietClient({ ...config, region });
   }
 
   /** @throws OperationError if there are no credentials */
-  static async open(name: string, settings: AwsSettings, { clock, stallMs = STALL_MS }: S3Timing): Promise<Bucket> {
+  static async open(name: string, settings: AwsSettings, { clock, stallMs = STALL_MS }: Timing): Promise<S3Connection> {
     const { env, ca, endpoint, maxAttempts } = settings;
     const common = {
       // Set the SDK's defaults mode explicitly, because the mode `auto` would contact the EC2 metadata service.
@@ -60,9 +64,10 @@ export class Bucket {
         socketTimeout: stallMs,
       },
     } as const;
-    const bucket = new Bucket(name, settings, {
+    const bucket = new S3Connection(name, settings, {
       ...common,
-      ...(endpoint === undefined ? {} : { endpoint, forcePathStyle: true }),
+      ...(endpoint === undefined ? {} : { endpoint }),
+      forcePathStyle: settings.isPathStyle,
       credentials: await awsCredentials(settings, common),
       retryStrategy: retryStrategy(clock, maxAttempts),
       // Turn off the SDK's optional CRC checksums, because many S3-compatible stores refuse those headers. Uploads
@@ -97,6 +102,22 @@ export class Bucket {
     }
   }
 
+  /** Like `call`, with a condition that keeps the request from replacing an object. @throws ObjectExists */
+  create(
+    key: string,
+    send: (client: S3Client, condition: { readonly IfNoneMatch?: string }) => Promise<unknown>,
+  ): Promise<unknown> {
+    return this.call(key, (client) =>
+      this.#hasConditionalWrites
+        ? send(client, { IfNoneMatch: '*' }).catch((error: Error) => {
+            if (!isNotImplemented(error)) throw error;
+            this.#hasConditionalWrites = false;
+            return send(client, {});
+          })
+        : send(client, {}),
+    );
+  }
+
   failure(key: string, cause: unknown): Error {
     const { name, message, code, $metadata } = cause as SdkError;
     const status = $metadata?.httpStatusCode;
@@ -104,8 +125,9 @@ export class Bucket {
     // The name is then generic, so report the HTTP status instead.
     const hasCode = !/^(Unknown|Error|NotFound|\d+)/.test(name);
     const what = status === undefined ? message || code : hasCode ? `${name}: ${message}` : `HTTP ${status}`;
-    const isDenied = name === 'AccessDenied' || (status === 403 && !hasCode);
-    return new (isDenied ? AccessDenied : Error)(`s3://${this.name}/${key}: ${what}`, { cause });
+    const isLocked = [LOCKED, LOCKED_IN_GCS].some((pattern) => pattern.test(`${what}`));
+    const kind = isLocked ? ObjectLocked : (KINDS[hasCode && status !== 412 ? name : String(status)] ?? Error);
+    return new kind(`s3://${this.name}/${key}: ${what}`, { cause });
   }
 }
 

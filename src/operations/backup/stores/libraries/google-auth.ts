@@ -1,0 +1,1 @@
+export { Compute, GoogleAuth } from 'google-auth-library';
