@@ -28,7 +28,10 @@ async function clientFor(env: Environment, ca: string | undefined) {
   const content = parsedObject<object>(readFileSync(file, 'utf8'));
   if (!content) throw new Error(`${file} is not a JSON file`);
   const agent = ({ href }: URL) => agentFor(href, withPublicCas(ca), env);
-  return new GoogleAuth({ scopes: [SCOPE] }).fromJSON(content, { transporterOptions: { agent } });
+  const client = new GoogleAuth({ scopes: [SCOPE] }).fromJSON(content, { transporterOptions: { agent } });
+  // The library does not pass those options to the part that exchanges a federated token.
+  Object.assign(Reflect.get(client, 'stsCredential') ?? {}, { transporter: client.transporter });
+  return client;
 }
 
 /** @throws OperationError if there are no credentials, or Google refuses them */
