@@ -75,6 +75,7 @@ const SLOW = [
   'tests/data/monitor.test.ts',
   'tests/fixes/{nodes,pods,sets}.test.ts',
   'tests/operations/{backup-simulated,changes,direct-transfer,rotate,volume-swap}.test.ts',
+  'tests/packaging/libraries.test.ts',
   'tests/retention/*.test.ts',
   'tests/store/store-crash.test.ts',
 ];

@@ -8,6 +8,7 @@ import {
   StorageSharedKeyCredential,
 } from '@azure/storage-blob';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { systemClock } from '../../src/base/clock.ts';
 import { download } from '../../src/operations/backup/direct/agent/download.ts';
 import { send } from '../../src/operations/backup/direct/agent/requests.ts';
 import { upload } from '../../src/operations/backup/direct/agent/upload.ts';
@@ -146,6 +147,13 @@ for (const name of CLOUDS)
         async (_, next) => ({ ...(await next()), cutAt: PART }),
       );
       expect(await holds(store, LARGE)).toBe(true);
+    });
+
+    it('repeats a request that is never answered', async () => {
+      const store = await cloud.open('backups/stalled', {}, { clock: systemClock, stallMs: 1000 });
+      disturb(EMULATORS[name].changedBy, () => new Promise(() => {}));
+      await save(store);
+      expect(await holds(store, SMALL)).toBe(true);
     });
 
     it('lets a pod read one file, and nothing else', async () => {

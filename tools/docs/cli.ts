@@ -23,7 +23,11 @@ const VARIABLES = [
   ['`PERDURE_DEBUG`', 'Prints a stack trace with an unexpected error.'],
   ['`NO_COLOR`', 'Disables colour.'],
   ['`HTTPS_PROXY`, `NO_PROXY`', 'See [Proxies](kubeconfig.md#proxies).'],
-  ['`AWS_*`, `PERDURE_AWS_SESSION_SECONDS`, `PERDURE_S3_PART_MIB`', 'See [Backup stores](../backup-stores.md).'],
+  ['`AWS_*`, `PERDURE_AWS_SESSION_SECONDS`, `PERDURE_S3_*`', 'See [Backup stores](../backup-stores.md).'],
+  [
+    '`AZURE_*`, `GOOGLE_*`, `PERDURE_GCS_*`, `PERDURE_CA_BUNDLE`, `PERDURE_INSTANCE_CREDENTIALS`',
+    'See [Azure and GCS](../azure-and-gcs.md).',
+  ],
 ];
 
 /** The commands whose `--help` ends with a summary of the steps that their page describes in full. */

@@ -16,6 +16,7 @@ const filesIn = (directory) =>
 /** What some test files need, or take, beyond the others in their directory. `needs` names variables that only you can set. */
 const SPECIAL = {
   'backups/changes': { minutes: 45 },
+  'backups/clouds': { minutes: 20 },
   'backups/consistency': { env: { PERDURE_ROUNDS: '20' } },
   'backups/in-place': { minutes: 30 },
   'backups/job-kills': { minutes: 90 },

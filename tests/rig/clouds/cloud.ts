@@ -65,7 +65,8 @@ export class EmulatedCloud {
 
   address = (path: string): string => `${SCHEMES[this.name]}${path}`;
 
-  open = (path: string, env = {}) => openObjectStore(this.address(path), { ...this.env, ...env });
+  open = (path: string, env = {}, timing = undefined) =>
+    openObjectStore(this.address(path), { ...this.env, ...env }, timing);
 
   /** Returns a function that removes the layer. */
   add(layer: Layer): () => void {

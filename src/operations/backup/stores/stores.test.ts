@@ -28,6 +28,8 @@ it('reads the settings of a profile, unless a variable overrides them', () => {
   expect(() => settings({ AWS_ENDPOINT_URL: '127.0.0.1:9000' })).toThrow('must begin with http://');
   expect(() => settings({ AWS_CA_BUNDLE: '/none' })).toThrow('/none does not exist');
   expect(() => settings({ PERDURE_S3_PART_MIB: '4' })).toThrow('from 5 to');
+  expect(() => settings({ PERDURE_S3_ENCRYPTION: 'kms' })).toThrow('must be AES256 or');
+  expect(() => settings({ PERDURE_S3_ENCRYPTION: 'AES256', PERDURE_S3_KMS_KEY: 'a' })).toThrow('cannot be combined');
 });
 
 it('takes no address for a directory', async () => {

@@ -1,6 +1,6 @@
 // Reads a versioned bucket as it was at an earlier time.
 import { allPages, type Bucket, type ObjectId, type Version } from './bucket.ts';
-import { DESCRIPTION, ObjectMissing } from './store.ts';
+import { DESCRIPTION, ObjectMissing, revisionOf } from './store.ts';
 
 /** The version that each key had at `time`. A key that did not exist then is left out. */
 function versionsAt(versions: readonly Version[], time: number): ReadonlyMap<string, Version> {
@@ -10,10 +10,12 @@ function versionsAt(versions: readonly Version[], time: number): ReadonlyMap<str
   return new Map([...newest].filter(([, { until }]) => until === undefined || until > time));
 }
 
-/** Of the entries that have a deleted or replaced file, returns when the last one was finished. */
+/** Of the entries that have a deleted, replaced or revised file, returns when the last one was finished. */
 export function lastFinishedOfChanged(versions: readonly Version[]): number | undefined {
   const changed = new Set(
-    versions.filter(({ isCurrent }) => !isCurrent).map(({ key }) => key.replace(/[^/]*$/, DESCRIPTION)),
+    versions
+      .filter(({ key, isCurrent }) => !isCurrent || revisionOf(key.replace(/.*\//, '')) > 0)
+      .map(({ key }) => key.replace(/[^/]*$/, DESCRIPTION)),
   );
   const finished = new Map<string, number>();
   for (const { key, since, until } of versions)
