@@ -146,7 +146,10 @@ groups:
         expr: perdure_backup_condition{condition="Current"} == 0
         labels: { severity: critical }
         annotations:
-          summary: "BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false"
+          summary: >-
+            BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false
+            {{- with printf "perdure_backup_condition_reason{namespace=%q,schedule=%q,condition=%q}" $labels.namespace $labels.schedule $labels.condition | query }}
+            ({{ . | first | label "reason" }}){{ end }}
           description: "kubectl -n {{ $labels.namespace }} describe backupschedule {{ $labels.schedule }}"
           runbook_url: docs/alerts.md#backuplate
 
@@ -154,7 +157,10 @@ groups:
         expr: perdure_backup_condition{condition="Succeeding"} == 0
         labels: { severity: warning }
         annotations:
-          summary: "BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false"
+          summary: >-
+            BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false
+            {{- with printf "perdure_backup_condition_reason{namespace=%q,schedule=%q,condition=%q}" $labels.namespace $labels.schedule $labels.condition | query }}
+            ({{ . | first | label "reason" }}){{ end }}
           description: "kubectl -n {{ $labels.namespace }} describe backupschedule {{ $labels.schedule }}"
           runbook_url: docs/alerts.md#backupfailing
 
@@ -162,7 +168,10 @@ groups:
         expr: perdure_backup_condition{condition="Verified"} == 0
         labels: { severity: warning }
         annotations:
-          summary: "BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false"
+          summary: >-
+            BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false
+            {{- with printf "perdure_backup_condition_reason{namespace=%q,schedule=%q,condition=%q}" $labels.namespace $labels.schedule $labels.condition | query }}
+            ({{ . | first | label "reason" }}){{ end }}
           description: "kubectl -n {{ $labels.namespace }} describe backupschedule {{ $labels.schedule }}"
           runbook_url: docs/alerts.md#backupunverified
 
@@ -170,7 +179,10 @@ groups:
         expr: perdure_backup_condition{condition="RtoMet"} == 0
         labels: { severity: warning }
         annotations:
-          summary: "BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false"
+          summary: >-
+            BackupSchedule {{ $labels.namespace }}/{{ $labels.schedule }}: {{ $labels.condition }} is false
+            {{- with printf "perdure_backup_condition_reason{namespace=%q,schedule=%q,condition=%q}" $labels.namespace $labels.schedule $labels.condition | query }}
+            ({{ . | first | label "reason" }}){{ end }}
           description: "kubectl -n {{ $labels.namespace }} describe backupschedule {{ $labels.schedule }}"
           runbook_url: docs/alerts.md#restoretooslow
 

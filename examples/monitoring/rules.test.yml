@@ -77,6 +77,7 @@ tests:
       - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="Succeeding"}', values: "1 1 0 1x4" }
       - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="Verified"}', values: "1x2 0 1x3" }
       - { series: 'perdure_backup_condition{namespace="n",schedule="db",condition="RtoMet"}', values: "1x3 0 1x2" }
+      - { series: 'perdure_backup_condition_reason{namespace="n",schedule="db",condition="Current",reason="LogLate"}', values: "_ 1 stale" }
       - { series: 'perdure_backup_runs_total{namespace="n",schedule="db",task="backup"}', values: "1x5 stale _x20 1" }
     alert_rule_test:
       - eval_time: 1m
@@ -85,7 +86,7 @@ tests:
           - exp_labels: { severity: critical, namespace: n, schedule: db, condition: Current }
             exp_annotations:
               runbook_url: "docs/alerts.md#backuplate"
-              summary: "BackupSchedule n/db: Current is false"
+              summary: "BackupSchedule n/db: Current is false (LogLate)"
               description: kubectl -n n describe backupschedule db
       - { eval_time: 5m, alertname: BackupLate, exp_alerts: [] }
       - eval_time: 2m

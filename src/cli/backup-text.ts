@@ -135,14 +135,23 @@ const GAPS: Readonly<Record<BackupHistory['gaps'][number]['reason'], string>> = 
   Unreplayable: 'the log has something that a replay would not reproduce',
   TestFailed: 'the log failed its test',
   Failover: 'a failover discarded writes',
+  OtherKey: 'the log has another key than its backup',
 };
 
-/** A history is shown if it has a log, or if its ID is needed to tell it from a namesake. */
+/** A history is shown if it has a log or a note, or if its ID is needed to tell it from a namesake. */
 export function historyLines(histories: readonly BackupHistory[]): readonly string[] {
   const names = histories.map(({ source }) => `${source.namespace}/${source.name}`);
-  return histories.flatMap(({ id, owners, backups, windows, gaps, verifiedLog }, index) => {
+  return histories.flatMap(({ id, owners, backups, windows, gaps, verifiedLog, replacedAt, keys = [] }, index) => {
     const name = names[index]!;
-    if (windows.length + gaps.length === 0 && names.indexOf(name) === names.lastIndexOf(name)) return [];
+    const notes = [
+      ...(replacedAt ? [`  Another database replaced this one at ${replacedAt}.`] : []),
+      ...(keys.length > 1
+        ? keys.map(
+            (each) => `  Key ${each.id} opens ${counted(each.backups.length, 'backup')}, up to ${each.backups[0]}.`,
+          )
+        : []),
+    ];
+    if (windows.length + gaps.length + notes.length === 0 && names.indexOf(name) === names.lastIndexOf(name)) return [];
     const rows = [
       ...windows.map(({ from, until }) => ['  recoverable', from, `to ${until}`, '']),
       ...gaps.map(({ from, until = 'now', reason }) => ['  gap', from, `to ${until}`, GAPS[reason]]),
@@ -156,6 +165,7 @@ export function historyLines(histories: readonly BackupHistory[]): readonly stri
       `History ${id} of ${name}: ${counted(backups.length, 'backup')}${by}, up to ${backups[0]}`,
       ...table(rows.sort((a, b) => Date.parse(a[1]!) - Date.parse(b[1]!))),
       ...(windows.length > 0 ? [`  ${proof}`] : []),
+      ...notes,
     ];
   });
 }

@@ -81,6 +81,12 @@ export function registerBackup(program: Command): void {
     .addOption(
       new Option('--prune-only', 'take no backup; apply --keep and --keep-for to those in the store').conflicts('log'),
     )
+    .addOption(
+      new Option(
+        '--take-over',
+        'after a restore in another cluster, make this database the one that backs up to the store',
+      ).conflicts(['log', 'pruneOnly', 'dryRun']),
+    )
     .option('--dry-run', 'take no backup; show what --keep and --keep-for would delete after one, and why')
     .option('--unless-since <time>', 'take no backup if the store has a good one from this time or later')
     .option('--no-counts', 'do not count rows or keys; a restore then has nothing to compare with')
@@ -192,7 +198,11 @@ async function run(subject: string, store: string, options: Options, command: Co
 }
 
 /** The windows for a report. Write-only credentials cannot read them, which must not fail the run. */
-async function windowsIn(store: string | BackupStore, { spec }: BackupResult): Promise<Pick<RunReport, 'windows'>> {
+async function windowsIn(
+  store: string | BackupStore,
+  { spec, windows }: BackupResult,
+): Promise<Pick<RunReport, 'windows'>> {
+  if (windows !== undefined) return { windows: windows.slice(-MAX_WINDOWS) };
   const { historyOf } = await import('../operations/backup/list.ts');
   const history = await historyOf(store, spec).catch(() => undefined);
   return history === undefined ? {} : { windows: history.windows.slice(-MAX_WINDOWS) };
@@ -218,6 +228,8 @@ function checkCombination(options: Options, application: string | undefined): vo
   if (!log && options.measure !== undefined) throw new UserError('--measure and --no-measure need --log.');
   if (log && options.acceptChange !== undefined) throw new UserError('--accept-change cannot be combined with --log.');
   if (selector !== undefined && application !== 'app') throw new UserError('--selector applies only to app/NAME.');
+  if (application !== undefined && options.takeOver)
+    throw new UserError('--take-over applies to one workload. Name it as sts/NAME.');
   if (application !== undefined && log) throw new UserError('--log applies to one database. Name it as sts/NAME.');
   if (application !== undefined && (preHook ?? postHook) !== undefined)
     throw new UserError("The workloads of an application need different hooks. Put them in their pods' annotations.");

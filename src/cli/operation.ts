@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { systemClock } from '../base/clock.ts';
 import type { OperationContext } from '../operations/base/context.ts';
 import { isDataDirNamed } from './common.ts';
+import { withHeartbeat } from './heartbeat.ts';
 import { printable, UserError } from './output.ts';
 import { ProgressDisplay } from './progress-display.ts';
 import { type ReachOptions, reach } from './reach.ts';
@@ -42,7 +43,7 @@ export async function withProgress<T>(
   };
   for (const signal of SIGNALS) process.on(signal, cancel);
   try {
-    return await run({ signal: cancelled.signal, onProgress: display.show }, () => display.end());
+    return await run({ signal: cancelled.signal, onProgress: withHeartbeat(display.show) }, () => display.end());
   } finally {
     stopListening();
     display.end();

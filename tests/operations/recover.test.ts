@@ -32,12 +32,22 @@ let source: TestCluster;
 let target: TestCluster;
 const list = async (resource) => (await target.client.list({ ...resource, namespace: 'default' })).items;
 const choice = () => ({ backup: { store: source.store, name: 'db' }, keyFile: KEY_FILE });
-const save = () =>
-  source.operate((context) =>
-    backup({ namespace: 'default', name: 'db', store: source.store, keyFile: KEY_FILE }, context),
+const save = (cluster = source, options = {}) =>
+  cluster.operate((context) =>
+    backup({ namespace: 'default', name: 'db', store: source.store, keyFile: KEY_FILE, ...options }, context),
   );
 const run = (options = {}, operation = recover) =>
   target.operate((context) => operation({ ...choice(), ...options }, context));
+
+let manifests: object[];
+async function deploy(cluster: TestCluster) {
+  await cluster.apply(manifests);
+  await cluster.waitFor(
+    { ...resources.STATEFUL_SETS, namespace: 'default' },
+    'db',
+    ({ status }) => status.readyReplicas === 1,
+  );
+}
 
 beforeEach(async () => {
   for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) vi.stubEnv(name, 'mine');
@@ -52,7 +62,7 @@ beforeEach(async () => {
   source.store.address = (name) => `s3://b/${name}`;
   const container = { volumeMounts: [{ name: 'data', mountPath: '/data' }] };
   const [service, set] = statefulSet({ replicas: 1, storage: null, container, pod: { serviceAccountName: 'shared' } });
-  await source.apply([
+  manifests = [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'shared' } },
     service,
     { ...set, metadata: { name: 'db', annotations: { 'perdure.dev/data-profile': 'simulated' } } },
@@ -62,12 +72,8 @@ beforeEach(async () => {
       metadata: { name: 'nightly' },
       spec: { ...SETTINGS, serviceAccountName: 'old', suspend: true },
     },
-  ]);
-  await source.waitFor(
-    { ...resources.STATEFUL_SETS, namespace: 'default' },
-    'db',
-    ({ status }) => status.readyReplicas === 1,
-  );
+  ];
+  await deploy(source);
   await save();
 });
 afterEach(() => Promise.all([source.stop(), target.stop()]));
@@ -98,6 +104,31 @@ it('changes nothing if it is refused or a dry run, and gives a rehearsal its own
   expect([...(await list(resources.STATEFUL_SETS)), ...(await list(resources.SECRETS))]).toEqual([]);
   expect((await run({ protectStore: 's3://other' })).warnings.join()).not.toContain('--protect');
   expect(await list(BACKUP_SCHEDULES)).toMatchObject([{ spec: { store: 's3://other' } }]);
+  await save();
+});
+
+it('leaves one writer, which a source that returns can become again', async () => {
+  await run({ sourceIsGone: true });
+  await expect(save()).rejects.toThrow('--take-over');
+  await save(target);
+  await save(source, { takeOver: true });
+  await expect(save(target)).rejects.toThrow('--take-over');
+  await save();
+});
+
+it('replaces a database that Git has installed only with --in-place, and only once', async () => {
+  await deploy(target);
+  await expect(run({ sourceIsGone: true })).rejects.toThrow('add --in-place');
+  const options = { inPlace: true, safetyCopy: false };
+  expect((await run(options)).warnings.join()).toContain('--source-is-gone');
+  expect((await run({ ...options, sourceIsGone: true })).restored).toBeNull();
+  await expect(save()).rejects.toThrow('--take-over');
+});
+
+it('does not take a running database for a lost one', async () => {
+  await expect(source.operate((context) => recover({ ...choice(), inPlace: true }, context))).rejects.toThrow(
+    'not lost',
+  );
 });
 
 /** This file passes for a CA, because it has the line -----BEGIN CERTIFICATE-----. */

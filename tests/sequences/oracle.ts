@@ -230,9 +230,20 @@ export class Oracle {
     if (code.startsWith('Other') && !hasOtherDatabase) this.fail('history-broken', `retention holds ${name}: ${code}`);
   }
 
-  /** A third cluster has chosen a backup, after a source that was replaced came back. */
-  chose(name, { replacement, offersHistories }) {
-    if (name !== replacement && !offersHistories)
-      this.fail('wrong-history', `${name} is restored, and its replacement is not mentioned`);
+  /** A log run has reported windows, which a reading of the whole store must confirm. */
+  reported(windows, surveyed) {
+    if (JSON.stringify(windows) !== JSON.stringify(surveyed))
+      this.fail('false-window', `a run reports ${JSON.stringify(windows)}, not ${JSON.stringify(surveyed)}`);
+  }
+
+  /** A source that a recovery has marked as replaced came back, and ran a task. */
+  returned({ hasWritten }) {
+    if (hasWritten) this.fail('wrong-history', 'a source that was replaced has backed up again');
+  }
+
+  /** A third cluster has chosen a backup, or refused to, after a source that was replaced came back. */
+  chose(name, { replacement, isSettled }) {
+    if (name !== replacement && (name !== undefined || isSettled))
+      this.fail('wrong-history', `${name ?? 'nothing'} is restored instead of the replacement`);
   }
 }

@@ -15,12 +15,26 @@ export const PLANTED = {
     after('hasLog', 'roll-back'),
     ['databases/log/branch.ts', 'stored.digest === undefined', 'true'],
   ),
-  'last-writer-wins': bug(
-    'a source that came back wins a restore without a warning',
-    after('hasLog', 'outlive'),
-    ['backup/select.ts', 'histories.twinsOf(latest)', '[]'],
-    ['backup/restore/find.ts', 'hasSeveral ? await', 'false ? await'],
-  ),
+  'last-writer-wins': bug('a source that came back wins a restore', after('hasLog', 'outlive'), [
+    'backup/history/choose.ts',
+    'histories.twinsOf(history)',
+    '[]',
+  ]),
+  'second-writer': bug('a source that was replaced ships its log', after('hasLog', 'outlive'), [
+    'backup/backup-log.ts',
+    'await checkNotReplaced(store, set);',
+    '',
+  ]),
+  'window-over-keys': bug('a window needs two keys', after('hasLog', 'change-key'), [
+    'backup/history/windows.ts',
+    'piece.keys ?? keys',
+    'keys',
+  ]),
+  'summary-over-gap': bug('the summary of a log hides a gap', after('hasLog', 'isBucket":true'), [
+    'backup/log-reach.ts',
+    'isPlainSequel(saved, recalled.previous, backups)',
+    'true',
+  ]),
   'window-over-failover': bug(
     'a window includes the time before a failover that discarded shipped writes',
     after('hasLog', '"failover"'),

@@ -9,24 +9,30 @@ import {
   transfersOf,
 } from '../base/context.ts';
 import { lastingUid } from '../base/set-identity.ts';
-import { listed } from '../base/text.ts';
 import { adviceForLiveCopy } from '../databases/backup-methods.ts';
 import { LogUnavailable, NeedsBackup, RESTART } from '../databases/log/method.ts';
 import { isAfter, startOf } from '../databases/log/span.ts';
 import { OtherTopology } from '../workload/leader.ts';
+import { decrypt, WrongKey } from './age/decrypt.ts';
+import { readKeys } from './age/keys.ts';
 import type { BackupResult } from './backup.ts';
 import { backupsOfSet } from './catalog.ts';
 import { describedIn } from './description.ts';
+import { readText } from './documents.ts';
 import type { Backup } from './format.ts';
-import { isUsable, RECENT_PIECES, readReaches } from './history/histories.ts';
+import { hasKeys } from './history/keys.ts';
 import { manifestsOfPiece } from './history/manifests.ts';
 import { beginMeasuring, isSmall, type MeasureOptions } from './history/measure.ts';
-import { type Reach, unreplayableFrom } from './history/windows.ts';
+import { checkNotReplaced } from './history/takeovers.ts';
 import { piecesOfLog } from './log-pieces.ts';
+import type { Shipped } from './log-reach.ts';
+import { checkReach } from './log-reach.ts';
 import { logSourceOf } from './log-source.ts';
-import { Records } from './records.ts';
+import { recall } from './log-summary/recall.ts';
+import { SummarySlots } from './log-summary/slots.ts';
 import { saveInterruption, savePiece } from './save-piece.ts';
 import { openDestination, openSource, readWorkload, type Source, type SourceOptions } from './source.ts';
+import { cloudOf } from './stores/clouds.ts';
 import type { BackupStore } from './stores/store.ts';
 
 export interface LogOptions extends TransferOptions, SourceOptions, MeasureOptions {}
@@ -41,8 +47,16 @@ export async function backupLog(options: LogOptions, given: OperationContext): P
   const log = `the log of ${options.namespace}/${options.name}`;
   const shipped = await saveLog(context, options).catch(failedTo(context, `${log} was not saved`));
   const { store, saved } = shipped;
-  await checkReach(context, shipped).catch(failedTo(context, `${log} is saved, but cannot be relied on`));
-  return { path: store.address(saved.metadata.name), ...saved, ...transfersOf(context), warnings: context.warnings };
+  const windows = await checkReach(context, shipped).catch(
+    failedTo(context, `${log} is saved, but cannot be relied on`),
+  );
+  return {
+    path: store.address(saved.metadata.name),
+    ...saved,
+    ...(windows && { windows }),
+    ...transfersOf(context),
+    warnings: context.warnings,
+  };
 }
 
 /** Why the leader's settings keep its log from being shipped, or undefined if they allow it. */
@@ -53,32 +67,38 @@ export async function whyLogCannotShip({ member, commands: { log } }: Source): P
 const cannotArchive = (profile: string): Error =>
   new OperationError(`profile ${profile} cannot archive the log. Omit --log.`);
 
-function whyBroken(store: BackupStore, { base, reason, piece }: Reach): string | undefined {
-  if (reason === 'TestFailed') return `its replay onto ${base.metadata.name} failed at ${base.status.logTestFailedAt}`;
-  if (piece === undefined || reason === 'Unread') return undefined;
-  if (reason === 'Unreplayable' && typeof piece.status !== 'string')
-    return `a replay would not give the same data: ${listed(unreplayableFrom(base, piece.status), 3)}`;
-  return `the archived log is damaged or has a gap at ${store.address(piece.name)}, so nothing later can be restored`;
+/** A shorter log in a directory is listed in a moment, which also checks all of its pieces. */
+const SUMMARIZED_FROM_PIECES = 500;
+
+/** restic lists all snapshots for any request, so a summary would save nothing there. */
+const wantsSummary = (store: BackupStore, pieces: number): boolean =>
+  store.repository === undefined && (cloudOf(store.address('')) !== undefined || pieces >= SUMMARIZED_FROM_PIECES);
+
+/** @throws NeedsBackup if a piece could not be restored with its base, and the windows would not show that */
+async function checkKeysOfBase(
+  { warn }: Context,
+  store: BackupStore,
+  base: Backup,
+  keyFile: string | undefined,
+): Promise<void> {
+  const { name } = base.metadata;
+  const { encryption, keyIds } = base.spec;
+  if ((encryption === undefined) !== (keyFile === undefined))
+    throw new NeedsBackup(
+      `${name} is ${keyFile === undefined ? '' : 'not '}encrypted. Use --key-file for both, or for neither.`,
+    );
+  if (keyFile === undefined) return;
+  const { recipients, identities } = readKeys(keyFile);
+  if (keyIds !== undefined && !hasKeys(base, recipients))
+    warn(`the keys have changed since ${name}. Keep the former ones, and take a backup`);
+  if (keyIds !== undefined || identities.length === 0) return;
+  await readText(decrypt(store.read(name, 'manifests.yaml.age'), identities)).catch((error: unknown) => {
+    throw error instanceof WrongKey ? new NeedsBackup(`${name} was encrypted for another key. ${RESTART}.`) : error;
+  });
 }
 
-/** Records how far the log continues the backups. @throws NeedsBackup if the newest usable one does not reach its end */
-async function checkReach(context: Context, { store, backups, firstBase }: Awaited<ReturnType<typeof saveLog>>) {
-  let usable: Backup | undefined;
-  for (const each of backups) usable ??= (await isUsable(store, each)) ? each : undefined;
-  if (usable === undefined) throw new NeedsBackup(`its base is damaged, or has failed its test. ${RESTART}.`);
-  const bases = backups.slice(0, Math.max(backups.indexOf(usable), backups.indexOf(firstBase)) + 1);
-  const reaches = await readReaches(store, bases, RECENT_PIECES);
-  for (const { base, until, reason } of reaches)
-    if (reason !== 'Unread') await new Records(context).update(base, { logUntil: until });
-  const reach = reaches.find(({ base }) => base === usable)!;
-  if (reach.reason === 'Unread')
-    context.warn('some of the stored log was not read, so it is unknown whether it has a gap');
-  const why = whyBroken(store, reach);
-  if (why !== undefined) throw new NeedsBackup(`${why}. ${RESTART}.`);
-}
-
-/** Saves one piece. `backups` are those of the same database, newest first. */
-export async function saveLog(context: Context, options: LogOptions) {
+/** Saves one piece. */
+export async function saveLog(context: Context, options: LogOptions): Promise<Shipped> {
   const destination = await openDestination(options);
   const workload = await readWorkload(context, options);
   const source = await openSource(context, workload).catch((error: unknown) => {
@@ -89,7 +109,12 @@ export async function saveLog(context: Context, options: LogOptions) {
   const { log } = commands;
   if (log === undefined) throw cannotArchive(profile.name);
   const set = { statefulSet: options.name, uid: lastingUid(source.set) };
-  const all = await backupsOfSet(store, set);
+  await checkNotReplaced(store, set);
+  const slots = await SummarySlots.of(store, set, context.random);
+  // Whatever keeps the summary from being used is met again when the store itself is read.
+  const recalled = await recall(store, set, slots, context.clock.now()).catch(() => undefined);
+  if (slots.isInUse) await slots.open();
+  const all = recalled?.backups ?? (await backupsOfSet(store, set));
   // A newer copy of the volumes must not end the log of the database's own backup.
   const own = all.filter(({ spec }) => spec.method === undefined);
   const backups = own.length > 0 ? own : all;
@@ -109,21 +134,20 @@ export async function saveLog(context: Context, options: LogOptions) {
     throw new NeedsBackup(`${store.address('')} has no base backup of this set. ${RESTART} first.`);
   }
   const { name: base } = backup.metadata;
-  if ((backup.spec.encryption === undefined) !== (recipients === null))
-    throw new OperationError(
-      `${base} is ${recipients === null ? '' : 'not '}encrypted. Use --key-file for both, or for neither.`,
-    );
+  await checkKeysOfBase(context, store, backup, options.keyFile);
   // List the archived pieces before asking the database where its log ends. In the opposite order, a concurrent run
   // could save a piece in between, and the archive would seem to be ahead of the database.
-  const pieces = await piecesOfLog(store, backup);
+  const pieces = recalled?.pieces ?? (await piecesOfLog(store, backup));
+  if (wantsSummary(store, pieces.length)) await slots.open();
   const last = pieces.at(-1);
   const previous =
-    last &&
-    (await describedIn(store, last.name).catch((error: unknown) => {
-      // The last piece is not needed if the log can continue from a backup that is newer.
-      if (log.needsLastPiece && last.to >= span.from) throw error;
-      return undefined;
-    }));
+    recalled?.previous ??
+    (last &&
+      (await describedIn(store, last.name).catch((error: unknown) => {
+        // The last piece is not needed if the log can continue from a backup that is newer.
+        if (log.needsLastPiece && last.to >= span.from) throw error;
+        return undefined;
+      })));
   const bases = backups.filter(({ status }) => status.log?.database === span.database);
   const firstBase = bases.find(({ status }) => last && isAfter(last, startOf(status.log!))) ?? backup;
   const archive = {
@@ -140,5 +164,5 @@ export async function saveLog(context: Context, options: LogOptions) {
     finishMeasuring: await beginMeasuring(context, source, options, isSmall(backup, previous)),
   };
   const saved = await savePiece(context, archive, log).catch(interrupted);
-  return { store, saved, firstBase, backups: bases };
+  return { store, saved, firstBase, backups: bases, slots, recalled };
 }

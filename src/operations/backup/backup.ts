@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import { parseTime, rfc3339 } from '../../base/time.ts';
+import type { RecoveryWindow } from '../base/backup-schedule.ts';
 import {
   type Context,
   contextOf,
@@ -14,10 +15,15 @@ import {
 import { lastingUid } from '../base/set-identity.ts';
 import { counted } from '../base/text.ts';
 import { unfinishedWork } from '../custody/unfinished.ts';
+import { unlessDenied } from './access.ts';
 import { backupsIn } from './catalog.ts';
 import { nameAt } from './description.ts';
 import type { Backup } from './format.ts';
+import { namesakesOf } from './history/histories.ts';
 import { clusterOf } from './history/lineage.ts';
+import { readHistories } from './history/rivals.ts';
+import { checkNotReplaced, takeOver } from './history/takeovers.ts';
+import { renewSummary } from './log-summary/survey.ts';
 import { Records } from './records.ts';
 import type { Candidate, RetentionRules } from './retention/decide.ts';
 import { candidateOf, clusterTimeOf } from './retention/facts.ts';
@@ -28,7 +34,7 @@ import { byAge, hasPassed, isFromFuture } from './retention.ts';
 import type { SaveOptions, SaveOrder } from './save.ts';
 import { saveWorkload } from './save-workload.ts';
 import { type DestinationOptions, openDestination, readWorkload, type SourceOptions } from './source.ts';
-import { AccessDenied, type BackupStore, isStoreFull } from './stores/store.ts';
+import { type BackupStore, isStoreFull } from './stores/store.ts';
 
 interface RetentionOptions extends RetentionRules {
   /**
@@ -42,7 +48,13 @@ interface RetentionOptions extends RetentionRules {
   readonly owner?: string | undefined;
 }
 
-export interface BackupOptions extends SourceOptions, SaveOptions, RetentionOptions {}
+export interface BackupOptions extends SourceOptions, SaveOptions, RetentionOptions {
+  /**
+   * Once the backup is stored, makes this workload the only writer of its history. Those that it was restored from, and
+   * those that were restored from it, can then no longer back up to this store.
+   */
+  readonly takeOver?: boolean | undefined;
+}
 
 export interface BackupResult extends Backup, Partial<Pruned> {
   /** The backup's address, to pass to `restore`. */
@@ -51,6 +63,8 @@ export interface BackupResult extends Backup, Partial<Pruned> {
   readonly existed?: true;
   readonly warnings: readonly string[];
   readonly transfers?: readonly TransferPath[];
+  /** The times that the history can recover, if the run has computed them. */
+  readonly windows?: readonly RecoveryWindow[];
 }
 
 /**
@@ -74,17 +88,6 @@ export async function findWorkload(context: Context, options: SourceOptions): Pr
   };
   return { uid, workloadUids: [uid], save };
 }
-
-/**
- * Returns a `catch` handler that turns AccessDenied into the value `otherwise`. Write-only credentials cause that
- * error, because they cannot list the store.
- */
-const unlessDenied =
-  <T>(otherwise: T) =>
-  (error: unknown): T => {
-    if (error instanceof AccessDenied) return otherwise;
-    throw error;
-  };
 
 /** Returns an unused backup name, and the timestamp that the name contains. */
 export async function freeName(context: Context, store: BackupStore, subject: string) {
@@ -142,7 +145,8 @@ export function rulesOf(options: RetentionOptions): RetentionRules | undefined {
 
 type Order = DestinationOptions &
   SaveOptions &
-  RetentionOptions & { readonly namespace: string; readonly name: string };
+  RetentionOptions &
+  Pick<BackupOptions, 'namespace' | 'name' | 'takeOver'>;
 
 /** Applies retention to the backups that `newest` replaces. */
 async function applyRetention(context: Context, store: BackupStore, newest: Backup, options: Order): Promise<Pruned> {
@@ -185,6 +189,11 @@ export async function newestOwn(
   throw new OperationError(`this owner has no good backup of the present ${options.namespace}/${options.name}`);
 }
 
+async function takeOverWith({ clock }: Context, store: BackupStore, saved: Backup): Promise<void> {
+  const histories = await readHistories(store, await namesakesOf(store, saved));
+  await takeOver(store, saved.spec, histories.relativesOf([saved]).flat(), clock.now());
+}
+
 /** Names a backup, saves it, records it in the cluster, and applies retention. */
 export async function takeBackup(
   context: Context,
@@ -204,6 +213,7 @@ export async function takeBackup(
     // Take the timestamp before querying any member, so that the copy includes every write acknowledged by then.
     const named = await freeName(context, store, name);
     const subject = await find();
+    if (!options.takeOver) await checkNotReplaced(store, { statefulSet: name, uid: subject.uid });
     if (pruneOnly) return { ...(await newestOwn(context, store, subject, options)).backup, existed: true };
     const own = await ownBackups(context, store, options);
     const recent = own.filter(({ status }) => parseTime(status.holdsUntil) >= parseTime(unlessSince));
@@ -229,16 +239,22 @@ export async function takeBackup(
   const saved = await save().catch(failed);
   const path = store.address(saved.metadata.name);
   await new Records(context).saved(saved, path);
-  if (!hasRules) return { path, ...saved, ...transfersOf(context), warnings: context.warnings };
-  const pruned = await applyRetention(context, store, saved, options).catch(
-    failedTo(context, `${path} is saved, but retention failed`),
-  );
+  if (options.takeOver)
+    await takeOverWith(context, store, saved).catch(failedTo(context, `${path} is saved, but has not taken over`));
+  const pruned =
+    hasRules &&
+    (await applyRetention(context, store, saved, options).catch(
+      failedTo(context, `${path} is saved, but retention failed`),
+    ));
   return {
     path,
     ...saved,
-    ...pruned,
-    deleted: [...(freed?.deleted ?? []), ...pruned.deleted],
-    deletedLogPieces: (freed?.deletedLogPieces ?? 0) + pruned.deletedLogPieces,
+    ...(pruned && {
+      ...pruned,
+      deleted: [...(freed?.deleted ?? []), ...pruned.deleted],
+      deletedLogPieces: (freed?.deletedLogPieces ?? 0) + pruned.deletedLogPieces,
+    }),
+    ...(await renewSummary(context, store, saved.spec)),
     ...transfersOf(context),
     warnings: context.warnings,
   };

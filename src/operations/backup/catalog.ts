@@ -14,23 +14,29 @@ export async function backupsIn(store: BackupStore, set?: string): Promise<reado
   return (await readBackups(store, await store.list(set ?? ''), set)).found;
 }
 
-/** Reads the complete backups in a store's listing. Also returns an error for each unreadable `backup.yaml`. */
+/**
+ * Reads the complete backups in a store's listing. Also returns those that have lost their data or manifests, and an
+ * error for each unreadable `backup.yaml`.
+ */
 export async function readBackups(store: BackupStore, listing: Listing, set: string | undefined) {
   const found: Listed[] = [];
+  const incomplete: Backup[] = [];
   const errors: string[] = [];
   for (const [name, files] of listing) {
     const named = NAME.exec(name)?.[1];
     const has = (file: string): boolean => files.includes(file) || files.includes(`${file}.age`);
-    if (named === undefined || named !== (set ?? named) || !files.includes(DESCRIPTION) || !has('manifests.yaml'))
-      continue;
+    if (named === undefined || named !== (set ?? named) || !files.includes(DESCRIPTION)) continue;
     const backup = await describedIn(store, name).catch(({ message }: Error) => {
-      errors.push(`${store.address(name)} cannot be read (${message}). If that lasts, repair or delete it`);
+      // Without manifests either, the entry may be none of Perdure's.
+      if (has('manifests.yaml'))
+        errors.push(`${store.address(name)} cannot be read (${message}). If that lasts, repair or delete it`);
     });
     // Skip an entry whose name differs from the name in its description. Such an entry is a copy that the user made.
-    if (backup?.metadata.name === name && (backup.spec.method !== undefined || has('data')))
-      found.push({ backup, files });
+    if (backup?.metadata.name !== name) continue;
+    if (has('manifests.yaml') && (backup.spec.method !== undefined || has('data'))) found.push({ backup, files });
+    else incomplete.push(backup);
   }
-  return { found, errors };
+  return { found, incomplete, errors };
 }
 
 /** The backups of one StatefulSet, newest first. Backups of other sets with the same name are excluded. */

@@ -44,6 +44,8 @@ export interface Backup {
     readonly compression?: Compression;
     /** How the backup's other files are encrypted. The encrypted files include a copy of this description. */
     readonly encryption?: 'age';
+    /** Digests of the public keys that it is encrypted for. Absent in earlier releases. */
+    readonly keyIds?: readonly string[];
   };
   readonly status: BackupStatus & PieceStatus & TestStatus;
 }

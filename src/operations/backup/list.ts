@@ -1,5 +1,6 @@
+import { parseTime } from '../../base/time.ts';
 import { verifiedAtOf } from '../base/verified.ts';
-import { backupsIn, hasItsSize } from './catalog.ts';
+import { backupsIn, hasItsSize, readBackups } from './catalog.ts';
 import { type Backup, withoutObjects } from './format.ts';
 import { type BackupHistory, hasSameSource, historiesOf, RECENT_PIECES, readReaches } from './history/histories.ts';
 import type { SetOfLog } from './log-pieces.ts';
@@ -64,7 +65,7 @@ export async function listStore(
   const store = await opened(address);
   const listed: ListedBackup[] = [];
   const seen = new Set<string>();
-  const all = await backupsIn(store);
+  const { found: all, incomplete } = await readBackups(store, await store.list(''), undefined);
   const sorted = byAge(all.map((each) => each.backup));
   const reaches = await readReaches(store, sorted, CHECKED_PIECES);
   for (const [index, backup] of sorted.entries()) {
@@ -84,5 +85,8 @@ export async function listStore(
       ...withoutObjects(backup),
     });
   }
+  for (const backup of incomplete)
+    listed.push({ path: store.address(backup.metadata.name), state: 'Damaged', ...withoutObjects(backup) });
+  listed.sort((a, b) => parseTime(b.status.holdsUntil) - parseTime(a.status.holdsUntil));
   return { backups: listed, histories: await historiesOf(store, sorted, reaches) };
 }

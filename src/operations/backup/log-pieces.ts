@@ -17,7 +17,7 @@ export interface Piece extends LogPlace {
 
 /** The name prefix, in the store, of the archived logs of all StatefulSets with this name. */
 export const logsOf = (statefulSet: string): string => `log.${statefulSet}.`;
-const prefixOf = ({ statefulSet, uid }: SetOfLog): string => `${logsOf(statefulSet)}${uid}.`;
+export const prefixOf = ({ statefulSet, uid }: SetOfLog): string => `${logsOf(statefulSet)}${uid}.`;
 const REST = /^(\w+)\.(\d+)-(\d+)-[0-9a-f]{4}$/;
 
 /**

@@ -6,6 +6,7 @@ import type { CopiedLog, LogMethod, Origin, Piece, StoredEnd } from '../database
 import { continues, cursorSpan, type LogSpan } from '../databases/log/span.ts';
 import { describedIn } from './description.ts';
 import { type Backup, locationsIn, type StoredFile } from './format.ts';
+import { hasKeys } from './history/keys.ts';
 import { chainAfter } from './history/links.ts';
 import type { manifestsOfPiece } from './history/manifests.ts';
 import type { FinishMeasuring } from './history/measure.ts';
@@ -45,7 +46,8 @@ async function described(archive: Archive, name: string, { reasons, reasonsSince
   const { log } = copied;
   const isInBase = reasons.length > 0 && log.from < span.from && (await reasonsSinceBase()).length === 0;
   const unreplayable = { reasons: reasons.slice(0, MAX_REASONS), before: isInBase ? span.from : log.to };
-  const isUnbroken = reasons.length === 0 && previous?.status.log !== undefined && continues(previous.status.log, log);
+  const isContinued = previous?.status.log !== undefined && continues(previous.status.log, log);
+  const isUnbroken = isContinued && reasons.length === 0 && hasKeys(previous, archive.destination.recipients);
   const status = {
     holdsUntil: log.time,
     position: log.cursors === undefined ? log.to : null,
@@ -86,7 +88,9 @@ export function savePiece(context: Context, archive: Archive, log: LogMethod): P
     previous: previous?.status.log,
     origins: { piece: originOf(firstBase, previous), base: originOf(backups[0]!) },
     unit: source.profile.unit,
-    readSpan: spansIn(destination.store),
+    readSpan: async (name) =>
+      [previous, ...backups].find((each) => each?.metadata.name === name)?.status.log ??
+      spansIn(destination.store)(name),
     warn: context.warn,
     write: (piece) => writePiece(context, archive, piece),
   });

@@ -1,15 +1,19 @@
 // Chooses the backup that a restore starts from, by its source and a time.
-import { parseTime, rfc3339 } from '../../base/time.ts';
+
+import { parseTime } from '../../base/time.ts';
 import { OperationError } from '../base/context.ts';
 import { listed } from '../base/text.ts';
-import { backupsIn } from './catalog.ts';
+import { readBackups } from './catalog.ts';
 import { describedIn } from './description.ts';
 import type { Backup } from './format.ts';
-import { hasSameSource, historyIdOf, isUsable, kindOf, RECENT_PIECES, readReaches } from './history/histories.ts';
-import { Histories } from './history/rivals.ts';
+import type { Restoring } from './history/choose.ts';
+import { chooseHistory } from './history/choose.ts';
+import { hasSameSource, historyIdOf, isUsable, kindOf } from './history/histories.ts';
+import { Histories, readHistories } from './history/rivals.ts';
 import { isLater, type Reach } from './history/windows.ts';
 import { byAge, newestBefore } from './retention.ts';
 import type { BackupStore } from './stores/store.ts';
+import { ACCEPTED } from './stores/store.ts';
 
 export interface SourceChoice {
   /** The namespace that the backup came from. Default: the only one in the store, or else the target namespace. */
@@ -18,6 +22,8 @@ export interface SourceChoice {
   readonly sourceKind?: 'workload' | 'application' | undefined;
   /** The ID of a history, if several workloads have had this namespace and name. Default: see docs/restore.md. */
   readonly history?: string | undefined;
+  /** Internal: the UID of the workload that a recovery replaces. Its own backups are not meant. */
+  readonly replacing?: string | undefined;
   /** A test does not pass over a backup that is damaged or has failed a test. */
   readonly test?: boolean | undefined;
   /** The namespace to restore into. Default: the namespace that the backup came from. */
@@ -48,11 +54,12 @@ type ClusterOf = (namespace: string) => Promise<string | undefined>;
 const newestOf = (backups: readonly Backup[], moment: string | undefined): Backup | undefined =>
   moment === undefined ? backups[0] : newestBefore(backups, moment);
 
-/** The history that was asked for, or else the one with the latest data. Those of this cluster come first. */
+/** The history that was asked for, or else the only one that can be meant. A test takes this cluster's in any case. */
 async function historyFor(
   histories: Histories,
-  { history: id, test }: SourceChoice,
+  { history: id, test, replacing }: SourceChoice,
   clusterOf: ClusterOf,
+  restoring: Pick<Restoring, 'isLatest' | 'accepted'>,
 ): Promise<readonly Backup[]> {
   const { all } = histories;
   if (id !== undefined) {
@@ -62,17 +69,13 @@ async function historyFor(
   }
   const { metadata, spec } = all[0]![0]!;
   const cluster = all.length > 1 ? await clusterOf(metadata.namespace) : undefined;
+  const choice = chooseHistory(histories, { ...restoring, cluster, replacing });
   const latest = histories.latest(cluster);
-  if (latest === undefined) return byAge(all.flat());
-  const isLocal = cluster !== undefined && latest[0]!.spec.cluster === cluster;
-  const twins = test || isLocal ? [] : histories.twinsOf(latest);
-  if (twins.length === 0) return latest;
-  const choices = [latest, ...twins].map(
-    (own) =>
-      `  --history ${historyIdOf(own[0]!)}  newest backup ${own[0]!.metadata.name}, data until ${rfc3339(histories.endOf(own))}`,
-  );
+  const isLocal = cluster !== undefined && latest?.[0]?.spec.cluster === cluster;
+  if (test && latest !== undefined && (isLocal || 'doubt' in choice)) return latest;
+  if ('history' in choice) return choice.history ?? byAge(all.flat());
   throw new OperationError(
-    `${metadata.namespace}/${spec.statefulSet} ran in several clusters at once, as when a source comes back after a restore. The latest data may be from a database that no client used. Choose one:\n${choices.join('\n')}`,
+    `${metadata.namespace}/${spec.statefulSet} ${choice.doubt}. Choose the history to restore:\n${histories.choices(choice.among)}`,
   );
 }
 
@@ -109,16 +112,19 @@ export async function nameOf(
   choice: SourceChoice = {},
   clusterOf: ClusterOf = async () => undefined,
 ): Promise<string> {
-  const isNamed = (await store.list(given)).has(given);
+  const listing = await store.list(given);
+  const isNamed = listing.has(given);
   if (isNamed && (moment ?? choice.sourceNamespace ?? choice.sourceKind ?? choice.history) === undefined) return given;
   const namesakes = isNamed
     ? [await describedIn(store, given)]
-    : (await backupsIn(store, given)).map(({ backup }) => backup);
+    : (await readBackups(store, listing, given)).found.map(({ backup }) => backup);
   if (namesakes.length === 0) return given;
   const backups = ofSource(byAge(namesakes), given, choice);
   if (typeof backups === 'string') throw new OperationError(`${store.address('')} has ${backups}`);
-  const reaches = backups.length > 1 ? await readReaches(store, backups, RECENT_PIECES) : [];
-  const history = await historyFor(new Histories(backups, reaches, moment), choice, clusterOf);
+  const histories = isNamed ? new Histories(backups, [], [], moment) : await readHistories(store, backups, moment);
+  const { reaches } = histories;
+  const accepted = [...listing].flatMap(([name, files]) => (files.includes(ACCEPTED) ? name : []));
+  const history = await historyFor(histories, choice, clusterOf, { isLatest: moment === undefined, accepted });
   const isGood = async (base: Backup): Promise<boolean> => choice.test === true || isUsable(store, base);
   const found = await baseFor(isGood, history, reaches, moment);
   if (found !== undefined) return isNamed ? given : found.metadata.name;

@@ -22,9 +22,14 @@ export async function logAfter(
   if (log === undefined || all.length === 0) return [];
   const pieces: StoredBackup[] = [];
   const spans: LogSpan[] = [];
+  const wayTo = (reach?: string): string =>
+    reach === undefined ? `perdure restore ${shellQuote(address)}` : `--at ${reach}`;
   // Stop opening pieces once the target time is reached, so that a damaged later piece cannot fail the restore.
   for (const { name } of all.filter((each) => isAfter(each, startOf(log)) && !isAfter(each, last ?? each))) {
-    const piece = await openBackup(store, name, keyFile);
+    const piece = await openBackup(store, name, keyFile).catch((cause: Error) => {
+      const reach = spans[chainOf(log, spans).count - 1]?.time;
+      throw new OperationError(`${cause.message}. For the data before that piece: ${wayTo(reach)}`, { cause });
+    });
     const { metadata, status } = piece.backup;
     if (metadata.name !== name || status.log === undefined)
       throw new OperationError(`${piece.address} is not a piece of this log`);
@@ -39,9 +44,8 @@ export async function logAfter(
     chain.endsAt === 'gap'
       ? `has a gap after ${reach ?? holdsUntil}, before ${pieces[chain.count]?.address}`
       : `ends at ${reach ?? holdsUntil}, before ${moment}`;
-  const way = reach === undefined ? `perdure restore ${shellQuote(address)}` : `--at ${reach}`;
   throw new OperationError(
-    `the log of ${backup.spec.statefulSet} ${what}: nothing was changed. For the data until then: ${way}`,
+    `the log of ${backup.spec.statefulSet} ${what}: nothing was changed. For the data until then: ${wayTo(reach)}`,
   );
 }
 

@@ -14,6 +14,7 @@ import { Helpers } from './direct/helpers.ts';
 import { saveDirectly } from './direct/save.ts';
 import { formatDocuments } from './documents.ts';
 import { type Backup, type StoredFile, withoutObjects } from './format.ts';
+import { keyIdsOf } from './history/keys.ts';
 import { AccessDenied, type BackupStore, type Draft, fromStore } from './stores/store.ts';
 
 /** Where a backup goes, and in which form. */
@@ -205,7 +206,10 @@ export async function writeBackup(
     context.report({ kind: 'step', step: 'read-back', description: 'read it back from the store' });
     isShown = true;
     const isRead = (described.status.readBack ?? true) && (await readFiles());
-    const form = { ...(compression && { compression }), ...(recipients !== null && { encryption: 'age' as const }) };
+    const form = {
+      ...(compression && { compression }),
+      ...(recipients !== null && { encryption: 'age' as const, keyIds: keyIdsOf(recipients) }),
+    };
     const spec = { ...described.spec, ...form };
     const backup: Backup = { ...described, spec, status: { ...described.status, readBack: isRead } };
     // backup.yaml is never encrypted, so someone without the key could edit it to match other data. To detect that, an

@@ -57,6 +57,13 @@ export interface ScheduleSpec {
   readonly objectives?: { readonly rpo?: string; readonly rto?: string };
 }
 
+/** Why a run is doing no work. */
+export interface HoldUp {
+  /** A `Silent` run has a running pod, which reports no progress. Some slow steps look the same. */
+  readonly kind: 'NotRunning' | 'Silent';
+  readonly why: string;
+}
+
 export interface ActiveRun {
   readonly job: string;
   /** When the run was due. */
@@ -67,6 +74,7 @@ export interface ActiveRun {
   readonly thenTest?: boolean;
   /** True if the target or store was edited during this run. Its result is then ignored. */
   readonly outdated?: boolean;
+  readonly holdUp?: (HoldUp & { readonly since: string }) | undefined;
 }
 
 export interface TaskStatus {
@@ -78,6 +86,10 @@ export interface TaskStatus {
   readonly active?: ActiveRun | undefined;
   readonly lastJob?: string;
   readonly lastSuccessTime?: string | undefined;
+  /** How long the last successful run took. */
+  readonly lastSeconds?: number | undefined;
+  /** How many runs since then were replaced because they were silent. */
+  readonly silentRuns?: number | undefined;
   /** Set while the task's latest run has failed. */
   readonly error?: string | undefined;
   readonly succeeded?: number;

@@ -1,4 +1,4 @@
-import { ANY_FIELDS, crd, flag, integer, number, object, type Schema, text } from './schema.ts';
+import { ANY_FIELDS, crd, flag, integer, number, object, type Schema, strings, text } from './schema.ts';
 
 const record = (description: string, spec: Record<string, Schema>, status: Record<string, Schema>): Schema =>
   object(
@@ -35,6 +35,7 @@ export const BACKUP_CRD = crd({
       keepsLog: flag('True if the retention of other owners keeps the log that follows it.'),
       cluster: text("A digest of the cluster's root certificate."),
       encryption: text('The encryption format, if the backup is encrypted.'),
+      keyIds: strings('Digests of the public keys that it is encrypted for.'),
     },
     {
       holdsUntil: text('The backup contains every write acknowledged by this time.'),

@@ -26,7 +26,7 @@ const HEARTBEAT_MS = 3000;
 /** A renewal can itself be slow or paused, so it is repeated. This limit lets work continue on a slow API server. */
 const RENEWALS = 2;
 
-export const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
+const journalName = ({ operation, workload }: JournalKey): string => `perdure-${operation}-${workload}`;
 
 export interface FoundJournal<State> {
   readonly object: ConfigMap;

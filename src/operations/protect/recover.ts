@@ -10,7 +10,7 @@ import type { Order, ProtectResult } from './options.ts';
 import { protect } from './protect.ts';
 import { readExisting, targetFor } from './read.ts';
 import { planRecovery, type RecoverOptions, type RecoveryPlan } from './recovery-plan.ts';
-import { confirmSilence } from './source-silence.ts';
+import { succeedSource, TAKE_OVER } from './succeed.ts';
 
 const SETTLE_MS = 15 * 60_000;
 
@@ -35,9 +35,9 @@ async function untilSettled(context: Context, { namespace, name, kind }: Order):
 }
 
 async function protectAgain(context: Context, plan: RecoveryPlan, given: OperationContext): Promise<ProtectResult> {
-  const { stored, order, secrets, silence } = plan;
+  const { stored, order, secrets } = plan;
   await untilSettled(context, order);
-  if (silence !== undefined) await confirmSilence(context, stored, silence.before, silence.deadline);
+  await succeedSource(context, plan);
   for (const secret of secrets) {
     // The restore has brought the Secret back if the pods use it too.
     if ((await readExisting(context, secret)) !== null) continue;
@@ -55,12 +55,14 @@ async function protectAgain(context: Context, plan: RecoveryPlan, given: Operati
 /** The steps that `recover` would take. Changes nothing. @throws OperationError if it would be refused */
 export async function planRecover(options: RecoverOptions, given: OperationContext): Promise<RestorePlan> {
   const context = contextOf(given);
-  const { stored, order, secrets, silence, isRestored } = await planRecovery(context, options);
+  const { stored, choice, order, secrets, silence, isRestored } = await planRecovery(context, options);
   const plan = isRestored
     ? { path: stored.address, namespace: order.namespace, resumes: true, steps: [], notRestored: [], warnings: [] }
-    : await planRestore(options, given);
+    : await planRestore({ ...options, ...choice }, given);
   const steps = [
-    ...(silence ? [{ name: 'source', description: 'confirm that the source no longer writes to the store' }] : []),
+    ...(silence
+      ? [{ name: 'source', description: 'confirm that the source no longer writes to the store' }, TAKE_OVER]
+      : []),
     ...secrets.map(({ metadata }) => ({ name: 'secret', description: `create Secret ${metadata.name}` })),
     {
       name: 'protect',
@@ -80,8 +82,11 @@ export async function recover(options: RecoverOptions, given: OperationContext):
   const context = contextOf(given);
   const plan = await planRecovery(context, options).catch(failedTo(context, 'nothing was changed'));
   const subject = `${plan.order.namespace}/${plan.order.name}`;
-  if (plan.isRestored) context.warn(`${subject} was restored earlier, so its data stays as it is`);
-  const restored = plan.isRestored ? null : await restore({ ...options, scheduleFollows: true }, given);
+  if (plan.isRestored)
+    context.warn(
+      `${subject} was restored earlier, so its data stays as it is. To replace that, pass --in-place without --protect`,
+    );
+  const restored = plan.isRestored ? null : await restore({ ...options, ...plan.choice, scheduleFollows: true }, given);
   const protection = await protectAgain(context, plan, given).catch(
     failedTo(context, `${restored?.text ?? `${subject} is restored`}.\nIt is not protected`),
   );

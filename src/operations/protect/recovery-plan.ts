@@ -1,24 +1,21 @@
 // What `restore --protect` decides before it changes anything.
 
 import { parseTime } from '../../base/time.ts';
-import { CONFIG_MAPS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
-import { findBackup } from '../backup/restore/find.ts';
 import type { RestoreOptions } from '../backup/restore/plan.ts';
 import { backsUp, type SavedSchedule, savedSchedules } from '../backup/saved-schedules.ts';
 import { openBackup, type StoredBackup } from '../backup/stored.ts';
+import type { ScheduleSpec } from '../base/backup-schedule.ts';
 import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
-import { nullIfMissing } from '../base/reads.ts';
-import { lastingUid } from '../base/set-identity.ts';
-import { journalName } from '../custody/journal.ts';
-import { RESTORE_ANNOTATION } from '../workload/claims.ts';
-import { isWorkload, resourceOf, type WorkloadKind } from '../workload/workload.ts';
+import { isWorkload, type WorkloadKind } from '../workload/workload.ts';
 import { addressOf, jobStoreOf } from './backup-objects.ts';
 import { jobSecretsFor } from './job-secrets.ts';
 import type { Order } from './options.ts';
 import { checkOperator } from './preflight.ts';
+import type { RecoverySource } from './recovery-source.ts';
+import { recoverySourceOf } from './recovery-source.ts';
 import { type LastWrite, lastWriteOf, nextWriteBy, TO_REHEARSE } from './source-silence.ts';
 
 export interface RecoverOptions extends RestoreOptions, Pick<Order, 'identity' | 'storeCa'> {
@@ -28,13 +25,12 @@ export interface RecoverOptions extends RestoreOptions, Pick<Order, 'identity' |
   readonly credentialsSecret?: string | undefined;
 }
 
-export interface RecoveryPlan {
-  readonly stored: StoredBackup;
+export interface RecoveryPlan extends Pick<RecoverySource, 'stored' | 'choice'> {
   readonly order: Order;
   readonly secrets: readonly KubeObject[];
   /** An earlier command restored the workload, and did not protect it. */
   readonly isRestored: boolean;
-  /** The source must not write to the store after `before`, until `deadline`. */
+  /** The source must not write to the store after `before`, until `deadline`. It is then marked as replaced. */
   readonly silence?: { readonly before: LastWrite; readonly deadline: number };
 }
 
@@ -60,16 +56,10 @@ function workloadIn(
   { backup: { metadata, spec, status }, manifests }: StoredBackup,
   options: RestoreOptions,
 ): KubeObject {
-  const { namespace = metadata.namespace, name = spec.statefulSet, member, test, testIn, inPlace } = options;
-  if (
-    namespace !== metadata.namespace ||
-    name !== spec.statefulSet ||
-    (member ?? testIn) !== undefined ||
-    test ||
-    inPlace
-  )
+  const { namespace = metadata.namespace, name = spec.statefulSet, member, test, testIn } = options;
+  if (namespace !== metadata.namespace || name !== spec.statefulSet || (member ?? testIn) !== undefined || test)
     throw new OperationError(
-      '--protect brings back a lost workload under its own namespace and name. Omit it for a copy, a test, --member or --in-place',
+      '--protect brings back a lost workload under its own namespace and name. Omit it for a copy, a test or --member',
     );
   const workload = manifests.find((each) => isWorkload(each) && each.metadata.name === name);
   if (workload !== undefined && status.parts === undefined) return workload;
@@ -78,15 +68,22 @@ function workloadIn(
   );
 }
 
-/** When a restore that has finished created the workload. Null if none did. */
-async function restoreTimeOf({ client }: Context, { backup }: StoredBackup, order: Order): Promise<number | null> {
-  const { namespace, name } = order;
-  const live = await client.get({ ...resourceOf(order), namespace }, name).catch(nullIfMissing);
-  if (live?.metadata.annotations?.[RESTORE_ANNOTATION] === undefined || lastingUid(live) === backup.spec.uid)
-    return null;
-  const journal = journalName({ operation: 'restore', namespace, workload: name });
-  const unfinished = await client.get({ ...CONFIG_MAPS, namespace }, journal).catch(nullIfMissing);
-  return unfinished === null ? parseTime(live.metadata.creationTimestamp) : null;
+/** How the source is confirmed to be gone. Null if the store cannot show that, and undefined if there is no need. */
+async function silenceOf(
+  { clock }: Context,
+  { stored, restored }: RecoverySource,
+  spec: ScheduleSpec | undefined,
+  { sourceIsGone }: RecoverOptions,
+): Promise<RecoveryPlan['silence'] | null> {
+  // A claim is in this cluster, where the restore itself finds out whether the source exists.
+  if (stored.address.startsWith('pvc:')) return undefined;
+  const before = await lastWriteOf(stored, restored?.uid);
+  if (restored !== undefined && before.time > restored.time && !sourceIsGone)
+    throw new OperationError(
+      `the source has written to the store since it was restored here. If it is gone now, and you do not need those writes, pass --source-is-gone. ${TO_REHEARSE}`,
+    );
+  const deadline = sourceIsGone ? 0 : nextWriteBy(before, spec, clock.now());
+  return deadline === null ? null : { before, deadline };
 }
 
 const advising =
@@ -97,30 +94,39 @@ const advising =
 
 /** @throws OperationError */
 export async function planRecovery(context: Context, options: RecoverOptions): Promise<RecoveryPlan> {
-  const { client, clock, warn } = context;
-  const { protectStore, credentialsSecret, keyFile, sourceIsGone, storageClass } = options;
-  const { stored } = await findBackup(options, context);
+  const { client, warn } = context;
+  const { protectStore, credentialsSecret, keyFile, storageClass } = options;
+  const found = await recoverySourceOf(context, options);
+  const { stored, choice } = found;
   const workload = workloadIn(stored, options);
   const { namespace } = stored.backup.metadata;
   const subject = { namespace, name: stored.backup.spec.statefulSet, kind: workload.kind as WorkloadKind };
   await checkOperator(context, subject).catch(advising('To restore the data first, omit --protect'));
   const { items } = await client.list<BackupSchedule>({ ...BACKUP_SCHEDULES, namespace });
-  const existing = items.find((each) => backsUp(each, workload))?.metadata.name;
+  const existing = items.find((each) => backsUp(each, workload));
   if (
     existing !== undefined &&
     (protectStore ?? credentialsSecret ?? options.identity ?? options.storeCa) !== undefined
   )
     throw new OperationError(
-      `BackupSchedule ${existing} exists, and would keep its own store and credentials. Delete it, or omit --protect-store, --credentials-secret, --identity and --store-ca`,
+      `BackupSchedule ${existing.metadata.name} exists, and would keep its own store and credentials. Delete it, or omit --protect-store, --credentials-secret, --identity and --store-ca`,
     );
-  if (existing !== undefined) return { stored, order: subject, secrets: [], isRestored: false };
 
   const source = stored.store.address('').replace(/\/+$/, '');
+  const all = (await schedulesInLog(stored, keyFile)) ?? savedSchedules(workload);
+  const saved = chooseSchedule(all, source, namespace);
+  const common = { stored, choice, isRestored: found.restored !== undefined };
+  const unknown = `the store does not show whether ${namespace}/${subject.name} still backs up into it from another cluster`;
+  if (existing !== undefined) {
+    const isShared = addressOf(existing.spec, namespace).replace(/\/+$/, '') === source;
+    const silence = isShared ? await silenceOf(context, found, saved?.spec, options) : undefined;
+    if (silence === null)
+      warn(`${unknown}, so that one is not marked as replaced. If it is gone, run this again with --source-is-gone`);
+    return { ...common, order: subject, secrets: [], ...(silence && { silence }) };
+  }
   const store = await Promise.resolve()
     .then(() => addressOf(jobStoreOf(protectStore ?? source, namespace), namespace))
     .catch(advising('Name one with --protect-store'));
-  const all = (await schedulesInLog(stored, keyFile)) ?? savedSchedules(workload);
-  const saved = chooseSchedule(all, source, namespace);
   for (const { name } of all.filter((each) => each !== saved))
     warn(`BackupSchedule ${name} is not restored. Apply it again`);
   const wanted = {
@@ -139,23 +145,12 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     warn(
       `the backup records no schedule, so the new one has the default times${keepsAll ? ', and deletes nothing until you add spec.retention' : ''}`,
     );
-  const restoredAt = await restoreTimeOf(context, stored, subject);
   const plan = {
-    stored,
+    ...common,
     order: { ...subject, ...names, store, saved, keepsAll, testStorageClass: storageClass },
     secrets,
-    isRestored: restoredAt !== null,
   };
-  // A claim is in this cluster, where the restore itself finds out whether the source exists.
-  if (store !== source || store.startsWith('pvc:')) return plan;
-  const before = await lastWriteOf(stored);
-  if (restoredAt !== null && before.time > restoredAt && !sourceIsGone)
-    throw new OperationError(
-      `the source has written to the store since ${namespace}/${subject.name} was restored here. If it is gone now, and you do not need those writes, pass --source-is-gone. ${TO_REHEARSE}`,
-    );
-  const deadline = sourceIsGone ? 0 : nextWriteBy(before, saved?.spec, clock.now());
-  if (deadline !== null) return { ...plan, silence: { before, deadline } };
-  throw new OperationError(
-    `the store does not show whether ${namespace}/${subject.name} still backs up into it from another cluster. If it is gone, pass --source-is-gone. ${TO_REHEARSE}`,
-  );
+  const silence = store === source ? await silenceOf(context, found, saved?.spec, options) : undefined;
+  if (silence === null) throw new OperationError(`${unknown}. If it is gone, pass --source-is-gone. ${TO_REHEARSE}`);
+  return { ...plan, ...(silence && { silence }) };
 }

@@ -1,21 +1,25 @@
 // A restored database may back up into its source's store only if the source is gone. Otherwise restores would take
 // the backups of either, and retention would delete those of both. Another cluster can be observed only in the store.
+
 import { parseTime, rfc3339 } from '../../base/time.ts';
-import { backupsIn } from '../backup/catalog.ts';
 import { describedIn } from '../backup/description.ts';
-import { hasSameSource } from '../backup/history/histories.ts';
+import type { Backup } from '../backup/format.ts';
+import { namesakesOf } from '../backup/history/histories.ts';
+import { Histories } from '../backup/history/rivals.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
 import { byAge } from '../backup/retention.ts';
 import type { StoredBackup } from '../backup/stored.ts';
+import type { BackupStore } from '../backup/stores/store.ts';
 import type { ScheduleSpec } from '../base/backup-schedule.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
-import { timeAfter } from '../schedules/times.ts';
+import { timeAfter } from '../base/schedule-times.ts';
 
 /** How long a Job may take to ship the log. */
 const RUN_MS = 2 * 60_000;
 const LONGEST_WAIT_MS = 10 * 60_000;
 const POLL_MS = 10_000;
-export const TO_REHEARSE = 'For a rehearsal, give the restored database its own store with --protect-store';
+export const TO_REHEARSE =
+  'For a rehearsal, give the restored database its own store, with --protect-store or in its BackupSchedule';
 
 /** The source's newest backup or log piece. */
 export interface LastWrite {
@@ -23,15 +27,29 @@ export interface LastWrite {
   readonly hasLog: boolean;
 }
 
-export async function lastWriteOf({ store, backup }: StoredBackup): Promise<LastWrite> {
-  const all = (await backupsIn(store, backup.spec.statefulSet)).map((each) => each.backup);
-  const own = byAge([backup, ...all.filter((each) => hasSameSource(each, backup))]);
+async function lastWriteAmong(store: BackupStore, own: readonly Backup[]): Promise<LastWrite> {
   const newest = own[0]!;
-  const base = own.find(({ spec, status }) => spec.uid === newest.spec.uid && status.log !== undefined);
+  const base = own.find(({ status }) => status.log !== undefined);
   const last = base && (await piecesOfLog(store, base)).at(-1);
   const piece = last && (await describedIn(store, last.name).catch(() => undefined));
   const times = [newest, piece ?? newest].map(({ status }) => parseTime(status.holdsUntil));
   return { time: Math.max(...times), hasLog: piece !== undefined };
+}
+
+/** Looks at every workload that goes back to the backup's database, except for `heir`, the UID of the restored one. */
+export async function lastWriteOf({ store, backup }: StoredBackup, heir?: string): Promise<LastWrite> {
+  const all = byAge([backup, ...(await namesakesOf(store, backup))]);
+  const related = new Histories(all, [], [], undefined).relativesOf([backup]).flat();
+  let latest: LastWrite = { time: 0, hasLog: false };
+  for (const uid of new Set(related.map(({ spec }) => spec.uid))) {
+    if (heir !== undefined && uid === heir) continue;
+    const write = await lastWriteAmong(
+      store,
+      related.filter(({ spec }) => spec.uid === uid),
+    );
+    if (write.time > latest.time) latest = write;
+  }
+  return latest;
 }
 
 /** The time by which a running source writes to the store again. Null if that is unknown, or too far off to wait for. */
@@ -46,6 +64,7 @@ export async function confirmSilence(
   stored: StoredBackup,
   before: LastWrite,
   deadline: number,
+  heir?: string,
 ): Promise<void> {
   if (deadline > context.clock.now()) {
     const description = `the database is up; confirm that its source ships no more log (until ${rfc3339(deadline)})`;
@@ -54,7 +73,7 @@ export async function confirmSilence(
   }
   for (;;) {
     const leftMs = deadline - context.clock.now();
-    const { time, hasLog } = await lastWriteOf(stored);
+    const { time, hasLog } = await lastWriteOf(stored, heir);
     if (time > before.time)
       throw new OperationError(
         `its source is still running, and wrote to ${stored.store.address('')} at ${rfc3339(time)}. ${TO_REHEARSE}`,

@@ -1,74 +1,56 @@
-import { humanDuration, parseTime, rfc3339 } from '../../base/time.ts';
+import { humanDuration, rfc3339 } from '../../base/time.ts';
 import { type BackupSchedule, durationMs, type ScheduleStatus, TASKS, type Task } from '../base/backup-schedule.ts';
 import { type Readiness, readinessConditions } from '../base/readiness.ts';
+import { dueTimeOf, lateAt, latenessOf, logLateAt, testLateAt } from '../base/schedule-lateness.ts';
 import { type Dependencies, whyNotCurrent } from './dependencies.ts';
-import { timeAfter } from './times.ts';
 
 export interface Verdict {
   readonly type: 'Current' | 'Succeeding' | 'Verified' | 'RtoMet';
   readonly status: 'True' | 'False' | 'Unknown';
   readonly reason: string;
   readonly message: string;
-  /** The time at which the condition will turn false, unless a run succeeds first. */
+  /** The time at which the condition stops being true, unless a run succeeds first. */
   readonly dueAt?: number;
 }
 
-const NEVER = Number.POSITIVE_INFINITY;
-
-/** Returns when the schedule's target or store last changed, or else when the schedule was created. */
-const startOf = ({ metadata }: BackupSchedule, { handled }: ScheduleStatus): string | undefined =>
-  handled?.scopeChangedAt ?? metadata.creationTimestamp;
-
-/**
- * Returns when a task becomes late: at the second scheduled time after its last success. For example, a nightly backup
- * that last succeeded on Monday night becomes late on Wednesday night.
- */
-export function lateAt({ spec }: BackupSchedule, task: Task, since: string | undefined): number {
-  const next = timeAfter(spec, task, parseTime(since));
-  return (next === null ? null : timeAfter(spec, task, next)) ?? NEVER;
-}
-
-/** A backup does not count as a run of the log, because the times between backups still cannot be recovered. */
-function logLateAt(schedule: BackupSchedule, { tasks, handled }: ScheduleStatus): number {
-  const [shipped, since] = [tasks?.log?.lastSuccessTime, handled?.logSince];
-  return since === undefined ? NEVER : lateAt(schedule, 'log', parseTime(shipped) > parseTime(since) ? shipped : since);
-}
-
-function dueTimeOf(schedule: BackupSchedule, status: ScheduleStatus): number {
-  const { lastBackup, holdsUntil } = status;
-  const start = startOf(schedule, status);
-  const { rpo } = schedule.spec.objectives ?? {};
-  const byRpo = rpo === undefined ? NEVER : parseTime(holdsUntil ?? start) + durationMs(rpo);
-  return Math.min(byRpo, lateAt(schedule, 'backup', lastBackup?.holdsUntil ?? start), logLateAt(schedule, status));
+/** Says what the unfinished runs are doing, which explains why no new evidence arrives. */
+function unfinishedRuns({ tasks }: ScheduleStatus, wanted: readonly Task[]): readonly string[] {
+  return wanted.flatMap((task) => {
+    const { job, dueAt, holdUp, created } = tasks?.[task]?.active ?? {};
+    if (holdUp !== undefined) return `Job ${job} is stuck, because ${holdUp.why}`;
+    return created ? `Job ${job}, which was due at ${dueAt}, has not ended` : [];
+  });
 }
 
 function current(schedule: BackupSchedule, status: ScheduleStatus, dependencies: Dependencies, now: number): Verdict {
   const { lastBackup, holdsUntil } = status;
   const dueAt = dueTimeOf(schedule, status);
   const type = 'Current';
-  if (lastBackup === undefined)
+  if (!(now < dueAt)) {
+    const { reason, message } = latenessOf(schedule, status, now);
     return {
       type,
-      status: now < dueAt ? 'Unknown' : 'False',
-      reason: 'NoBackupYet',
-      message: 'no backup has succeeded yet',
-      dueAt,
+      status: 'False',
+      reason,
+      message: [message, ...unfinishedRuns(status, ['backup', 'log'])].join('; '),
     };
+  }
+  if (lastBackup === undefined)
+    return { type, status: 'Unknown', reason: 'NoBackupYet', message: 'no backup has succeeded yet', dueAt };
   const onTime = { status: 'True', reason: 'OnTime', message: `the store has data until ${holdsUntil}` } as const;
-  if (now < dueAt) return { type, ...(whyNotCurrent(schedule, status, dependencies) ?? onTime), dueAt };
-  const { rpo } = schedule.spec.objectives ?? {};
-  const no = (reason: string, message: string): Verdict => ({ type, status: 'False', reason, message });
-  if (rpo !== undefined && now >= parseTime(holdsUntil) + durationMs(rpo))
-    return no('RpoExceeded', `the store has data until ${holdsUntil}, and the RPO is ${rpo}`);
-  if (now >= lateAt(schedule, 'backup', lastBackup.holdsUntil))
-    return no('BackupLate', `the newest backup is from ${lastBackup.holdsUntil}`);
-  return no('LogLate', `the log is not being shipped, and the store has data until ${holdsUntil}`);
+  return { type, ...(whyNotCurrent(schedule, status, dependencies) ?? onTime), dueAt };
 }
 
-function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus, refused: readonly string[]): Verdict {
+function succeeding(
+  schedule: BackupSchedule,
+  status: ScheduleStatus,
+  refused: readonly string[],
+  now: number,
+): Verdict {
+  const { tasks = {} } = status;
   const type = 'Succeeding';
   if (refused.length > 0) return { type, status: 'False', reason: 'PodNotCreated', message: refused.join('\n') };
-  const failing = TASKS.filter((task) => spec[task] !== undefined && tasks[task]?.error !== undefined);
+  const failing = TASKS.filter((task) => schedule.spec[task] !== undefined && tasks[task]?.error !== undefined);
   if (failing.length > 0)
     return {
       type,
@@ -76,9 +58,13 @@ function succeeding({ spec }: BackupSchedule, { tasks = {} }: ScheduleStatus, re
       reason: 'RunFailed',
       message: failing.map((task) => `${task}: ${tasks[task]?.error}`).join('\n'),
     };
-  return tasks.backup?.lastSuccessTime === undefined
-    ? { type, status: 'Unknown', reason: 'NoRunYet', message: 'no run has ended yet' }
-    : { type, status: 'True', reason: 'RunsSucceeded', message: 'the latest run of each task succeeded' };
+  const { lastSuccessTime } = tasks.backup ?? {};
+  if (lastSuccessTime === undefined)
+    return { type, status: 'Unknown', reason: 'NoRunYet', message: 'no run has ended yet' };
+  const dueAt = Math.min(lateAt(schedule, 'backup', lastSuccessTime), logLateAt(schedule, status));
+  return now < dueAt
+    ? { type, status: 'True', reason: 'RunsSucceeded', message: 'the latest run of each task succeeded', dueAt }
+    : { type, status: 'Unknown', reason: 'NoRecentRun', message: 'two scheduled times have passed since a run ended' };
 }
 
 function verified(schedule: BackupSchedule, status: ScheduleStatus, now: number): Verdict {
@@ -89,10 +75,10 @@ function verified(schedule: BackupSchedule, status: ScheduleStatus, now: number)
   if (lastTest?.verified === false && status.lastBackup?.consistency === 'live')
     return no('LiveCopy', 'the latest restore test passed, but a live copy cannot be verified');
   if (lastTest?.verified === false) return no('ContentsUnknown', 'the latest restore test did not prove the contents');
-  const dueAt = lateAt(schedule, 'test', verifiedAt ?? startOf(schedule, status));
+  const dueAt = testLateAt(schedule, status);
   const message =
     verifiedAt === undefined ? 'no restore test has passed yet' : `a restore test last passed at ${verifiedAt}`;
-  if (now >= dueAt) return no('TestLate', message);
+  if (now >= dueAt) return no('TestLate', [message, ...unfinishedRuns(status, ['test'])].join('; '));
   if (lastTest?.onlyBaseVerified) {
     const partly = `${message}, but only the base was verified: the log was replayed, and its values were not compared`;
     return { type: 'Verified', status: 'True', reason: 'OnlyBaseVerified', message: partly, dueAt };
@@ -104,14 +90,21 @@ function verified(schedule: BackupSchedule, status: ScheduleStatus, now: number)
   return { type: 'Verified', ...state, message, dueAt };
 }
 
-function rtoMet(rto: string, { lastTest }: ScheduleStatus): Verdict {
+function rtoMet(schedule: BackupSchedule, rto: string, { lastTest }: ScheduleStatus, now: number): Verdict {
   const type = 'RtoMet';
   if (!lastTest?.rtoSeconds)
     return { type, status: 'Unknown', reason: 'NotMeasured', message: 'no restore test has measured it' };
   const message = `the latest restore test took ${humanDuration(lastTest.rtoSeconds * 1000)}, and the RTO is ${rto}`;
-  return lastTest.rtoSeconds * 1000 <= durationMs(rto)
-    ? { type, status: 'True', reason: 'WithinRto', message }
-    : { type, status: 'False', reason: 'RtoExceeded', message };
+  if (lastTest.rtoSeconds * 1000 > durationMs(rto)) return { type, status: 'False', reason: 'RtoExceeded', message };
+  const dueAt = schedule.spec.test === undefined ? now : lateAt(schedule, 'test', lastTest.time);
+  return now < dueAt
+    ? { type, status: 'True', reason: 'WithinRto', message, dueAt }
+    : {
+        type,
+        status: 'Unknown',
+        reason: 'NotMeasured',
+        message: `no restore test has measured it since ${lastTest.time}`,
+      };
 }
 
 export function verdictsOf(
@@ -124,10 +117,10 @@ export function verdictsOf(
   const age = current(schedule, status, dependencies, now);
   const all = [
     schedule.spec.suspend ? { ...age, message: `the schedule is suspended, so no run starts; ${age.message}` } : age,
-    succeeding(schedule, status, dependencies.refusedRuns ?? []),
+    succeeding(schedule, status, dependencies.refusedRuns ?? [], now),
     verified(schedule, status, now),
   ];
-  return rto === undefined ? all : [...all, rtoMet(rto, status)];
+  return rto === undefined ? all : [...all, rtoMet(schedule, rto, status, now)];
 }
 
 /**

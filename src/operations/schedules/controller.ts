@@ -1,4 +1,5 @@
 import type { Clock } from '../../base/clock.ts';
+import { fnv32a } from '../../base/hash.ts';
 import { deepEqual } from '../../base/json.ts';
 import type { MetricsText } from '../../base/prometheus.ts';
 import type { Client } from '../../client/client.ts';
@@ -21,7 +22,7 @@ import {
   type Task,
 } from '../base/backup-schedule.ts';
 import { DATA_POLICIES, type DataPolicy, setsOf } from '../base/data-policy.ts';
-import { nullIfMissing, unlessForbidden } from '../base/reads.ts';
+import { nullIfMissing } from '../base/reads.ts';
 import { reconcileQueue } from '../base/reconcile-queue.ts';
 import { waitsForBackup } from '../policy/backup-gate.ts';
 import { decideSchedule, type JobState } from './decide.ts';
@@ -80,7 +81,7 @@ export class BackupSchedules {
     await Promise.all([this.#schedules, this.#policies, this.#sets].map((informer) => informer.start()));
     const add = (schedule: BackupSchedule): void => this.#queue.add(keyOf(schedule));
     const request = ({ metadata }: BackupSchedule): string =>
-      `${metadata.uid} ${metadata.generation} ${metadata.annotations?.[RUN_NOW_ANNOTATION]}`;
+      `${metadata.uid} ${metadata.generation} ${metadata.deletionTimestamp} ${metadata.annotations?.[RUN_NOW_ANNOTATION]}`;
     this.#schedules.on({
       add,
       update: (schedule, before) => void (request(schedule) !== request(before) && add(schedule)),
@@ -136,7 +137,8 @@ export class BackupSchedules {
     if (set === undefined || template === undefined || !isNewerThanBackup(set, schedule.status)) return undefined;
     const name = `${template.metadata.name}-${set.metadata.name}-${set.spec.ordinals?.start ?? 0}`;
     const claim = this.#options.client.get<KubeObject>({ ...PERSISTENT_VOLUME_CLAIMS, namespace }, name);
-    return (await claim.catch(nullIfMissing).catch(unlessForbidden)) ?? undefined;
+    // The claim can only add a doubt, and the conditions must expire without it too.
+    return claim.catch(() => undefined);
   }
 
   async #dependenciesOf(schedule: BackupSchedule): Promise<Dependencies> {
@@ -152,8 +154,7 @@ export class BackupSchedules {
       };
     } catch (error) {
       if (isStatus(error, 'NotFound')) return { isSetMissing, claim: 'missing' };
-      if (isStatus(error, 'Forbidden')) return { isSetMissing, claim: 'forbidden' };
-      throw error;
+      return { isSetMissing, claim: 'unreadable' };
     }
   }
 
@@ -206,17 +207,24 @@ export class BackupSchedules {
     const schedule = await client.get<BackupSchedule>(target, name).catch((error: unknown) => {
       if (!isStatus(error, 'NotFound')) throw error;
     });
-    if (schedule === undefined || schedule.metadata.deletionTimestamp !== undefined) return undefined;
+    if (schedule === undefined) return undefined;
     const jobs: { [T in Task]?: JobState } = {};
     const isUnserved = this.#options.serves?.(namespace ?? '') === false;
-    for (const task of isUnserved ? [] : TASKS) {
-      const state = await this.#jobOf(schedule, task);
+    for (const task of isUnserved || schedule.metadata.deletionTimestamp ? [] : TASKS) {
+      // No failure may keep the conditions from expiring.
+      const state = await this.#jobOf(schedule, task).catch(
+        ({ message }: Error): JobState => ({
+          is: 'unknown',
+          holdUp: { kind: 'NotRunning', why: `the operator cannot create or read it: ${message}` },
+        }),
+      );
       if (state !== undefined) jobs[task] = state;
     }
     const { status, events, abandoned, requeueMs } = decideSchedule({
       schedule,
       jobs,
       isUnserved,
+      spread: (fnv32a(schedule.metadata.uid ?? '') % 1000) / 1000,
       ...(await this.#dependenciesOf(schedule)),
       dataClaim: await this.#dataClaimOf(schedule),
       heldRollout: this.#heldRollout(schedule),
@@ -229,9 +237,11 @@ export class BackupSchedules {
       ...abandoned,
       ...Object.values(jobs).flatMap((each) => ('heldOpen' in each ? each.heldOpen : [])),
     ])
-      await client.delete({ ...JOBS, namespace }, job, { propagationPolicy: 'Background' });
+      await client.delete({ ...JOBS, namespace }, job, { propagationPolicy: 'Background' }).catch(nullIfMissing);
     if (Object.values(jobs).some(({ is }) => is === 'succeeded' || is === 'failed'))
       await this.#deleteOldJobs(stored).catch((error: unknown) => onError?.(key, error));
-    return Object.values(status.tasks ?? {}).some(({ active }) => active && !active.created) ? 1 : requeueMs;
+    return Object.values(status.tasks ?? {}).some(({ active }) => active && !active.created && !active.holdUp)
+      ? 1
+      : requeueMs;
   }
 }

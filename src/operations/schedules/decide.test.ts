@@ -313,3 +313,59 @@ it('says that it is suspended', () => {
   const { status } = end(MINUTE, 'backup', 'succeeded');
   expect(status.conditions.find(({ type }) => type === 'Ready').message).toContain('suspended');
 });
+
+const heldUp = (kind) => ({ is: 'running', holdUp: { kind, why: 'of the cause' } });
+
+it.each([
+  ['has no running pod', heldUp('NotRunning'), {}, [5, 5]],
+  ['may wait longer for one', heldUp('NotRunning'), { pendingTimeout: '8m' }, [8, 8]],
+  ['cannot be created', { ...heldUp('NotRunning'), is: 'unknown' }, {}, [5, 5]],
+  ['is silent, for longer each time', heldUp('Silent'), {}, [3, 6]],
+])('replaces a backup that %s', (_, backup, spec, waits) => {
+  const { schedule, decide, end, task } = scheduleWith(spec);
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  let now = 30 * MINUTE;
+  decide(now);
+  for (const minutes of waits) {
+    const { job } = task().active;
+    decide(now, { backup });
+    now += minutes * MINUTE;
+    expect(decide(now - 1000, { backup }).abandoned).toEqual([]);
+    expect(decide(now, { backup }).abandoned).toEqual([job]);
+    expect(task().active.job).not.toBe(job);
+  }
+  expect(schedule.status.conditions[1]).toMatchObject({
+    status: 'False',
+    message: expect.stringContaining('of the cause'),
+  });
+});
+
+it('lets the first backup be silent, and a later one for twice as long as the last took', () => {
+  const { decide } = scheduleWith();
+  const replaced = (...hours) =>
+    hours.map((hour) => decide(hour * HOUR, { backup: heldUp('Silent') }).abandoned.length);
+  expect(replaced(0, 0, 2)).toEqual([0, 0, 0]);
+  decide(2 * HOUR, {
+    backup: { is: 'succeeded', startedAt: rfc3339(START), endedAt: rfc3339(START + 2 * HOUR), report: {} },
+  });
+  expect(replaced(2, 5.9, 6)).toEqual([0, 0, 1]);
+});
+
+it('has no true condition once its evidence is old, even from a node whose clock is ahead', () => {
+  const { decide, end, met, edit } = verifiedSchedule();
+  decide(HOUR);
+  end(HOUR + MINUTE, 'backup', 'succeeded', { holdsUntil: '2030-01-01T00:00:00Z' });
+  edit({ suspend: true });
+  decide(15 * 24 * HOUR);
+  expect(met()).toEqual(['Stalled']);
+});
+
+it('starts after its own delay, and wakes up for that', () => {
+  const { schedule, decide, end } = scheduleWith();
+  decide(0);
+  end(MINUTE, 'backup', 'succeeded');
+  const at = (ms) => decideSchedule({ schedule, jobs: {}, spread: 0.5, now: START + 30 * MINUTE + ms });
+  expect([at(0).status.tasks.backup.active, at(0).requeueMs]).toEqual([undefined, 15_000]);
+  expect(at(15_000).status.tasks.backup.active.dueAt).toBe(rfc3339(START + 30 * MINUTE));
+});

@@ -1,4 +1,5 @@
 import { parseTime, rfc3339 } from '../../base/time.ts';
+import type { HoldUp } from '../base/backup-schedule.ts';
 import {
   type ActiveRun,
   type BackupSchedule,
@@ -9,18 +10,21 @@ import {
   type Task,
   type TaskStatus,
 } from '../base/backup-schedule.ts';
+import { delayOf, specError, timeAfter, timesDue } from '../base/schedule-times.ts';
 import { counted } from '../base/text.ts';
-import { conditionsOf, lateAt, type Verdict, verdictsOf } from './conditions.ts';
+import { conditionsOf, type Verdict, verdictsOf } from './conditions.ts';
 import type { Dependencies } from './dependencies.ts';
 import { jobName } from './job.ts';
 import { hasScopeChanged, scopeOf } from './scope.ts';
-import { specError, timeAfter, timesDue } from './times.ts';
+import { isDueForReplacement } from './stuck.ts';
 
 /** What became of the Job of an active run. */
 export type JobState =
   | { readonly is: 'missing' }
-  | { readonly is: 'running'; readonly stuck?: string | undefined; readonly podlessSince?: string | undefined }
+  | { readonly is: 'running'; readonly holdUp?: HoldUp | undefined; readonly podlessSince?: string | undefined }
   | { readonly is: 'rejected'; readonly error: string }
+  /** The Job could not be read or created. */
+  | { readonly is: 'unknown'; readonly holdUp: HoldUp }
   | {
       readonly is: 'succeeded' | 'failed';
       readonly startedAt: string;
@@ -37,6 +41,8 @@ interface ScheduleSnapshot extends Dependencies {
   readonly heldRollout?: string | undefined;
   /** The operator may not create Jobs in the schedule's namespace. */
   readonly isUnserved?: boolean;
+  /** Between 0 and 1. It keeps schedules with the same times from starting in the same second. */
+  readonly spread?: number;
   readonly now: number;
 }
 
@@ -62,6 +68,7 @@ const CLAIM_POLL_MS = 60_000;
 const NEW_BASE_MS = 30 * 60_000;
 /** The Job controller creates a pod within seconds, unless the API server refuses it. */
 const POD_CREATION_MS = 60_000;
+const CLOCK_SKEW_MS = 60_000;
 const IDLE_MS = 3_600_000;
 /** The order in which due tasks start. The restore test comes first, so that back-to-back backups cannot starve it. */
 const START_ORDER: readonly Task[] = ['test', 'backup', 'log'];
@@ -98,7 +105,8 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
   const { startedAt, endedAt, report } = job;
   const { path, consistency, retentionWarning, onlyBaseVerified, rtoSeconds } = report;
   const verified = report.verified === true || onlyBaseVerified === true;
-  draft.change(task, { lastSuccessTime: endedAt, error: undefined });
+  const lastSeconds = Math.ceil((parseTime(endedAt) - parseTime(startedAt)) / 1000);
+  draft.change(task, { lastSuccessTime: endedAt, lastSeconds, silentRuns: undefined, error: undefined });
   draft.count(task, 'succeeded');
   if (task !== 'log')
     draft.events.push({ type: 'Normal', reason: `${EVENT_NAMES[task]}Succeeded`, message: path ?? `Job ${run.job}` });
@@ -115,7 +123,9 @@ function recordSuccess(draft: Draft, task: Task, run: ActiveRun, job: Extract<Jo
   }
   // The report is missing if the Job's pod is gone. For a backup, fall back to the time at which it was due: the backup
   // cannot have started earlier, so it holds at least the writes up to that time.
-  const holdsUntil = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
+  const reported = report.holdsUntil ?? (task === 'backup' ? run.dueAt : startedAt);
+  // A node whose clock is ahead must not keep the schedule current.
+  const holdsUntil = parseTime(reported) > parseTime(endedAt) + CLOCK_SKEW_MS ? startedAt : reported;
   if (!(parseTime(draft.status.holdsUntil) > parseTime(holdsUntil))) draft.set({ holdsUntil });
   if (task === 'backup')
     draft.set({
@@ -136,16 +146,23 @@ function requestNext(draft: Draft, task: Task, { is }: JobState, { spec }: Backu
   else draft.change('test', { requested: 'Run' });
 }
 
-/**
- * Gives up on a run of the log that is still stuck at the second scheduled time after its own. Runs of the log may
- * overlap, so the next one need not wait for proof that the pod has ended.
- */
+/** Records why a run is doing no work. If that has lasted too long, the run fails, and another takes its place. */
 function unlessStuck(draft: Draft, task: Task, { jobs, schedule, now }: ScheduleSnapshot): JobState | undefined {
-  const [job, { active }] = [jobs[task], draft.task(task)];
-  if (task !== 'log' || job?.is !== 'running' || job.stuck === undefined || active === undefined) return job;
-  if (now < lateAt(schedule, task, active.dueAt)) return job;
+  const [job, { active, requested, silentRuns = 0 }] = [jobs[task], draft.task(task)];
+  if (active === undefined || (job?.is !== 'running' && job?.is !== 'unknown')) return job;
+  const { holdUp } = job;
+  const since = active.holdUp && active.holdUp.kind === holdUp?.kind ? active.holdUp.since : rfc3339(now);
+  draft.change(task, { active: { ...active, holdUp: holdUp && { ...holdUp, since } } });
+  // A Job that cannot be read may be working, and an invalid spec has no times.
+  const isUnread = job.is === 'unknown' && active.created;
+  if (holdUp === undefined || isUnread || specError(schedule.spec) !== null) return job;
+  if (!isDueForReplacement(schedule, draft.status, task, now)) return job;
   draft.abandoned.push(active.job);
-  return { is: 'rejected', error: `Job ${active.job} was replaced, because ${job.stuck}` };
+  draft.change(task, {
+    requested: active.thenTest && task === 'backup' ? 'RunAndTest' : (requested ?? 'Run'),
+    ...(holdUp.kind === 'Silent' && { silentRuns: silentRuns + 1 }),
+  });
+  return { is: 'rejected', error: `Job ${active.job} was replaced, because ${holdUp.why}` };
 }
 
 /** Records the end of an active run. */
@@ -153,7 +170,8 @@ function settle(draft: Draft, task: Task, snapshot: ScheduleSnapshot): void {
   const { schedule, now } = snapshot;
   const job = unlessStuck(draft, task, snapshot);
   const { active } = draft.task(task);
-  if (active === undefined || job === undefined || (job.is === 'missing' && !active.created)) return;
+  if (active === undefined || job === undefined || job.is === 'unknown') return;
+  if (job.is === 'missing' && !active.created) return;
   const hasEnded = job.is !== 'running';
   draft.change(task, hasEnded ? { active: undefined, lastJob: active.job } : { active: { ...active, created: true } });
   // A run is `outdated` if the schedule's target or store changed while it was active. Discard its result, but still
@@ -197,7 +215,13 @@ function startOver(draft: Draft, now: number): void {
     const old = kept.tasks?.[task];
     if (old === undefined) continue;
     const active = old.active && { ...old.active, outdated: true };
-    draft.change(task, { active, lastSuccessTime: undefined, error: undefined, requested: undefined });
+    draft.change(task, {
+      active,
+      lastSuccessTime: undefined,
+      lastSeconds: undefined,
+      error: undefined,
+      requested: undefined,
+    });
   }
   draft.change('backup', { requested: 'RunAndTest' });
 }
@@ -219,7 +243,7 @@ function takeRequests(draft: Draft, { schedule, heldRollout: rollout }: Schedule
  * Starts a run of the task if one is due or requested, and the task has no active run. If several scheduled times have
  * passed, only the latest gets a run, and the others count as skipped.
  */
-function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): void {
+function start(draft: Draft, task: Task, { schedule, spread = 0, now }: ScheduleSnapshot): void {
   const { spec, metadata } = schedule;
   const { active, requested, lastScheduleTime, succeeded = 0, failed = 0 } = draft.task(task);
   if (spec[task] === undefined || active !== undefined) return;
@@ -227,7 +251,8 @@ function start(draft: Draft, task: Task, { schedule, now }: ScheduleSnapshot): v
   // Delay a test while a backup Job runs. That Job does not know of the test, so it could prune the backup that the
   // test reads.
   if (task === 'test' && spec.retention !== undefined && draft.task('backup').active !== undefined) return;
-  const { count, last } = timesDue(spec, task, lastScheduleTime === undefined ? now : parseTime(lastScheduleTime), now);
+  const after = lastScheduleTime === undefined ? now : parseTime(lastScheduleTime);
+  const { count, last } = timesDue(spec, task, after, now - delayOf(spec, task, spread));
   if (count > 0) draft.change(task, { lastScheduleTime: rfc3339(last) });
   const canRun = !spec.suspend && (task === 'backup' || draft.status.lastBackup !== undefined);
   if (!canRun || (count === 0 && requested === undefined)) return;
@@ -248,7 +273,8 @@ function announce(draft: Draft, verdicts: readonly Verdict[], before: ScheduleSt
   for (const { type, status, reason, message } of verdicts) {
     const old = before.find((each) => each.type === type);
     // Skip failed runs here, because they are reported by a separate event.
-    if (old?.status === status || ['RunFailed', 'TestFailed'].includes(reason)) continue;
+    const isSame = old?.status === status && (status !== 'False' || old.reason === reason);
+    if (isSame || ['RunFailed', 'TestFailed'].includes(reason)) continue;
     if (status === 'False') draft.events.push({ type: 'Warning', reason, message });
     else if (old?.status === 'False') draft.events.push({ type: 'Normal', reason, message });
   }
@@ -266,6 +292,8 @@ const refusedRuns = (draft: Draft, { jobs, schedule, now }: ScheduleSnapshot): r
 
 /** Why no run can start. */
 function obstacleOf({ schedule, isUnserved }: ScheduleSnapshot): Pick<Verdict, 'reason' | 'message'> | null {
+  if (schedule.metadata.deletionTimestamp !== undefined)
+    return { reason: 'BeingDeleted', message: 'the schedule is being deleted, so no run starts' };
   if (isUnserved)
     return {
       reason: 'NamespaceNotServed',
@@ -299,9 +327,9 @@ export function decideSchedule(snapshot: ScheduleSnapshot): ScheduleDecision {
     ...TASKS.map((task) => {
       const { active, lastScheduleTime } = draft.task(task);
       if (active !== undefined) return now + POLL_MS;
-      return obstacle === null && lastScheduleTime !== undefined
-        ? timeAfter(spec, task, parseTime(lastScheduleTime))
-        : null;
+      if (obstacle !== null || lastScheduleTime === undefined) return null;
+      const next = timeAfter(spec, task, parseTime(lastScheduleTime));
+      return next === null ? null : next + delayOf(spec, task, snapshot.spread ?? 0);
     }),
     ...verdicts.map(({ dueAt }) => dueAt),
   ];

@@ -9,7 +9,7 @@ export interface Dependencies {
   /** The first claim of the StatefulSet. Read only if that set is newer than the last backup. */
   readonly dataClaim?: KubeObject | undefined;
   /** Undefined if the store is not a claim. */
-  readonly claim?: KubeObject | 'missing' | 'forbidden' | undefined;
+  readonly claim?: KubeObject | 'missing' | 'unreadable' | undefined;
 }
 
 interface Doubt {
@@ -27,8 +27,8 @@ function claimDoubt(name: string, claim: NonNullable<Dependencies['claim']>, sta
     reason,
     message: `the store's claim ${name} ${what}`,
   });
-  if (claim === 'forbidden')
-    return { status: 'Unknown', reason: 'StoreUnreadable', message: `the operator may not read claim ${name}` };
+  if (claim === 'unreadable')
+    return { status: 'Unknown', reason: 'StoreUnreadable', message: `the operator cannot read claim ${name}` };
   if (claim === 'missing') return lost('StoreDeleted', 'was deleted');
   if (claim.metadata.deletionTimestamp !== undefined) return lost('StoreDeleted', 'is being deleted');
   return isNewerThanBackup(claim, status) ? lost('StoreReplaced', 'was created after the last backup') : null;

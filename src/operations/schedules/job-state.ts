@@ -3,7 +3,7 @@ import type { Client } from '../../client/client.ts';
 import { JOBS, PODS } from '../../client/resources.ts';
 import type { KubeObject } from '../../schema/object.ts';
 import { isStatus } from '../../schema/status.ts';
-import type { RunReport } from '../base/backup-schedule.ts';
+import type { HoldUp, RunReport } from '../base/backup-schedule.ts';
 import type { Condition, Pod } from '../base/observed.ts';
 import { shortened } from '../base/text.ts';
 import { JOB_CONTAINER } from '../workload/pods/helper-pod.ts';
@@ -34,13 +34,31 @@ function reportOf(pods: readonly Pod[], hasSucceeded: boolean): RunReport {
   return parsedObject<RunReport>(text) ?? (hasSucceeded || text === '' ? {} : { error: text.slice(-MAX_ERROR_LENGTH) });
 }
 
-/** Why the only pod of an unfinished Job is doing no work. A pod on a node that stopped responding is not Ready. */
-function whyStuck(pod: Pod | undefined): string | undefined {
-  if (pod === undefined) return 'it has no pod';
+/** Why an unfinished Job is doing no work. */
+export function holdUpOf(pods: readonly Pod[]): HoldUp | undefined {
+  const notRunning = (why: string, detail?: string): HoldUp => ({
+    kind: 'NotRunning',
+    why: shortened(detail ? `${why}: ${detail}` : why, MAX_ERROR_LENGTH),
+  });
+  const pod = pods.find((each) => each.status.phase !== 'Failed');
+  if (pod === undefined) return notRunning('it has no pod');
   const { metadata, spec, status } = pod;
-  const isReady = status.conditions?.some((each) => each.type === 'Ready' && each.status === 'True');
-  if (exitOf(pod) !== undefined || (isReady && !isLost(pod))) return undefined;
-  return `pod ${metadata.name} ${spec.nodeName ? `is not running on node ${spec.nodeName}` : 'has no node'}`;
+  const condition = (type: string) => status.conditions?.find((each) => each.type === type);
+  if (!spec.nodeName) return notRunning(`pod ${metadata.name} has no node`, condition('PodScheduled')?.message);
+  const containers = [...(status.initContainerStatuses ?? []), ...(status.containerStatuses ?? [])];
+  const own = containers.find(({ name }) => name === JOB_CONTAINER);
+  // If a node stops responding, only the Ready condition of its pods changes.
+  const isCutOff = condition('Ready')?.status === 'False' && condition('ContainersReady')?.status === 'True';
+  if (isCutOff || isLost(pod) || own?.state?.running === undefined) {
+    const [waiting] = containers.flatMap(({ state }) => state?.waiting ?? []);
+    return notRunning(
+      `pod ${metadata.name} is not running on node ${spec.nodeName}`,
+      waiting?.message ?? waiting?.reason,
+    );
+  }
+  return own.ready
+    ? undefined
+    : { kind: 'Silent', why: `pod ${metadata.name} on node ${spec.nodeName} reports no progress` };
 }
 
 export async function jobStateOf(client: Client, namespace: string, name: string): Promise<JobState> {
@@ -55,7 +73,7 @@ export async function jobStateOf(client: Client, namespace: string, name: string
   const [exit] = end === undefined ? pods.filter(isHeldOpen).map(exitOf) : [];
   const endedAt = end?.lastTransitionTime ?? exit?.finishedAt;
   const podlessSince = pods.length === 0 ? job.metadata.creationTimestamp : undefined;
-  if (!endedAt) return { is: 'running', stuck: whyStuck(pods.at(-1)), podlessSince };
+  if (!endedAt) return { is: 'running', holdUp: holdUpOf(pods), podlessSince };
   const ended = { startedAt: job.metadata.creationTimestamp ?? '', endedAt, ...(exit && { heldOpen: name }) };
   const hasSucceeded = end?.type === 'Complete' || exit?.exitCode === 0;
   const report = reportOf(pods, hasSucceeded);

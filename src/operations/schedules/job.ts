@@ -23,6 +23,7 @@ import {
   type Resources,
 } from '../workload/pods/helper-pod.ts';
 import { lentResticEnv, resticLender } from '../workload/pods/lent-restic.ts';
+import { HEARTBEAT_PROBE, HEARTBEAT_VARIABLE } from './heartbeat.ts';
 import { resticImageOf, storeEnv, storeVolumes } from './job-store.ts';
 import { containerCommand } from './loaded-package.ts';
 import type { Subject } from './subject.ts';
@@ -152,10 +153,12 @@ export function jobFor(
     image,
     resources,
     terminationMessagePolicy: 'FallbackToLogsOnError',
+    readinessProbe: HEARTBEAT_PROBE,
     command: containerCommand(commandOf(schedule, task, run, spec.moverImage ?? image), packageReference),
     env: [
       { name: 'RESTIC_CACHE_DIR', value: `${SCRATCH}/restic` },
       { name: 'TMPDIR', value: SCRATCH },
+      { name: HEARTBEAT_VARIABLE, value: `${SCRATCH}/heartbeat` },
       // These are not flags, because `spec.image` may have an earlier release, which would reject them.
       { name: 'PERDURE_BACKUP_OWNER', value: scheduleOwner(metadata.name ?? '') },
       { name: 'PERDURE_MOVER_IMAGE', value: spec.moverImage ?? image },

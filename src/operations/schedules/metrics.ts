@@ -25,6 +25,15 @@ const FAMILIES: readonly (readonly [string, 'gauge' | 'counter', string, Samples
         .map(({ type, status }) => [{ condition: type }, status === 'Unknown' ? undefined : Number(status === 'True')]),
   ],
   [
+    'condition_reason',
+    'gauge',
+    'Why a condition of the BackupSchedule is false. The value is always 1.',
+    ({ conditions = [] }) =>
+      conditions
+        .filter((each) => !isReadiness(each) && each.status === 'False')
+        .map(({ type, reason }) => [{ condition: type, reason }, 1]),
+  ],
+  [
     'data_time_seconds',
     'gauge',
     'The time of the newest data in the store.',

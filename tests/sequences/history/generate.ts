@@ -39,5 +39,15 @@ export function generateHistory(seed) {
   );
   const setup = { engine: 'postgresql', replicas: 1, hasLog: true, isCramped: below(2) === 0 };
   if (below(3) === 0) continued.push({ action: 'outlive', pick: below(120) });
-  return { seed, setup, steps: continued };
+  setup.isBucket = below(2) === 0;
+  setup.isEncrypted = below(3) === 0;
+  // A run that is stuck carries on after the following steps, as when its node returns.
+  const withStuckRuns = continued.flatMap((step, index) =>
+    index > 0 && /^(log|backup)$/.test(step.command) && below(8) === 0
+      ? [{ action: 'stuck-job', task: step.command, pick: below(120) }, step]
+      : step,
+  );
+  for (let count = setup.isEncrypted ? below(4) : 0; count > 0; count--)
+    withStuckRuns.splice(1 + below(withStuckRuns.length - 1), 0, { action: 'change-key', pick: below(120) });
+  return { seed, setup, steps: withStuckRuns };
 }

@@ -30,6 +30,7 @@ class LoggedDatabase extends Database {
   states = [];
   /** When each failover took place. */
   failovers = [];
+  restarts = 0;
 
   #record(data, record) {
     data.log = [...(data.log ?? []), { position: data.offset, time: this.world.clock.now(), ...record }];
@@ -67,6 +68,7 @@ class LoggedDatabase extends Database {
     });
     for (const state of this.states) state.lost = [...(state.lost ?? []), ...lost];
     if (isFailover) this.failovers.push(this.world.clock.now());
+    this.restarts++;
     this.oracle.excuse();
     this.observe();
   }
@@ -98,7 +100,16 @@ class LoggedContainers extends Containers {
     if (verb === 'mark') {
       database.append(data, {});
       const time = timeText(database.world.clock.now() - 1);
-      return line({ database: id, time, marked: data.offset, position: data.offset, term, termEnds, oldest });
+      return line({
+        database: id,
+        time,
+        marked: data.offset,
+        position: data.offset,
+        term,
+        termEnds,
+        oldest,
+        started: String(database.restarts),
+      });
     }
     const [from, to] = args.map(Number);
     if (verb === 'digest') return from < oldest ? '' : JSON.stringify(data.log.find(({ position }) => position === to));

@@ -1,7 +1,11 @@
 // Runs one sequence of backups, log runs and restores, and holds the store to the windows that it reports.
-import { doubtsAbout, findBackup } from '../../../src/operations/backup/restore/find.ts';
+
+import { takeOver } from '../../../src/operations/backup/history/takeovers.ts';
+import { historyOf } from '../../../src/operations/backup/list.ts';
+import { findBackup, locateBackup } from '../../../src/operations/backup/restore/find.ts';
 import { logAfter } from '../../../src/operations/backup/stored-log.ts';
 import * as perdure from '../../../src/operations/index.ts';
+import { keyFileWith } from '../../rig/backups/keys.ts';
 import { commandOf } from '../commands.ts';
 import { NAMESPACE as namespace } from '../database.ts';
 import { Process } from '../process.ts';
@@ -15,6 +19,7 @@ const RULES = [
   { owner: 'schedule/nightly', keepForMs: 30_000 },
   { owner: 'command-line' },
 ];
+const KEY_FILES = [[0], [1], [2], [0, 1], [1, 2], [0, 1, 2]].map((each) => keyFileWith(...each));
 const STEP_MS = 4000;
 const covers = (windows, time) => windows.some(({ from, until }) => from <= time && time <= until);
 
@@ -31,37 +36,51 @@ class HistorySequence {
   /** False from a change of the password until the next log run. A password that no run has seen cannot be restored. */
   isPasswordSaved = true;
 
-  constructor(scene) {
+  /** The runs that hang, each with the number of steps until it carries on. */
+  stuck = [];
+
+  constructor(scene, { isBucket, isEncrypted }) {
+    if (isBucket) scene.store.address = (name) => `s3://model/${name}`;
+    if (isEncrypted) Object.assign(this, { keyFile: KEY_FILES[0], allKeys: KEY_FILES.at(-1) });
+    this.isBucket = isBucket;
     Object.assign(this, { scene, oracle: scene.oracle, database: scene.database, clock: scene.world.clock });
   }
 
   async list() {
     const { backups, histories } = await perdure.listStore(this.scene.store);
     const parsed = ({ from, until }) => ({ from: Date.parse(from), until: Date.parse(until) });
-    const windows = histories.flatMap((each) => each.windows).map(parsed);
+    const windows = histories.flatMap(({ id, windows }) => windows.map((each) => ({ ...parsed(each), id })));
     const failovers = histories.flatMap(({ gaps }) => gaps.filter(({ reason }) => reason === 'Failover')).map(parsed);
     this.scene.trace?.(`  listed: ${JSON.stringify(histories.map((each) => [each.backups, each.windows, each.gaps]))}`);
     return { backups: backups.filter(({ spec }) => !spec.uid.startsWith(NAMESAKE)), windows, failovers };
   }
 
-  expectRows(rows, at) {
+  async expectRows(rows, at) {
     const { rows: acknowledged, lost = [] } = this.database.states.findLast(({ time }) => time <= at);
-    this.oracle.recoveredTo(at, rows, { acknowledged, lost, stored: rowsIn(this.scene.store) });
+    this.oracle.recoveredTo(at, rows, { acknowledged, lost, stored: await rowsIn(this.scene.store, this.allKeys) });
   }
 
-  choiceFor = (at) => ({ backup: { store: this.scene.store, name: 'db' }, namespace, at: timeText(at) });
+  choiceFor = (at) => ({
+    backup: { store: this.scene.store, name: 'db' },
+    namespace,
+    at: timeText(at),
+    keyFile: this.allKeys,
+  });
 
-  /** Selects the backup and the pieces as a restore does, and replays them without pods. */
+  /** Selects the backup and the pieces as a restore does, and replays them without pods. One key must be enough. */
   async probe(at) {
-    try {
-      const { stored } = await findBackup(this.choiceFor(at), this.scene.world);
-      const data = JSON.parse(await textOf(stored));
-      for (const piece of await logAfter(stored, undefined, timeText(at))) loadLog(data, await textOf(piece));
-      replay(data, timeText(at));
-      this.expectRows(data.rows, at);
-    } catch (error) {
-      this.oracle.recoverable(at, { failure: error.message });
-    }
+    const failures = [];
+    for (const keyFile of this.keyFile ? KEY_FILES.slice(0, 3) : [undefined])
+      try {
+        const { stored } = await findBackup({ ...this.choiceFor(at), keyFile }, this.scene.world);
+        const data = JSON.parse(await textOf(stored));
+        for (const piece of await logAfter(stored, keyFile, timeText(at))) loadLog(data, await textOf(piece));
+        replay(data, timeText(at));
+        return await this.expectRows(data.rows, at);
+      } catch (error) {
+        failures.push(error.message);
+      }
+    this.oracle.recoverable(at, { failure: failures.join('; ') });
   }
 
   /** The answer can change only where a window or a backup begins or ends, or with a write. */
@@ -102,9 +121,10 @@ class HistorySequence {
   async backup(step, more = {}) {
     const rules = RULES[step.pick % RULES.length];
     const names = namesIn(this.scene.store, /^db-\d/);
-    const options = { namespace, name: 'db', withSecrets: true, ...rules, ...more };
+    const options = { namespace, name: 'db', withSecrets: true, keyFile: this.keyFile, ...rules, ...more };
     const before = names.some((name) => this.owners.get(name) === rules.owner) && (await this.list());
     const outcome = await this.run(step, (store, context) => perdure.backup({ ...options, store }, context));
+    if (outcome.status === 'completed' && !step.fault) this.hasUncheckedDamage = false;
     const left = namesIn(this.scene.store, /^db-\d/);
     for (const name of left) if (!this.owners.has(name)) this.owners.set(name, rules.owner);
     for (const name of names.filter((each) => !left.includes(each)))
@@ -130,11 +150,15 @@ class HistorySequence {
   async log(step) {
     const began = this.clock.now();
     const outcome = await this.run(step, (store, context) =>
-      perdure.backupLog({ namespace, name: 'db', store }, context),
+      perdure.backupLog({ namespace, name: 'db', store, keyFile: this.keyFile }, context),
     );
     if (outcome.status !== 'completed') return outcome;
     this.isPasswordSaved = true;
-    if (!this.isCrowded) this.oracle.shipped(began, await this.list());
+    // A run that has a summary checks only some of the earlier pieces and backups, until the next backup checks all.
+    if (this.isCrowded || (this.isBucket && this.hasUncheckedDamage)) return outcome;
+    this.oracle.shipped(began, await this.list());
+    const { windows, spec } = outcome.result;
+    if (windows) this.oracle.reported(windows, (await historyOf(this.scene.store, spec)).windows);
     return outcome;
   }
 
@@ -155,6 +179,8 @@ class HistorySequence {
       ...(isLatest && { at: undefined }),
       ...(inPlace && { inPlace, safetyCopy: false }),
     };
+    // After a reinstallation, the user has to say whether the new database is meant.
+    if (isLatest && this.wasReplaced) options.history = windows.toSorted((a, b) => b.until - a.until)[0].id;
     const call = (_store, context) => perdure.restore(options, context);
     const lastRow = Math.max(...database.states.map((each) => each.rows.at(-1) ?? 0));
     let outcome = await this.run(step, call);
@@ -165,7 +191,7 @@ class HistorySequence {
     if (outcome.status !== 'completed' && !wasDone)
       return oracle.recoverable(at, { failure: `it is not restored: ${outcome.said}` }) ?? outcome;
     const { rows, password } = database.leader.data;
-    this.expectRows(
+    await this.expectRows(
       rows.filter((row) => row <= lastRow),
       at,
     );
@@ -177,26 +203,67 @@ class HistorySequence {
   'in-place' = (step) => this.restore(step, true);
   'after-loss' = (step) => this.restore(step, false);
 
-  /** Another cluster replaces the database, which then comes back. A third cluster must not take its data in silence. */
+  /**
+   * Another cluster replaces the database, which then comes back. A third cluster must not take its data. The
+   * replacement is a plain restore, or a recovery whose record the source reads or, as an earlier release, does not.
+   */
   async outlive({ pick }) {
     const { scene, clock } = this;
-    const [source] = (await this.list()).backups;
+    const { store } = scene;
+    const [source] = (await this.list()).backups.filter(({ state }) => state !== 'Damaged');
     if (source === undefined) return;
+    const isAlone = !this.hasTwin && !this.wasReplaced;
     this.hasTwin = true;
-    const replacement = addReplacement(scene.store, clock.now(), source);
+    this.isCrowded = true;
+    const time = clock.now();
+    const replacement = addReplacement(store, time, source);
+    const record = () => takeOver(store, { statefulSet: 'db', uid: `${NAMESAKE}2` }, [source], time);
+    const kind = ['plain', 'read', 'unread'][pick % 3];
+    if (kind === 'read') await record();
     await scene.pass(STEP_MS);
     const command = pick % 4 ? 'log' : 'backup';
-    if ((await this[command]({ command, pick })).status === 'completed') {
-      const choice = { ...this.choiceFor(0), at: undefined };
-      const found = await findBackup(choice).catch(() => undefined);
-      const name = found?.stored.backup.metadata.name ?? replacement;
-      const offersHistories = name !== replacement && (await doubtsAbout(found, choice)).join().includes('--history');
-      this.oracle.chose(name, { replacement, offersHistories });
+    const { result } = await this[command]({ command, pick });
+    const isSource = result?.spec.uid === source.spec.uid;
+    if (kind === 'read') this.oracle.returned({ hasWritten: isSource });
+    if (kind === 'unread') await record();
+    if (result !== undefined || kind === 'read') {
+      const found = await locateBackup({ ...this.choiceFor(0), at: undefined }).catch(() => undefined);
+      this.oracle.chose(found?.name, { replacement, isSettled: isAlone && kind === 'unread' && isSource });
     }
-    await scene.store.remove(replacement, (await scene.store.list(replacement)).get(replacement));
+    for (const [name, files] of [...(await store.list(replacement)), ...(await store.list('takeover.'))])
+      await store.remove(name, files);
   }
 
-  async act({ action, pick }) {
+  /** Starts a run that hangs at one of its writes to the store. */
+  async stuckJob({ task, pick }) {
+    let [writes, hang, resume] = [0];
+    const hung = new Promise((resolve) => (hang = resolve));
+    const resumed = new Promise((resolve) => (resume = resolve));
+    const store = viewOf(this.scene.store, async () => {
+      if (++writes <= pick % 5) return;
+      hang();
+      await resumed;
+    });
+    const owner = 'schedule/stuck';
+    const options = { namespace, name: 'db', store, owner, withSecrets: true, keyFile: this.keyFile };
+    const ended = new Process(this.scene, { command: task }).run((context) =>
+      (task === 'log' ? perdure.backupLog : perdure.backup)(options, context),
+    );
+    await Promise.race([hung, ended]);
+    this.stuck.push({ stepsLeft: 2 + (pick % 3), resume, ended });
+  }
+
+  async resumeStuckJobs() {
+    for (const job of this.stuck) {
+      if (--job.stepsLeft !== 0) continue;
+      job.resume();
+      await job.ended;
+      this.isShipping = false;
+    }
+  }
+
+  async act({ action, task, pick }) {
+    if (action === 'stuck-job') return this.stuckJob({ task, pick });
     if (action === 'outlive') return this.outlive({ pick });
     const { scene, database } = this;
     const { data } = database.serving;
@@ -205,7 +272,8 @@ class HistorySequence {
     if (action === 'roll-back') for (let count = pick % 8; count > 0; count--) database.write();
     if (action === 'drop-log') data.oldest = data.offset;
     if (action === 'unlogged') database.write({ isLogged: false });
-    if (action === 'damage') damage(scene.store, pick);
+    if (action === 'damage' && damage(scene.store, pick)) this.hasUncheckedDamage = true;
+    if (action === 'change-key') this.keyFile = KEY_FILES[pick % KEY_FILES.length];
     if (action === 'namesake')
       this.owners.set(addNamesake(scene.store, this.clock.now(), pick % 2 === 0), 'a namesake');
     this.hasTwin ||= action === 'namesake' && pick % 2 === 0;
@@ -233,6 +301,8 @@ class HistorySequence {
     if (command) this.outcomes.push({ command, status });
     this.isShipping =
       command === 'log' ? status === 'completed' && !this.isCrowded : this.isShipping && action === 'password';
+    if (this.isBucket && this.hasUncheckedDamage) this.isShipping = false;
+    await this.resumeStuckJobs();
     const isServing = await scene.until(() => database.serving, 60_000);
     this.oracle.recovered({ obstacle: !isServing && 'clients reach no leader' });
     database.write();
@@ -242,7 +312,7 @@ class HistorySequence {
 
 export async function runHistory({ seed, setup, steps }, trace = undefined) {
   const scene = await Scene.start(seed, setup, trace);
-  const sequence = new HistorySequence(scene);
+  const sequence = new HistorySequence(scene, setup);
   const play = async () => {
     await scene.install();
     for (const step of steps) if (!scene.oracle.violation) await sequence.step(step);

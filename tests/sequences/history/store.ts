@@ -1,5 +1,7 @@
 // What can happen to a store: failing writes, damage, and the backups of namesakes.
 import { parse, stringify } from 'yaml';
+import { decrypt } from '../../../src/operations/backup/age/decrypt.ts';
+import { readKeys } from '../../../src/operations/backup/age/keys.ts';
 import { nameAt } from '../../../src/operations/backup/description.ts';
 import { timeText } from './model.ts';
 
@@ -31,13 +33,17 @@ export const namesIn = ({ files }, pattern) =>
     .filter((path) => pattern.test(path) && path.endsWith('/backup.yaml'))
     .map((path) => path.split('/')[0]);
 
-/** Truncates the data of a backup or log piece, or deletes its data or description. */
+const dataPathOf = ({ files }, name) => `${name}/data${files.has(`${name}/manifests.yaml.age`) ? '.age' : ''}`;
+
+/** Truncates the data of a backup or log piece, or deletes its data or description. Returns its name. */
 export function damage(store, pick) {
-  const names = namesIn(store, /^(db-\d|log\.)/).filter((name) => store.files.has(`${name}/data`));
+  const names = namesIn(store, /^(db-\d|log\.)/).filter((name) => store.files.has(dataPathOf(store, name)));
   const name = names[(pick >> 2) % names.length];
   if (name === undefined) return;
-  if (pick % 4 < 2) store.files.set(`${name}/data`, store.files.get(`${name}/data`).subarray(1));
-  else store.files.delete(`${name}/${pick % 4 === 2 ? 'data' : 'backup.yaml'}`);
+  const data = dataPathOf(store, name);
+  if (pick % 4 < 2) store.files.set(data, store.files.get(data).subarray(1));
+  else store.files.delete(pick % 4 === 2 ? data : `${name}/backup.yaml`);
+  return name;
 }
 
 /** Adds a backup of a workload with the same name in another namespace, or in another cluster. */
@@ -69,7 +75,7 @@ export function addReplacement(store, now, source) {
   const backup = parse(String(store.files.get(`${name}/backup.yaml`)));
   const origin = source.status.lineage?.origins[source.spec.uid] ?? source.spec.uid;
   // The copied backup may have lost its data.
-  store.files.set(`${name}/data`, Buffer.from('{}'));
+  store.files.set(dataPathOf(store, name), Buffer.from('{}'));
   backup.metadata.namespace = source.metadata.namespace;
   backup.spec.uid = `${NAMESAKE}2`;
   backup.status.lineage = { restoredAt: backup.status.holdsUntil, origins: { [backup.spec.uid]: origin } };
@@ -77,11 +83,31 @@ export function addReplacement(store, now, source) {
   return name;
 }
 
+const opened = new WeakMap();
+
+/** Empty if the file is damaged. */
+async function plainTextOf(bytes, keyFile) {
+  let text = '';
+  try {
+    for await (const chunk of decrypt(
+      (async function* () {
+        yield bytes;
+      })(),
+      readKeys(keyFile).identities,
+    ))
+      text += chunk;
+  } catch {}
+  return text;
+}
+
 /** The rows in the complete backups and log pieces. */
-export function rowsIn(store) {
-  const texts = namesIn(store, /^(db-\d|log\.)/)
+export async function rowsIn(store, keyFile) {
+  const files = namesIn(store, /^(db-\d|log\.)/)
     .filter((name) => !String(store.files.get(`${name}/backup.yaml`)).includes(NAMESAKE))
-    .map((name) => String(store.files.get(`${name}/data`)));
+    .map((name) => store.files.get(dataPathOf(store, name)) ?? Buffer.alloc(0));
+  for (const bytes of keyFile ? files : [])
+    if (!opened.has(bytes)) opened.set(bytes, await plainTextOf(bytes, keyFile));
+  const texts = files.map((bytes) => opened.get(bytes) ?? bytes);
   const lists = [...texts.join().matchAll(/"rows?":\[?(\d+(?:,\d+)*)/g)];
   return new Set(lists.flatMap(([, rows]) => rows.split(',').map(Number)));
 }

@@ -12,6 +12,8 @@ const INTRO = 'age-encryption.org/v1\n';
  */
 const STANZA = /-> ([!-~]+(?: [!-~]+)*)\n((?:[\w+/]{64}\n)*[\w+/]{0,63})\n/y;
 
+export class WrongKey extends Error {}
+
 const damagedHeader = (): Error => new Error('its header is damaged');
 
 interface Stanza {
@@ -97,7 +99,7 @@ export function payloadKeyOf(head: Buffer, identities: readonly Identity[]): Buf
   const fileKey = header.stanzas
     .flatMap((stanza) => identities.map((identity) => fileKeyFor(stanza, identity)))
     .find((key) => key !== null);
-  if (fileKey === undefined) throw new Error('it was encrypted for another key');
+  if (fileKey === undefined) throw new WrongKey('it was encrypted for another key');
   if (!timingSafeEqual(macOf(fileKey, header.text), header.mac)) throw new Error('its header was changed');
   return payloadKey(fileKey, head.subarray(-NONCE));
 }

@@ -2,13 +2,16 @@
 
 import { sha256Hex } from '../../../base/hash.ts';
 import type { RecoveryWindow } from '../../base/backup-schedule.ts';
-import { hasItsSize } from '../catalog.ts';
+import { backupsIn, hasItsSize } from '../catalog.ts';
 import { isReadable } from '../description.ts';
 import type { Backup } from '../format.ts';
 import { byAge } from '../retention.ts';
 import type { BackupStore } from '../stores/store.ts';
+import { backupsByKey } from './keys.ts';
 import { originIn, sharingLineage } from './lineage.ts';
 import { linksOf } from './links.ts';
+import type { Takeover } from './takeovers.ts';
+import { replacementOf, takeoversIn } from './takeovers.ts';
 import { type Gap, hasLength, isLater, type Reach, reachesOf, windowsOf } from './windows.ts';
 
 /** How many of the latest pieces a routine run checks. Checking all would take longer and longer as the log grows. */
@@ -33,6 +36,10 @@ export interface BackupHistory {
   readonly gaps: readonly Gap[];
   /** The latest part of the log that a restore test has replayed, and compared with the source. */
   readonly verifiedLog?: RecoveryWindow;
+  /** When another database took over from the workload of the newest backup. */
+  readonly replacedAt?: string;
+  /** The backups that each encryption key opens, newest first. The ID is `unknown` for those of earlier releases. */
+  readonly keys?: readonly { readonly id: string; readonly backups: readonly string[] }[];
 }
 
 export const kindOf = ({ spec }: Backup): BackupHistory['source']['kind'] =>
@@ -43,6 +50,12 @@ const sourceKey = (backup: Backup): string =>
 
 /** Whether two backups are of the same thing. Names are compared, because a recreated StatefulSet has a new UID. */
 export const hasSameSource = (a: Backup, b: Backup): boolean => sourceKey(a) === sourceKey(b);
+
+/** The stored backups with the namespace, name and kind of this one, newest first. */
+export async function namesakesOf(store: BackupStore, backup: Backup): Promise<readonly Backup[]> {
+  const all = (await backupsIn(store, backup.spec.statefulSet)).map((each) => each.backup);
+  return byAge(all.filter((each) => hasSameSource(each, backup)));
+}
 
 function groupsOf(backups: readonly Backup[], keyOf: (backup: Backup) => string): readonly (readonly Backup[])[] {
   const groups = new Map<string, Backup[]>();
@@ -97,6 +110,9 @@ export async function historiesOf(
 ): Promise<readonly BackupHistory[]> {
   const usable = new Map<Backup, Reach>();
   for (const each of reaches) if (!hasLength(each) || (await isUsable(store, each.base))) usable.set(each.base, each);
+  const takeovers: Takeover[] = [];
+  for (const name of new Set(backups.map(({ spec }) => spec.statefulSet)))
+    takeovers.push(...(await takeoversIn(store, name)));
   return byHistory(backups, reaches).map((own) => {
     const newest = own[0]!;
     const { cluster, statefulSet: name } = newest.spec;
@@ -106,6 +122,8 @@ export async function historiesOf(
         until ? { from, until } : [],
     );
     const { namespace } = newest.metadata;
+    const replacedAt = replacementOf(takeovers, newest.spec.uid)?.time;
+    const keys = backupsByKey(own);
     return {
       id: historyIdOf(newest),
       source: { ...(cluster && { cluster }), namespace, name, kind: kindOf(newest), ...(identity && { identity }) },
@@ -113,6 +131,8 @@ export async function historiesOf(
       backups: own.map(({ metadata }) => metadata.name),
       ...windowsOf(own.flatMap((each) => usable.get(each) ?? [])),
       ...(verifiedLog && { verifiedLog }),
+      ...(replacedAt && { replacedAt }),
+      ...(keys.length > 0 && { keys }),
     };
   });
 }

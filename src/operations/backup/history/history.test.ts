@@ -11,6 +11,7 @@ import { lineageOf } from './lineage.ts';
 import { chainAfter } from './links.ts';
 import { withManifestsAt } from './manifests.ts';
 import { isSmall } from './measure.ts';
+import { checkNotReplaced, takeOver } from './takeovers.ts';
 
 const DAY = 1440;
 /** The log advances by one position each minute. */
@@ -27,7 +28,7 @@ class Store extends MemoryBackupStore {
       status: { bytes: 1, source: { bytes: 1 }, readBack: true, ...status },
     };
     for (const [file, text] of Object.entries({
-      data: 'x',
+      [spec.encryption ? 'data.age' : 'data']: 'x',
       'manifests.yaml': '',
       'backup.yaml': JSON.stringify(backup),
     }))
@@ -40,11 +41,11 @@ class Store extends MemoryBackupStore {
     return this.put(name, { holdsUntil: time(minute), log: span(minute, minute), ...status }, spec);
   }
 
-  log(from, to, { isChained = true, uid = 'a' } = {}) {
+  log(from, to, { isChained = true, uid = 'a', ...spec } = {}) {
     for (let [end, chain] = [from + 1, undefined]; end <= to; end++) {
       const name = `log.db.${uid}.d.1-${end}-0000`;
       chain = isChained ? chainAfter(chain, name) : undefined;
-      this.put(name, { holdsUntil: time(end), log: span(end - 1, end), chain }, { uid });
+      this.put(name, { holdsUntil: time(end), log: span(end - 1, end), chain }, { uid, ...spec });
     }
   }
 }
@@ -67,6 +68,28 @@ describe('recovery windows', () => {
       gaps: [{ ...window(76, 200), reason }],
     });
     expect(read.mock.calls.length).toBeLessThan(mostReads);
+  });
+
+  it.each([
+    ['replaced', ['old'], ['new'], 'OtherKey'],
+    ['added', ['old'], ['new', 'old'], undefined],
+    ['set for the first time', undefined, ['new'], 'OtherKey'],
+  ])('need only one key, after a key was %s', async (_, before, after, reason) => {
+    const store = new Store();
+    const keys = (keyIds) => keyIds && { encryption: 'age', keyIds };
+    const { spec } = store.base(0, {}, keys(before));
+    store.base(80, {}, keys(after));
+    store.log(0, 40, keys(before));
+    store.log(40, 150, keys(after));
+    expect((await historyOf(store, spec)).gaps).toEqual(reason ? [{ ...window(40, 80), reason }] : []);
+  });
+
+  it('exclude a backup that has only its description left, which is listed as damaged', async () => {
+    const store = new Store();
+    const [backup, { metadata }] = [store.base(0), store.base(5)];
+    await store.remove(metadata.name, ['data', 'manifests.yaml']);
+    expect((await listStore(store)).backups.map(({ state }) => state)).toEqual(['Damaged', 'Stored']);
+    expect(await doubtsAbout({ stored: { store, backup } }, {})).toEqual([expect.stringContaining(metadata.name)]);
   });
 
   it('leave out a log that failed its test, even if an older backup reaches it', async () => {
@@ -186,6 +209,47 @@ describe('after a restore', () => {
     for (const at of [undefined, time(11), time(14)]) await expect(chosen('three', at)).rejects.toThrow(both);
     expect(await chosen('three', time(9))).toBe(source.metadata.name);
     expect(await chosen('three', undefined, { test: true })).toBe(source.metadata.name);
+  });
+
+  it('a source that was replaced wins in no cluster, until it takes its history back', async () => {
+    const { store, source, restored, chosen } = forked();
+    for (const [heir, other, minute] of [
+      [restored, source, 11],
+      [source, restored, 16],
+    ]) {
+      await takeOver(store, heir.spec, [other], Date.parse(time(minute)));
+      for (const cluster of ['one', 'two', 'three']) expect(await chosen(cluster)).toBe(heir.metadata.name);
+      expect(await chosen('three', time(9))).toBe(source.metadata.name);
+      await checkNotReplaced(store, heir.spec);
+      await expect(checkNotReplaced(store, other.spec)).rejects.toThrow('--take-over');
+    }
+    await expect(chosen('three', time(14))).rejects.toThrow('--history');
+  });
+
+  it('a source whose replacement has no backup is restored, unless it wrote afterwards', async () => {
+    const store = new Store();
+    const source = store.base(0);
+    await takeOver(store, { statefulSet: 'db', uid: 'b' }, [source], Date.parse(time(10)));
+    expect(await nameOf(store, 'db')).toBe(source.metadata.name);
+    store.log(0, 15);
+    await expect(nameOf(store, 'db')).rejects.toThrow(`replaced at ${time(10)}`);
+  });
+
+  it.each([
+    ['an empty one', 0, 'two', undefined, 'refused'],
+    ['a grown one', 90, 'two', undefined, 'new'],
+    ['a grown one in another cluster', 90, 'three', undefined, 'refused'],
+    ['an empty one that is being replaced', 0, 'two', 'b', 'lost'],
+    ['a grown one that is being replaced', 90, 'two', 'b', 'refused'],
+  ])('a lost database and %s', async (_, total, cluster, replacing, expected) => {
+    const store = new Store();
+    const lost = store.base(0, { contents: { total: 100 } });
+    store.base(20, { contents: { total } }, { uid: 'b', cluster: 'two' });
+    const outcome = nameOf(store, 'db', undefined, { replacing }, async () => cluster).then(
+      (name) => (name === lost.metadata.name ? 'lost' : 'new'),
+      ({ message }) => message.match(/--history/g).length === 2 && 'refused',
+    );
+    expect(await outcome).toBe(expected);
   });
 
   it('a later restore settles the choice', async () => {

@@ -1,5 +1,6 @@
 // Reads how the pieces of a log fit together. A log has thousands of pieces, so most are checked only by their names:
 // each piece records a digest of the names before it, which matches the store's listing only if none is missing.
+
 import { sha256Hex } from '../../../base/hash.ts';
 import { isAfter, type LogPlace, startOf } from '../../databases/log/span.ts';
 import { hasItsSize } from '../catalog.ts';
@@ -7,6 +8,8 @@ import { describedIn } from '../description.ts';
 import type { Backup } from '../format.ts';
 import { type Piece, piecesOfLog } from '../log-pieces.ts';
 import { AccessDenied, type BackupStore } from '../stores/store.ts';
+import type { KeySet } from './keys.ts';
+import { keysOf } from './keys.ts';
 
 /** Each read from restic starts a process, and takes about a second. */
 const RESTIC = { newest: 3, searched: 60, atOnce: 1 };
@@ -15,11 +18,12 @@ const OTHER_STORES = { newest: Number.POSITIVE_INFINITY, searched: Number.POSITI
 export interface Link extends LogPlace {
   readonly name: string;
   readonly status: Backup['status'] | 'damaged' | 'unread';
+  readonly keys?: KeySet;
   /** True if pieces were skipped since the previous link, and the digest shows that they lead to this one. */
   readonly isChained?: boolean;
 }
 
-/** `previous` is omitted if this piece does not continue the one before it, or cannot be replayed. */
+/** `previous` is omitted if this piece does not continue the one before it, has other keys, or cannot be replayed. */
 export const chainAfter = (previous: string | undefined, name: string): string =>
   sha256Hex(`${previous ?? ''} ${name}`).slice(0, 16);
 
@@ -27,13 +31,13 @@ async function readLink(store: BackupStore, { name, term, to }: Piece): Promise<
   try {
     const piece = await describedIn(store, name);
     const isWhole = piece.status.log !== undefined && piece.metadata.name === name && (await hasItsSize(store, piece));
-    return { name, term, to, status: isWhole ? piece.status : 'damaged' };
+    return { name, term, to, status: isWhole ? piece.status : 'damaged', keys: keysOf(piece) };
   } catch (error) {
     return { name, term, to, status: error instanceof AccessDenied ? 'unread' : 'damaged' };
   }
 }
 
-const hasItsFiles = ({ files }: Piece): boolean =>
+export const hasItsFiles = ({ files }: Pick<Piece, 'files'>): boolean =>
   ['data', 'manifests.yaml'].every((file) => files.includes(file) || files.includes(`${file}.age`));
 
 function leadsTo({ status: first }: Link, between: readonly Piece[], { name, status: last }: Link): boolean {

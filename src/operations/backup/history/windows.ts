@@ -1,12 +1,23 @@
 // Decides which times can be recovered. Listings, schedules and restores all take their answer from here.
+
 import { parseTime } from '../../../base/time.ts';
 import type { RecoveryWindow } from '../../base/backup-schedule.ts';
 import { continues, fits, follows, isAfter, type LogPlace, type LogSpan, startOf } from '../../databases/log/span.ts';
 import type { Backup } from '../format.ts';
+import type { KeySet } from './keys.ts';
+import { commonKeys, keysOf } from './keys.ts';
 import type { Link } from './links.ts';
 
 /** Why the log does not continue. docs/point-in-time.md explains each reason. */
-type GapReason = 'NotShipped' | 'Missing' | 'Damaged' | 'Unread' | 'Unreplayable' | 'TestFailed' | 'Failover';
+type GapReason =
+  | 'NotShipped'
+  | 'Missing'
+  | 'Damaged'
+  | 'Unread'
+  | 'Unreplayable'
+  | 'TestFailed'
+  | 'Failover'
+  | 'OtherKey';
 
 /** The times that the log can recover from one backup. There are none if `until` is not after `from`. */
 export interface Reach extends RecoveryWindow {
@@ -43,6 +54,7 @@ function reachOf(base: Backup, links: readonly Link[], backups: readonly LogPlac
   const { log: span, holdsUntil, endedAt: from = holdsUntil } = base.status;
   let until = holdsUntil;
   let reached: LogPlace | undefined;
+  let keys: KeySet | undefined = keysOf(base);
   const failovers: RecoveryWindow[] = [];
   for (const piece of links.filter((each) => span && isAfter(each, startOf(span)))) {
     const { status } = piece;
@@ -52,6 +64,8 @@ function reachOf(base: Backup, links: readonly Link[], backups: readonly LogPlac
     if (!(reached && piece.isChained) && !continues(reached ?? startOf(own), log)) return ends('Missing');
     if (isAfter(log, own) && !fits(own, log)) return ends('Missing');
     if (unreplayableFrom(base, status).length > 0) return ends('Unreplayable');
+    keys = commonKeys(keys, piece.keys ?? keys);
+    if (keys === undefined) return ends('OtherKey');
     if (discards(log, reached ?? own, [reached ?? own, ...backups])) failovers.push({ from: until, until: log.time });
     if (isAfter(log, own)) until = log.time;
     reached = log;
@@ -75,7 +89,7 @@ export function reachesOf(bases: readonly Backup[], links: readonly Link[]): rea
   });
 }
 
-const earliest = (...times: readonly string[]): string => times.reduce((a, b) => (isLater(a, b) ? b : a));
+export const earliest = (...times: readonly string[]): string => times.reduce((a, b) => (isLater(a, b) ? b : a));
 
 /** The periods around failovers that cannot be recovered, oldest first. A backup of the new leader ends one early. */
 function failoversIn(reaches: readonly Reach[]): readonly RecoveryWindow[] {

@@ -1,9 +1,11 @@
 import type { Context } from '../../base/context.ts';
 import { adviceAfterLoss, storeAsOf } from '../as-of.ts';
-import { backupsIn } from '../catalog.ts';
+import { readBackups } from '../catalog.ts';
 import { hasSameSource, historyIdOf, RECENT_PIECES, readReaches } from '../history/histories.ts';
 import { clusterOf } from '../history/lineage.ts';
 import { Histories } from '../history/rivals.ts';
+import { takeoversIn } from '../history/takeovers.ts';
+import { isLater } from '../history/windows.ts';
 import { nameOf, type SourceChoice } from '../select.ts';
 import { NotABackup, openBackup, type StoredBackup } from '../stored.ts';
 import { type BackupStore, storeOf } from '../stores/index.ts';
@@ -32,20 +34,25 @@ export interface FoundBackup {
   readonly at: string | undefined;
 }
 
-export async function findBackup(
-  { backup, at: time, asOf, keyFile, chosen, ...source }: BackupChoice,
-  context?: Context,
-): Promise<FoundBackup> {
+/** Chooses the backup, which needs no key. */
+export async function locateBackup({ backup, at: time, asOf, chosen, ...source }: BackupChoice, context?: Context) {
   const at = time === undefined ? undefined : momentOf(time);
   const { store: present, name: given } = typeof backup === 'string' ? await storeOf(backup) : backup;
   const store = storeAsOf(present, asOf);
-  const name =
-    chosen ?? (await nameOf(store, given, at, source, context && ((namespace) => clusterOf(context, namespace))));
-  const stored = await openBackup(store, name, keyFile).catch(async (error: Error) => {
-    const advice = error instanceof NotABackup && (await adviceAfterLoss(store, given));
+  // The backup's namespace may have been deleted.
+  const cluster =
+    context && (async (namespace: string) => (await clusterOf(context, namespace)) ?? clusterOf(context, 'default'));
+  const name = chosen ?? (await nameOf(store, given, at, source, cluster));
+  return { store, name, isNamed: name === given, at };
+}
+
+export async function findBackup(choice: BackupChoice, context?: Context): Promise<FoundBackup> {
+  const { store, name, ...found } = await locateBackup(choice, context);
+  const stored = await openBackup(store, name, choice.keyFile).catch(async (error: Error) => {
+    const advice = error instanceof NotABackup && (await adviceAfterLoss(store, name));
     throw advice ? new NotABackup(`${error.message}\n${advice}`) : error;
   });
-  return { stored, isNamed: name === given, at };
+  return { stored, ...found };
 }
 
 /** Reasons why the user may have meant another backup than the one that was chosen for them. */
@@ -54,14 +61,24 @@ export async function doubtsAbout(
   { sourceNamespace, history }: SourceChoice,
 ): Promise<readonly string[]> {
   const { metadata, spec } = backup;
-  const all = await backupsIn(store, spec.statefulSet);
+  const { found: all, incomplete } = await readBackups(store, await store.list(spec.statefulSet), spec.statefulSet);
   const other = all.map((each) => each.backup.metadata.namespace).find((each) => each !== metadata.namespace);
   const namesakes = all.map((each) => each.backup).filter((each) => hasSameSource(each, backup));
   const hasSeveral = namesakes.some((each) => each.spec.uid !== spec.uid);
-  const histories = new Histories(namesakes, hasSeveral ? await readReaches(store, namesakes, RECENT_PIECES) : [], at);
+  const reaches = hasSeveral ? await readReaches(store, namesakes, RECENT_PIECES) : [];
+  const histories = new Histories(namesakes, reaches, await takeoversIn(store, spec.statefulSet), at);
   const own = histories.having((each) => each.metadata.name === metadata.name);
   const rival = own && histories.rivalsOf(own)[0]?.[0];
+  const takeover = own && histories.replacementOf(own);
+  const damaged = incomplete.find(
+    (each) =>
+      hasSameSource(each, backup) &&
+      isLater(each.status.holdsUntil, backup.status.holdsUntil) &&
+      !isLater(each.status.holdsUntil, at),
+  );
   return [
+    takeover && `another database replaced this one at ${takeover.time}, and its writes are not restored`,
+    damaged && `the newer backup ${damaged.metadata.name} has lost some of its files, and cannot be used`,
     rival &&
       history === undefined &&
       `another workload, probably in another cluster, has backups under this name too, such as ${rival.metadata.name}. For those, pass --history ${historyIdOf(rival)}`,

@@ -4,6 +4,7 @@ import { parseTime } from '../../../base/time.ts';
 import type { KubeObject } from '../../../schema/object.ts';
 import type { Context, PlannedStep } from '../../base/context.ts';
 import { lastingUid } from '../../base/set-identity.ts';
+import { counted } from '../../base/text.ts';
 import { isDeployment, resourceOf, type WorkloadKind } from '../../workload/workload.ts';
 import { readKeys } from '../age/keys.ts';
 import { saveLog } from '../backup-log.ts';
@@ -11,8 +12,10 @@ import { backupsOfSet } from '../catalog.ts';
 import { describedIn } from '../description.ts';
 import { readText } from '../documents.ts';
 import type { Backup } from '../format.ts';
+import { keyIdsOf } from '../history/keys.ts';
 import { isLater } from '../history/windows.ts';
 import { piecesOfLog } from '../log-pieces.ts';
+import { checkReach } from '../log-reach.ts';
 import type { StoredBackup } from '../stored.ts';
 import { findBackup } from './find.ts';
 import type { Request } from './plan.ts';
@@ -33,7 +36,7 @@ async function needsRest({ clock }: Context, { stored: { store, backup }, at, is
 }
 
 /** The workload that has a backup's namespace and name now, if the user can read it. */
-async function liveSourceOf({ client }: Context, { metadata, spec }: Backup): Promise<KubeObject | undefined> {
+export async function liveSourceOf({ client }: Context, { metadata, spec }: Backup): Promise<KubeObject | undefined> {
   const get = (kind: WorkloadKind) =>
     client.get<KubeObject>({ ...resourceOf({ kind }), namespace: metadata.namespace }, spec.statefulSet);
   return get('StatefulSet')
@@ -50,6 +53,13 @@ export async function sourceOfRest(context: Context, request: Request): Promise<
 
 /** A piece that is encrypted for fewer keys than its base would be a gap in the log for the owners of the others. */
 async function checkKeys({ store, backup }: StoredBackup, keyFile: string): Promise<void> {
+  const given = keyIdsOf(readKeys(keyFile).recipients);
+  const [newest = backup] = await backupsOfSet(store, backup.spec);
+  if (newest.spec.keyIds?.some((each) => !given.includes(each)))
+    throw new Error(
+      `${newest.metadata.name} is encrypted for ${counted(newest.spec.keyIds.length, 'key')}. Add the other public keys to ${keyFile}`,
+    );
+  if (newest.spec.keyIds !== undefined) return;
   const [header = ''] = (await readText(store.read(backup.metadata.name, 'manifests.yaml.age'))).split('\n---');
   const count = header.split('\n-> X25519 ').length - 1;
   if (readKeys(keyFile).recipients.length < count)
@@ -68,7 +78,10 @@ export async function withRestOfLog(context: Context, request: Request): Promise
   try {
     if (keyFile !== undefined) await checkKeys(stored, keyFile);
     const order = { namespace, name, kind, store: stored.store, keyFile, measure: measure || undefined } as const;
-    const { saved } = await saveLog({ ...context, report: () => {} }, order);
+    const shipped = await saveLog({ ...context, report: () => {} }, order);
+    const { saved, slots } = shipped;
+    // This only spares the next log run a survey. The plan judges the log that the restore needs.
+    if (slots.isInUse) await checkReach(context, shipped).catch(() => {});
     return at === undefined
       ? { ...request, lastPiece: saved.status.log }
       : { ...request, ...(await findBackup({ ...options, test: request.test }, context)) };

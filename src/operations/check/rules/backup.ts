@@ -12,6 +12,7 @@ import { partnersOf } from '../../databases/roles.ts';
 import { BACKS_UP, RESTORES, UPLOADS } from '../../databases/vocabulary.ts';
 import { hasOtherBackup } from '../other-backups.ts';
 import { check } from '../rule.ts';
+import { troubleOfSchedule } from '../schedule-trouble.ts';
 import { neighbors, type Target } from '../target.ts';
 
 /** The CronJobs that name the StatefulSet or its Service and match a pattern. */
@@ -230,25 +231,11 @@ export const backupLate = check({
   },
   find(target) {
     const { world, namespace } = target;
-    for (const { metadata, spec, status } of schedulesOf(target)) {
-      const schedule = metadata.name ?? '';
-      const late = status?.conditions?.find((each) => each.type === 'Current' && each.status === 'False');
-      const failing = status?.conditions?.find((each) => each.type === 'Succeeding' && each.status === 'False');
-      if (!spec.suspend && (late ?? failing) === undefined) continue;
-      const cause = spec.suspend
-        ? 'it is suspended'
-        : world.quoteInline([...new Set([late, failing].flatMap((each) => each?.message ?? []))].join('; '));
-      return {
-        says:
-          spec.suspend || late
-            ? reason('ScheduleLate', { schedule, cause }, (p) => `BackupSchedule ${p.schedule}: ${p.cause}`)
-            : reason(
-                'ScheduleFailing',
-                { schedule, cause },
-                (p) => `the latest run of BackupSchedule ${p.schedule} failed: ${p.cause}`,
-              ),
-        ways: [fix('inspect it', kubectl(namespace, 'describe', 'backupschedule', schedule))],
-      };
+    for (const schedule of schedulesOf(target)) {
+      const says = troubleOfSchedule(schedule, world);
+      const { name = '' } = schedule.metadata;
+      if (says !== undefined)
+        return { says, ways: [fix('inspect it', kubectl(namespace, 'describe', 'backupschedule', name))] };
     }
     for (const { metadata, spec, status } of cronJobsOf(target, BACKS_UP)) {
       const cronJob = metadata.name ?? '';

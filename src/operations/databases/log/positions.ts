@@ -105,6 +105,8 @@ export const logByPositions = (log: LogCommands): LogMethod => ({
     return async () => {
       const after = await markLog(member, log.mark);
       if (after.term !== before.term) return undefined;
+      // It may have started on a volume that was rolled back, whose log does not continue the copy.
+      if (after.started !== before.started) throw new Error(`${member.name} restarted during the backup`);
       return withDigest(member, log, { ...spanUntil(before.position, after), database });
     };
   },

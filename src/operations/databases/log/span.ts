@@ -33,6 +33,8 @@ export interface Mark {
   readonly oldest: number;
   /** How much log the member is configured to retain. */
   readonly keeps?: number;
+  /** Changes whenever the server starts. */
+  readonly started?: string;
 }
 
 /**

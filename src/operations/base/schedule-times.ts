@@ -1,6 +1,6 @@
 import { parseSchedule, scheduleError, timeZoneError } from '../../api/batch/schedule.ts';
 import { nextTime } from '../../api/batch/schedule-times.ts';
-import { type ScheduleSpec, TASKS, type Task } from '../base/backup-schedule.ts';
+import { type ScheduleSpec, TASKS, type Task } from './backup-schedule.ts';
 
 /** `timesDue` stops counting missed runs at this number. */
 const MOST_COUNTED = 10_000;
@@ -37,4 +37,13 @@ export function timesDue(spec: ScheduleSpec, task: Task, after: number, now: num
     last = next;
   }
   return { count, last };
+}
+
+const MOST_DELAY_MS = 30_000;
+
+/** How long after its scheduled times a task starts. `spread` is between 0 and 1, and is fixed for each schedule. */
+export function delayOf(spec: ScheduleSpec, task: Task, spread: number): number {
+  const first = timeAfter(spec, task, 0) ?? 0;
+  const periodMs = (timeAfter(spec, task, first) ?? first) - first;
+  return Math.floor(spread * Math.min(MOST_DELAY_MS, periodMs / 6));
 }

@@ -1,0 +1,74 @@
+// Each history has one writer. A recovery records in the store that it has taken over from its source, which then backs
+// up no more and wins no restore. A record is never rewritten, and all of it is in its name, so one listing reads all.
+
+import { rfc3339 } from '../../../base/time.ts';
+import { OperationError } from '../../base/context.ts';
+import { unlessDenied } from '../access.ts';
+import type { Backup } from '../format.ts';
+import type { SetOfLog } from '../log-pieces.ts';
+import type { BackupStore, Listing } from '../stores/store.ts';
+
+export interface Takeover {
+  /** Orders the takeovers without a clock. */
+  readonly generation: number;
+  /** The UIDs of the workload that was replaced, and of the one that replaced it. */
+  readonly from: string;
+  readonly by: string;
+  readonly time: string;
+}
+
+const prefixOf = (statefulSet: string): string => `takeover.${statefulSet}.`;
+const REST = /^(\d+)\.from-([\w-]+)\.by-([\w-]+)\.at-(\d{1,11})$/;
+
+/** The takeovers among the workloads with this name, oldest first. Write-only credentials see none. */
+export async function takeoversIn(store: BackupStore, statefulSet: string): Promise<readonly Takeover[]> {
+  const prefix = prefixOf(statefulSet);
+  const listing = await store.list(prefix).catch(unlessDenied<Listing>(new Map()));
+  const all = [...listing.keys()].flatMap((name) => {
+    const [, generation, from, by, seconds] = REST.exec(name.slice(prefix.length)) ?? [];
+    return from && by ? { generation: Number(generation), from, by, time: rfc3339(Number(seconds) * 1000) } : [];
+  });
+  return all.sort((a, b) => a.generation - b.generation);
+}
+
+/** The takeover by which this workload lost its history, unless it has taken it back. */
+export function replacementOf(takeovers: readonly Takeover[], uid: string | undefined): Takeover | undefined {
+  const last = takeovers.findLast(({ from, by }) => from === uid || by === uid);
+  return last?.from === uid ? last : undefined;
+}
+
+/** These workloads, and all that took over from them or lost to them. One of those may have no backup yet. */
+function withRelated(takeovers: readonly Takeover[], uids: readonly string[]): readonly string[] {
+  const related = new Set(uids);
+  for (const uid of related)
+    for (const { from, by } of takeovers) if (from === uid || by === uid) related.add(from).add(by);
+  return [...related];
+}
+
+/** Makes `heir` the only writer among itself and the workloads of these backups. Repeating it writes nothing. */
+export async function takeOver(
+  store: BackupStore,
+  { statefulSet, uid: by = '' }: SetOfLog,
+  others: readonly Backup[],
+  now: number,
+): Promise<void> {
+  const takeovers = await takeoversIn(store, statefulSet);
+  const generation = (takeovers.at(-1)?.generation ?? 0) + 1;
+  const isTakenBack = replacementOf(takeovers, by) !== undefined;
+  for (const from of withRelated(takeovers, [by, ...others.flatMap(({ spec }) => spec.uid ?? [])])) {
+    if (from === by || (!isTakenBack && replacementOf(takeovers, from) !== undefined)) continue;
+    const draft = await store.begin(
+      `${prefixOf(statefulSet)}${generation}.from-${from}.by-${by}.at-${Math.floor(now / 1000)}`,
+    );
+    await draft.finish('# Perdure reads the name of this entry to know which database may back up here.\n');
+  }
+}
+
+/** @throws OperationError if another database has taken over from this one */
+export async function checkNotReplaced(store: BackupStore, { statefulSet, uid }: SetOfLog): Promise<void> {
+  const takeover = replacementOf(await takeoversIn(store, statefulSet), uid);
+  if (takeover !== undefined)
+    throw new OperationError(
+      `another database replaced this one in ${store.address('')} at ${takeover.time}. If your clients use the other, stop this one, after a backup to another store if it has writes that you need. If they use this one, run "perdure backup" on it once with --take-over`,
+    );
+}
