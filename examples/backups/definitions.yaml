@@ -83,6 +83,11 @@ spec:
                 encryption:
                   description: The encryption format, if the backup is encrypted.
                   type: string
+                keyIds:
+                  description: Digests of the public keys that it is encrypted for.
+                  type: array
+                  items:
+                    type: string
             status:
               description: The result.
               type: object

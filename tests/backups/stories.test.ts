@@ -1,4 +1,4 @@
-// Runs the commands of docs/lost-cluster.md and docs/dropped-table.md as they are written there.
+// Runs the commands of docs/lost-cluster.md, dropped-table.md and backup-keys.md as they are written there.
 import { spawn } from 'node:child_process';
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -14,8 +14,8 @@ import { S3, s3Lacks } from '../rig/servers/s3.ts';
 import { steps } from '../rig/steps.ts';
 import { until } from '../rig/waiting.ts';
 
-const commandsOf = (page: string): string[] => readFileSync(join(root, 'docs', page), 'utf8').match(/(?<=^\$ ).*/gm);
-const [credentials, key, protect, recover, rehearse] = commandsOf('lost-cluster.md');
+const commandsOf = (page: string): string[] => readFileSync(join(root, 'docs', page), 'utf8').match(/(?<=^ *\$ ).*/gm);
+const [credentials, key, protect, recover, recoverInPlace, rehearse] = commandsOf('lost-cluster.md');
 const [findTime, copy, dump, load, remove] = commandsOf('dropped-table.md');
 const LOG_PERIOD_MS = 180_000;
 const say = (text: string) => process.stdout.write(`${text}\n`);
@@ -43,13 +43,20 @@ function startWriter({ perdure }: Site) {
 
 describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages', () => {
   const step = steps();
-  const [first, second, third] = [new Site(), new Site(), new Site()];
+  const [first, second, third, fourth] = [new Site(), new Site(), new Site(), new Site()];
   let s3: S3;
+  let manifests: object[];
   let writer: ReturnType<typeof startWriter>;
 
   async function up(site: Site): Promise<void> {
     await site.start({}, '--network', 'loopback');
     copyFileSync(KEY_FILE, join(site.home, 'key.txt'));
+    writeFileSync(
+      join(site.home, 's3.env'),
+      Object.entries(s3.env)
+        .map((each) => each.join('='))
+        .join('\n'),
+    );
   }
   async function type({ home, perdure }: Site, command: string): Promise<string> {
     const PATH = [join(root, 'bin'), dirname(kubectl.path), process.env.PATH].join(':');
@@ -70,13 +77,8 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
   const schedules = async (site: Site) => (await site.in('shop').json(['get', 'backupschedules'])).items;
 
   beforeAll(async () => {
-    [s3] = await Promise.all([S3.start({ privateCa: 'a schedule cannot be given a CA' }), up(first)]);
-    writeFileSync(
-      join(first.home, 's3.env'),
-      Object.entries(s3.env)
-        .map((each) => each.join('='))
-        .join('\n'),
-    );
+    s3 = await S3.start({ privateCa: 'the pages name no CA' });
+    await up(first);
     const [service, set] = postgres('db');
     const [container] = set.spec.template.spec.containers;
     container.args.push('-c', 'log_statement=ddl', '-c', 'log_timezone=UTC');
@@ -84,14 +86,15 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
     container.readinessProbe.periodSeconds = 5;
     container.readinessProbe.timeoutSeconds = 5;
     const secret = { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'db' }, stringData: { TOKEN: 'a' } };
-    const kube = await first.deploy('shop', [secret, service, set]);
+    manifests = [secret, service, set];
+    const kube = await first.deploy('shop', manifests);
     await psqlIn(kube, 'db-0', 'create table orders (id int primary key); create table visits (id int primary key)');
     writer = startWriter(first);
   });
   afterAll(async () => {
     writer?.stop();
     s3?.stop();
-    for (const site of [first, second, third]) await site.remove();
+    for (const site of [first, second, third, fourth]) await site.remove();
   });
 
   step('protects with the log by default', async () => {
@@ -139,5 +142,39 @@ describe.skipIf(!canRun || !hasPostgres || s3Lacks !== null)('the recovery pages
     const [oldest = lostAt] = await lostIn(third);
     say(`They span ${Math.round((lostAt - oldest) / 1000)} s.`);
     expect(lostAt - oldest).toBeLessThan(300_000);
+  });
+
+  const patchSchedule = (site: Site, change: object) =>
+    site.in('shop').ok(['patch', 'backupschedule', 'db', '--type=merge', '-p', JSON.stringify(change)]);
+
+  step('recovers over the empty database that Git has deployed and backed up', async () => {
+    // From the store, a suspended schedule looks like a lost cluster.
+    await patchSchedule(third, { spec: { suspend: true } });
+    await up(fourth);
+    await fourth.deploy('shop', manifests);
+    for (const command of [credentials, key]) await type(fourth, command);
+    await expect(type(fourth, protect)).rejects.toThrow();
+    expect(await schedules(fourth)).toHaveLength(1);
+    await expect(type(fourth, recover.replace('--protect', '--in-place'))).rejects.toThrow(/--history.*--history/s);
+    await expect(type(fourth, recover)).rejects.toThrow('add --in-place');
+    expect(await type(fourth, recoverInPlace)).toMatch(/backup +verified.*shipped and replayed/s);
+    expect(await lostIn(fourth)).toEqual(await lostIn(third));
+  });
+
+  step('turns a source that returns red', async () => {
+    await patchSchedule(third, { spec: { suspend: false, log: { schedule: '* * * * *' } } });
+    await until('its run has failed', async () => (await schedules(third))[0].status.tasks.log.error);
+    expect(await type(third, 'perdure why sts/db -n shop || :')).toContain('--take-over');
+    await third.remove();
+  });
+
+  step('rotates the key without a gap', async () => {
+    const gaps = async () =>
+      JSON.parse(await type(fourth, 'perdure backup list s3://backups/shop -o json')).histories[0].gaps;
+    const before = await gaps();
+    for (const command of commandsOf('backup-keys.md')) await type(fourth, command);
+    await type(fourth, 'perdure backup sts/db s3://backups/shop -n shop --log --key-file new.txt');
+    await type(fourth, 'perdure restore s3://backups/shop/db -n copy --key-file new.txt --dry-run');
+    expect(await gaps()).toEqual(before);
   });
 });
