@@ -13,7 +13,7 @@ import { EMULATORS } from '../rig/clouds/emulators.ts';
 import { fromConda } from '../rig/images/releases.ts';
 import { startTap } from '../rig/servers/tap.ts';
 
-const MEGABYTES = Number(process.env.PERDURE_DIRECT_MB ?? 400);
+const MEGABYTES = Number(process.env.PERDURE_DIRECT_MB ?? 100);
 const { fill, digest } = WORKLOADS.postgresql;
 const YEARLY = ['--schedule=0 0 1 1 *', '--log-schedule=0 0 1 1 *'];
 
@@ -58,7 +58,7 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
       return { ...JSON.parse(stdout), apiBytes };
     }
 
-    /** Jobs do not use the tap. For them, it counts the store's traffic that is not with a helper pod. */
+    /** Counts at the store, which includes Jobs. Only what it does not exchange with a helper pod can cross the API server. */
     async function directly(cloud: EmulatedCloud, ...args: string[]) {
       const bytes = { direct: 0, other: 0 };
       const stop = cloud.add(async (asked, next) => {
@@ -69,9 +69,9 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
         return answer;
       });
       const result = await run(cloud, ...args).finally(stop);
-      const percent = (100 * (result.apiBytes + bytes.other)) / bytes.direct;
-      console.log(`${cloud.name} ${args[0]}: ${percent.toFixed(2)} % through the API server`, result.apiBytes, bytes);
-      expect.soft(percent).toBeLessThan(1);
+      const percent = (100 * bytes.other) / (bytes.direct + bytes.other);
+      console.log(`${cloud.name} ${args[0]}: ${percent.toFixed(2)} % not direct`, { ...bytes, api: result.apiBytes });
+      expect(percent).toBeLessThan(1);
       return result;
     }
 
@@ -119,7 +119,8 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
         expect(protection.backup.state).toBe('verified');
         expect((await run(cloud, 'backup', 'list', store)).backups).toMatchObject([{ state: 'Verified' }]);
 
-        const { path } = await directly(cloud, ...backup);
+        const { path, apiBytes } = await directly(cloud, ...backup);
+        expect(apiBytes).toBeLessThan(MEGABYTES * 1e4);
         expect(await run(cloud, ...backup, '--keep=1')).toMatchObject({ deleted: [], locked: [path] });
         await writeAndShip();
         unlock();

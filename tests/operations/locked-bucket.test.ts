@@ -5,6 +5,7 @@ import { systemRandom } from '../../src/base/random.ts';
 import { rfc3339 } from '../../src/base/time.ts';
 import { adviceAfterLoss, storeAsOf } from '../../src/operations/backup/as-of.ts';
 import { describedIn, nameAt } from '../../src/operations/backup/description.ts';
+import { takeOver, takeoversIn } from '../../src/operations/backup/history/takeovers.ts';
 import { recordTest } from '../../src/operations/backup/restore/execution.ts';
 import { findBackup } from '../../src/operations/backup/restore/find.ts';
 import { whileReading } from '../../src/operations/backup/retention/markers.ts';
@@ -14,6 +15,7 @@ import { openBackup } from '../../src/operations/backup/stored.ts';
 import { DirectoryStore } from '../../src/operations/backup/stores/directory-store.ts';
 import { ObjectStore } from '../../src/operations/backup/stores/object-store.ts';
 import { AccessDenied } from '../../src/operations/backup/stores/store.ts';
+import { lastWriteOf } from '../../src/operations/protect/source-silence.ts';
 import { memoryBucket } from '../rig/clouds/memory-bucket.ts';
 
 const DAY = 86_400_000;
@@ -128,6 +130,8 @@ describe('a versioned bucket that was emptied', () => {
     const site = setUp(0);
     for (const day of [1, 2]) await site.backUp(day);
     await site.save(3, { name: 'log.db.u.d.1-1-abcd' });
+    site.today.day = 3.5;
+    await (await site.open().begin('summary.db.u.1')).finish('{}');
     site.today.day = 4;
     for (const [name, files] of await site.open().list('')) await site.open().remove(name, files);
     const find = (asOf?: string) => findBackup({ backup: { store: site.open(), name: 'db' }, asOf });
@@ -141,7 +145,16 @@ describe('a versioned bucket that was emptied', () => {
     expect([...(await store.list('')).keys()]).toEqual([nameOn(2), 'log.db.u.d.1-1-abcd']);
     expect((await find('2026-01-01 12:00+02')).stored.name).toBe(nameOn(1));
     await expect(find('2026-01-04T00:00:00Z')).rejects.toThrow('has no version from');
+    expect(await adviceAfterLoss(open())).toContain('2026-01-03T00:');
     expect(await adviceAfterLoss(open(), 'other')).toBeUndefined();
+  });
+
+  it('still shows a source that writes, and a later takeover', async () => {
+    const { find, save, open } = await emptied();
+    await takeOver(open(), { statefulSet: 'db', uid: 'heir' }, [await save(5)], 0);
+    const { stored } = await find('2026-01-03T00:00:00Z');
+    expect((await lastWriteOf(stored)).time).toBe(timeOn(5));
+    expect(await takeoversIn(stored.store, 'db')).toMatchObject([{ by: 'heir' }]);
   });
 
   it('is not changed by a test of its past', async () => {

@@ -9,7 +9,7 @@ import { Histories } from '../backup/history/rivals.ts';
 import { piecesOfLog } from '../backup/log-pieces.ts';
 import { byAge } from '../backup/retention.ts';
 import type { StoredBackup } from '../backup/stored.ts';
-import type { BackupStore } from '../backup/stores/store.ts';
+import { type BackupStore, presentOf } from '../backup/stores/store.ts';
 import type { ScheduleSpec } from '../base/backup-schedule.ts';
 import { type Context, OperationError, pause } from '../base/context.ts';
 import { timeAfter } from '../base/schedule-times.ts';
@@ -37,7 +37,8 @@ async function lastWriteAmong(store: BackupStore, own: readonly Backup[]): Promi
 }
 
 /** Looks at every workload that goes back to the backup's database, except for `heir`, the UID of the restored one. */
-export async function lastWriteOf({ store, backup }: StoredBackup, heir?: string): Promise<LastWrite> {
+export async function lastWriteOf(stored: StoredBackup, heir?: string): Promise<LastWrite> {
+  const [store, { backup }] = [presentOf(stored.store), stored];
   const all = byAge([backup, ...(await namesakesOf(store, backup))]);
   const related = new Histories(all, [], [], undefined).relativesOf([backup]).flat();
   let latest: LastWrite = { time: 0, hasLog: false };

@@ -6,7 +6,7 @@ import { namesakesOf } from '../backup/history/histories.ts';
 import { clusterOf } from '../backup/history/lineage.ts';
 import { Histories } from '../backup/history/rivals.ts';
 import { takeOver } from '../backup/history/takeovers.ts';
-import { ACCEPTED } from '../backup/stores/store.ts';
+import { ACCEPTED, presentOf } from '../backup/stores/store.ts';
 import type { Context, PlannedStep } from '../base/context.ts';
 import { lastingUid } from '../base/set-identity.ts';
 import { resourceOf } from '../workload/workload.ts';
@@ -24,7 +24,7 @@ export const TAKE_OVER: PlannedStep = {
  * @throws OperationError if the source is still running
  */
 export async function succeedSource(context: Context, { stored, order, silence }: RecoveryPlan): Promise<void> {
-  const { store, backup } = stored;
+  const [store, { backup }] = [presentOf(stored.store), stored];
   const { namespace, name } = order;
   if (silence === undefined && !stored.address.startsWith('pvc:')) return;
   const uid = lastingUid(await context.client.get<KubeObject>({ ...resourceOf(order), namespace }, name));
@@ -35,7 +35,18 @@ export async function succeedSource(context: Context, { stored, order, silence }
     const cluster = await clusterOf(context, namespace);
     const isHere = ({ spec }: Backup): boolean => cluster !== undefined && spec.cluster === cluster;
     const standIns = histories.all.filter((own) => own.every(isHere) && histories.isStandIn(own, [backup])).flat();
-    const replaced = [backup, ...histories.relativesOf([backup]).flat(), ...standIns];
+    // After a mass deletion, only the earlier versions show who else has had this history.
+    const earlier = new Histories(
+      store === stored.store ? [] : await namesakesOf(stored.store, backup),
+      [],
+      [],
+      undefined,
+    );
+    const replaced = [
+      backup,
+      ...[histories, earlier].flatMap((each) => each.relativesOf([backup]).flat()),
+      ...standIns,
+    ];
     await takeOver(store, { statefulSet: name, uid }, replaced, context.clock.now());
     const listing = await store.list(name);
     for (const { metadata } of standIns)

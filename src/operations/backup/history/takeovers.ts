@@ -24,7 +24,9 @@ const REST = /^(\d+)\.from-([\w-]+)\.by-([\w-]+)\.at-(\d{1,11})$/;
 export async function takeoversIn(store: BackupStore, statefulSet: string): Promise<readonly Takeover[]> {
   const prefix = prefixOf(statefulSet);
   const listing = await store.list(prefix).catch(unlessDenied<Listing>(new Map()));
-  const all = [...listing.keys()].flatMap((name) => {
+  // A view of the past has the records that were deleted since, but not the later ones.
+  const later = (await store.present?.list(prefix)) ?? [];
+  const all = [...new Map([...listing, ...later]).keys()].flatMap((name) => {
     const [, generation, from, by, seconds] = REST.exec(name.slice(prefix.length)) ?? [];
     return from && by ? { generation: Number(generation), from, by, time: rfc3339(Number(seconds) * 1000) } : [];
   });

@@ -10,16 +10,17 @@ function versionsAt(versions: readonly Version[], time: number): ReadonlyMap<str
   return new Map([...newest].filter(([, { until }]) => until === undefined || until > time));
 }
 
-/** Of the entries that have a deleted, replaced or revised file, returns when the last one was finished. */
+/** Of the backups and log pieces that have a deleted, replaced or revised file, returns when the last one was finished. */
 export function lastFinishedOfChanged(versions: readonly Version[]): number | undefined {
-  const changed = new Set(
-    versions
-      .filter(({ key, isCurrent }) => !isCurrent || revisionOf(key.replace(/.*\//, '')) > 0)
-      .map(({ key }) => key.replace(/[^/]*$/, DESCRIPTION)),
-  );
+  const descriptionsBeside = (matches: (version: Version) => boolean): ReadonlySet<string> =>
+    new Set(versions.filter(matches).map(({ key }) => key.replace(/[^/]*$/, DESCRIPTION)));
+  const changed = descriptionsBeside(({ key, isCurrent }) => !isCurrent || revisionOf(key.replace(/.*\//, '')) > 0);
+  // Entries that are only a description, such as the summaries of a log, come and go.
+  const withData = descriptionsBeside(({ key }) => !key.includes(`/${DESCRIPTION}`));
   const finished = new Map<string, number>();
   for (const { key, since, until } of versions)
-    if (changed.has(key) && since !== until) finished.set(key, Math.min(since, finished.get(key) ?? since));
+    if (changed.has(key) && withData.has(key) && since !== until)
+      finished.set(key, Math.min(since, finished.get(key) ?? since));
   return finished.size === 0 ? undefined : [...finished.values()].reduce((a, b) => Math.max(a, b));
 }
 
