@@ -151,7 +151,7 @@ describe('a versioned bucket that was emptied', () => {
 
   it('still shows a source that writes, and a later takeover', async () => {
     const { find, save, open } = await emptied();
-    await takeOver(open(), { statefulSet: 'db', uid: 'heir' }, [await save(5)], 0);
+    await takeOver(open(), { statefulSet: 'db', uid: 'heir' }, [await save(5)], timeOn(6));
     const { stored } = await find('2026-01-03T00:00:00Z');
     expect((await lastWriteOf(stored)).time).toBe(timeOn(5));
     expect(await takeoversIn(stored.store, 'db')).toMatchObject([{ by: 'heir' }]);
