@@ -1,7 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
+import { systemRandom } from '../../../base/random.ts';
 import { MemoryBackupStore } from '../../../simulator/backup/memory-store.ts';
 import { batchOf } from '../../databases/log/span.ts';
 import { historyOf, listStore } from '../list.ts';
+import { recall } from '../log-summary/recall.ts';
+import { SummarySlots } from '../log-summary/slots.ts';
+import { withPiece } from '../log-summary/summary.ts';
+import { surveyLog } from '../log-summary/survey.ts';
 import { doubtsAbout } from '../restore/find.ts';
 import { prune } from '../retention/prune.ts';
 import { nameOf } from '../select.ts';
@@ -107,6 +112,67 @@ describe('recovery windows', () => {
     store.log(0, 8);
     for (const at of [undefined, time(7)]) expect(await nameOf(store, 'db', at)).toBe(older.metadata.name);
     expect(await nameOf(store, 'db', undefined, { test: true })).toBe(newest.metadata.name);
+  });
+});
+
+describe('the summary of a log', () => {
+  async function summarized(pieces) {
+    const store = new Store();
+    const [{ spec }, now] = [store.base(0), Date.parse(time(pieces))];
+    store.log(0, pieces);
+    const slots = () => SummarySlots.of(store, spec, systemRandom);
+    const begin = async () => {
+      const run = await slots();
+      await run.open();
+      return run;
+    };
+    const { summary } = await surveyLog(store, spec, now);
+    await (await begin()).close(summary);
+    return { store, summary, begin, now, recalled: async () => recall(store, spec, await slots(), now) };
+  }
+
+  it('is recalled with the same requests, however long the log is', async () => {
+    const costs = [];
+    for (const pieces of [10, 1000]) {
+      const { store, recalled } = await summarized(pieces);
+      const spies = ['list', 'read', 'sizeOf'].map((name) => vi.spyOn(store, name).mock);
+      expect((await recalled()).previous.status.log.to).toBe(pieces);
+      costs.push([
+        ...spies.map(({ calls }) => calls.length),
+        ...spies[0].settledResults.map(({ value }) => value.size),
+      ]);
+    }
+    expect(costs[1]).toEqual(costs[0]);
+  });
+
+  it.each([
+    ['a run was killed', ({ begin }) => begin()],
+    [
+      'two runs overlapped',
+      async ({ begin, summary }) => {
+        for (const run of [await begin(), await begin()].reverse()) await run.close(summary);
+      },
+    ],
+    ['a backup did not renew it', ({ store }) => store.base(9)],
+    ['the backup failed its test', ({ store }) => store.base(0, { testFailedAt: time(9) })],
+    ['the last piece lost its data', ({ store }) => store.files.delete('log.db.a.d.1-10-0000/data')],
+  ])('is not used after %s', async (_, disturb) => {
+    const scene = await summarized(10);
+    await disturb(scene);
+    expect(await scene.recalled()).toBeUndefined();
+  });
+
+  it('gets to a missing piece in turn', async () => {
+    const { store, begin, now, recalled } = await summarized(20);
+    store.log(20, 22);
+    store.files.delete('log.db.a.d.1-11-0000/data');
+    for (const end of [21, 22]) {
+      const { summary } = await recalled();
+      await (await begin()).close(
+        withPiece(summary, JSON.parse(store.files.get(`log.db.a.d.1-${end}-0000/backup.yaml`)), now),
+      );
+    }
+    expect(await recalled()).toBeUndefined();
   });
 });
 
