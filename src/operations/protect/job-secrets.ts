@@ -1,10 +1,12 @@
 // The Secrets of a restored schedule. A backup has only their names; the values come from the user's command.
+
 import type { KubeObject } from '../../schema/object.ts';
 import { keyText, parseKeys } from '../backup/age/keys.ts';
 import type { SavedSchedule } from '../backup/saved-schedules.ts';
 import { caVariableOf, isRestic, type Variables } from '../backup/stores/job-settings.ts';
 import { expires, storeAccess, storeCa, storeSettings } from '../backup/stores/job-variables.ts';
 import { passwordIn } from '../backup/stores/restic-access.ts';
+import type { BackupSchedule } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { caSourceOf } from '../schedules/job-store.ts';
 import { readCa, readEntries } from '../schedules/store-entries.ts';
@@ -33,7 +35,7 @@ const secretOf = (namespace: string, name: string, stringData: object = {}): Kub
   marked({ apiVersion: 'v1', kind: 'Secret', metadata: { name, namespace }, stringData });
 
 /** @throws OperationError if this command's credentials would not work in a pod, or not for long */
-async function ownEntries({ store, identity }: Wanted): Promise<Variables> {
+async function ownEntries({ store, identity }: Pick<Wanted, 'store' | 'identity'>): Promise<Variables> {
   if (identity !== undefined) return { RESTIC_PASSWORD: await passwordIn() };
   const access = await storeAccess(store);
   if (access !== null && !expires(access)) return { ...access.variables, ...access.files };
@@ -127,4 +129,25 @@ export async function jobSecretsFor(context: Context, wanted: Wanted) {
     },
     secrets: [credentials, key, ca].flatMap((each) => each?.create ?? []),
   };
+}
+
+/** The Secrets that a schedule from Git names, and that the cluster lacks. `protect` reports any that cannot be made. */
+export async function missingSecretsOf(
+  context: Context,
+  { metadata: { namespace = '' }, spec }: BackupSchedule,
+  keyFile: string | undefined,
+): Promise<readonly KubeObject[]> {
+  const { store, credentialsSecret, encryptionKey } = spec;
+  const missing: KubeObject[] = [];
+  for (const name of new Set([credentialsSecret, keyFile && encryptionKey?.secret]))
+    try {
+      if (!name || (await readExisting(context, secretOf(namespace, name))) !== null) continue;
+      const credentials = name === credentialsSecret && (await ownEntries({ store, identity: undefined }));
+      const key = keyFile && name === encryptionKey?.secret && { [encryptionKey.key ?? 'key']: keyText(keyFile) };
+      missing.push(secretOf(namespace, name, { ...credentials, ...key }));
+    } catch {
+      // The data comes back in any case.
+      context.warn(`the schedule needs Secret ${name}, which this command cannot provide. Make sure that it exists`);
+    }
+  return missing;
 }

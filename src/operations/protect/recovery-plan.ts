@@ -11,7 +11,7 @@ import { BACKUP_SCHEDULES, type BackupSchedule } from '../base/backup-schedule.t
 import { type Context, OperationError } from '../base/context.ts';
 import { isWorkload, type WorkloadKind } from '../workload/workload.ts';
 import { addressOf, jobStoreOf } from './backup-objects.ts';
-import { jobSecretsFor } from './job-secrets.ts';
+import { jobSecretsFor, missingSecretsOf } from './job-secrets.ts';
 import type { Order } from './options.ts';
 import { checkOperator } from './preflight.ts';
 import type { RecoverySource } from './recovery-source.ts';
@@ -122,7 +122,8 @@ export async function planRecovery(context: Context, options: RecoverOptions): P
     const silence = isShared ? await silenceOf(context, found, saved?.spec, options) : undefined;
     if (silence === null)
       warn(`${unknown}, so that one is not marked as replaced. If it is gone, run this again with --source-is-gone`);
-    return { ...common, order: subject, secrets: [], ...(silence && { silence }) };
+    const secrets = isShared ? await missingSecretsOf(context, existing, keyFile) : [];
+    return { ...common, order: subject, secrets, ...(silence && { silence }) };
   }
   const store = await Promise.resolve()
     .then(() => addressOf(jobStoreOf(protectStore ?? source, namespace), namespace))
