@@ -15,6 +15,8 @@ import { startTap } from '../rig/servers/tap.ts';
 
 const MEGABYTES = Number(process.env.PERDURE_DIRECT_MB ?? 100);
 const { fill, digest } = WORKLOADS.postgresql;
+/** By default, a log of less than 64 MiB passes through the API server, which is much of a database this small. */
+const DIRECT = { PERDURE_TRANSFER: 'direct' };
 const YEARLY = ['--schedule=0 0 1 1 *', '--log-schedule=0 0 1 1 *'];
 
 describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
@@ -52,7 +54,7 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
       const KUBECONFIG = join(site.home, new URL(tap.origin).port);
       writeFileSync(KUBECONFIG, config.replace(api.origin, tap.origin));
       const { stdout, stderr, code } = await startCli([...args, '-o', 'json'], {
-        env: { ...env, KUBECONFIG },
+        env: { ...env, ...DIRECT, KUBECONFIG },
       }).done.finally(tap.close);
       if (code !== 0) throw new Error(`${args.join(' ')}: ${stderr}${stdout.slice(-2000)}`);
       return { ...JSON.parse(stdout), apiBytes };
@@ -98,7 +100,7 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
         const unlock = cloud.lock('large');
         const { kube, store, backup, writeAndShip } = await database(cloud, 'backups', 'large', MEGABYTES);
         const stringData = Object.fromEntries(
-          Object.entries(cloud.env).map(([name, value]) => [
+          Object.entries({ ...cloud.env, ...DIRECT }).map(([name, value]) => [
             name,
             value.startsWith('/') ? readFileSync(value, 'utf8') : value,
           ]),
@@ -159,13 +161,7 @@ describe.skipIf(!canRun || !hasPostgres || !CLOUDS.every(hasEmulator))(
         expect((await run(cloud, 'backup', 'list', store, ...asOf)).backups).toMatchObject([{ state: 'Stored' }]);
 
         const restore = ['restore', `${store}/db`, ...asOf];
-        const { protection, transfers } = await run(
-          cloud,
-          ...restore,
-          '--protect',
-          '--source-is-gone',
-          '--transfer=direct',
-        );
+        const { protection, transfers } = await run(cloud, ...restore, '--protect', '--source-is-gone');
         expect(await sh(site.in(namespace), digest)).toBe(digests[namespace]);
         expect([protection.backup.state, transfers[0].path]).toEqual(['verified', 'direct']);
 

@@ -1,6 +1,7 @@
 import { rfc3339Micro } from '../../base/time.ts';
 import { NETWORK_POLICIES } from '../../client/resources.ts';
 import type { Inventory } from '../backup/format.ts';
+import { MAY_NOT_DELETE } from '../backup/retention/messages.ts';
 import { BACKUP_SCHEDULES, BACKUPS, type BackupSchedule, RUN_NOW_ANNOTATION, TASKS } from '../base/backup-schedule.ts';
 import { type Context, OperationError } from '../base/context.ts';
 import { unlessForbidden } from '../base/reads.ts';
@@ -141,7 +142,8 @@ export async function firstBackup(
   ].flatMap((each) => each || []);
   const address = backup.path && addressOf({ ...schedule.spec, store: backup.path }, namespace);
   const held = schedule.status?.lastBackup?.retentionWarning;
-  const changed = held !== undefined && backup.state !== 'failed' ? [gap.DataChanged({ why: held })] : [];
+  const gapOf = held?.startsWith(MAY_NOT_DELETE) ? gap.DeletionDenied : gap.DataChanged;
+  const changed = held !== undefined && backup.state !== 'failed' ? [gapOf({ why: held })] : [];
   return {
     backup: { ...backup, address, ...(isReplayed && { logSchedule }) },
     gaps: [

@@ -44,6 +44,7 @@ export const gap = reasons({
   DatabaseUnhealthy: (p: { why: string }) => `the database is not healthy: ${p.why}`,
   HealthUnknown: (p: { why: string }) => `the database is not known to be healthy: ${p.why}`,
   DataChanged: (p: { why: string }) => `the new backup may lack data that earlier ones have: ${p.why}`,
+  DeletionDenied: (p: { why: string }) => `${p.why}. Allow deletions, or remove spec.retention from the BackupSchedule`,
   RunFailed: (p: { task: string; error: string }) => `the ${p.task} failed: ${p.error}`,
   BackupUnfinished: (p: { why: string }) => `no backup is known to be good yet: ${p.why}`,
   EgressLimited: (p: { policies: readonly string[]; label: string }) =>

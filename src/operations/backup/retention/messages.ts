@@ -15,13 +15,17 @@ export const RETENTION_REASONS: Readonly<Record<RetentionReason, string>> = {
   Suspended: 'it is outdated, but retention is suspended',
 };
 
+/** The start of the one warning that casts no doubt on the new backup. */
+export const MAY_NOT_DELETE = 'retention may not delete, so the store keeps growing';
+
 /** Explains why backups are kept longer than the retention rules require, and what the user can do. */
 export const retentionWarnings = ({ suspended, denied, backups }: Pruned['retention']): readonly string[] => [
-  ...(denied === undefined ? [] : [`retention may not delete, so the store keeps growing: ${denied}`]),
   ...(suspended === undefined ? [] : [`retention is suspended: ${suspended.message}`]),
   ...backups.flatMap(({ name, change }) =>
     change === undefined
       ? []
       : `retention keeps ${name} and the earlier backups of its data: ${change.message}. If that is expected, let them age out: pass --accept-change ${name} to the next backup, or add that name to spec.retention.acceptChanges of the BackupSchedule`,
   ),
+  // This is last, because a schedule shows only the first warning.
+  ...(denied === undefined ? [] : [`${MAY_NOT_DELETE}: ${denied}`]),
 ];
