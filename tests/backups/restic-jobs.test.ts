@@ -54,6 +54,6 @@ describe.skipIf(!restic || !minio || !hasPostgres)('restic in Jobs', () => {
   it("has never run the host's older restic, which the stand-in for the Node.js image could see", async () => {
     const env = { ...site.env, RESTIC_REPOSITORY: store.slice('restic:'.length) };
     const { stdout } = await promisify(execFile)(restic, ['snapshots', '--json'], { env });
-    expect(new Set(JSON.parse(stdout).map((each) => each.program_version))).toEqual(new Set(['restic 0.18.1']));
+    expect(new Set(JSON.parse(stdout).map((each) => each.program_version?.split(' ')[1]))).toEqual(new Set(['0.18.1']));
   });
 });
